@@ -15,7 +15,7 @@ test.each([
   ['tsx server.ts', { ...plain, program: 'server.ts' }],
   [
     'node --import tsx -r ./a.cjs --env-file=.env server.ts',
-    { ...plain, program: 'server.ts', preloads: ['./a.cjs'], environmentFiles: ['.env'] },
+    { ...plain, program: 'server.ts', preloads: ['./a.cjs'], environmentFiles: [{ path: '.env', isOptional: false }] },
   ],
   ['node -e 1', undefined],
   ['node', undefined],

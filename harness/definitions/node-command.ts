@@ -11,8 +11,13 @@ export interface NodeCommand {
   readonly parameters: readonly string[];
   /** Modules of `--import` and `--require`. */
   readonly preloads: readonly string[];
-  /** Files of `--env-file`. */
-  readonly environmentFiles: readonly string[];
+  readonly environmentFiles: readonly EnvironmentFile[];
+}
+
+/** A file of `--env-file`, or an optional one of `--env-file-if-exists`. */
+export interface EnvironmentFile {
+  readonly path: string;
+  readonly isOptional: boolean;
 }
 
 const RUNTIMES = new Set(['node', 'nodejs', 'tsx', 'ts-node']);
@@ -34,7 +39,7 @@ const TYPESCRIPT_LOADER = /^(?:tsx|ts-node|@swc-node|@swc\/register|esbuild-regi
 
 function parsedWords(words: readonly string[]): NodeCommand | undefined {
   const preloads: string[] = [];
-  const environmentFiles: string[] = [];
+  const environmentFiles: EnvironmentFile[] = [];
   for (let i = 0; i < words.length; i++) {
     const word = words[i] ?? '';
     if (CODE.has(word)) return undefined;
@@ -43,7 +48,7 @@ function parsedWords(words: readonly string[]): NodeCommand | undefined {
     const takesValue = PRELOAD.has(option) || ENVIRONMENT_FILE.has(option) || WITH_VALUE.has(option);
     const value = given ?? (takesValue ? (words[++i] ?? '') : '');
     if (PRELOAD.has(option) && !TYPESCRIPT_LOADER.test(value)) preloads.push(value);
-    if (ENVIRONMENT_FILE.has(option)) environmentFiles.push(value);
+    if (ENVIRONMENT_FILE.has(option)) environmentFiles.push({ path: value, isOptional: option !== '--env-file' });
   }
   return undefined;
 }

@@ -19,6 +19,9 @@ export interface Stop {
 export const STOPS = 'harness-stops';
 export type StopMessage = Pick<Stop, 'node' | 'timeNs'>;
 
+/** The real one: in a simulated process, it is replaced by a channel that reaches no other thread. */
+const { BroadcastChannel } = globalThis;
+
 /** Stops at the next statement that this thread executes in a file of a target, or of a user. */
 export function stopInCode({ node, port, timeNs, nodes }: Stop): void {
   Object.assign(globalThis, { harness: { node, seconds: timeNs / 1e9, nodes } });

@@ -49,7 +49,7 @@ export class ProcessThread {
       workerData,
       transferList: [port2],
       env: {},
-      execArgv: ['--no-warnings'],
+      execArgv: ['--no-warnings', '--expose-internals'],
       resourceLimits: { maxYoungGenerationSizeMb: MAX_YOUNG_GENERATION_MB },
       stdin: false,
       stdout: true,

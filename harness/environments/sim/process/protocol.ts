@@ -3,6 +3,7 @@
  * that the process handles now. The thread answers with everything that the process did in this turn, as effects.
  */
 import type { Json } from '../../../core/json.ts';
+import type { EnvironmentFile } from '../../../definitions/node-command.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import type { Stop } from '../stop-in-code.ts';
 
@@ -143,7 +144,7 @@ export interface StartOptions {
   /** Modules that are loaded before the program, as with `node --import`. */
   readonly preloads: readonly string[];
   /** Files with environment variables, as with `node --env-file`. */
-  readonly environmentFiles: readonly string[];
+  readonly environmentFiles: readonly EnvironmentFile[];
   readonly environment: { readonly [name: string]: string };
   readonly hostName: string;
   /** The addresses of all hosts, by name. */

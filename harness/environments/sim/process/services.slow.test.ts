@@ -1,15 +1,11 @@
 /** Longer runs of Node.js services in the simulation, with faults. */
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { build } from '../../../built.support.ts';
-import { findTarget } from '../../../definitions/loaded.ts';
 import { run, type TestOptions } from '../../../library.ts';
-import { DEFAULTS, planOf } from '../../../plan.ts';
-import { runTest } from '../../../runner/run.ts';
 import { brief, endlessService, example, logService } from './services.support.ts';
 
 let store = '';
@@ -47,16 +43,6 @@ test.each([
   const result = await run(endlessService(mode), { ...brief, timeLimitSeconds: 2, store });
   expect(result.valid).toBe('unknown');
   expect(result.checkers.simulation).toMatchObject({ because: expect.stringMatching(because) });
-});
-
-test('node:dgram behaves like the real one', async () => {
-  const fileOf = (name: string): string => fileURLToPath(new URL(`services/${name}`, import.meta.url));
-  execFileSync(process.execPath, [fileOf('datagrams.mjs')], { cwd: store, env: {} });
-  const target = await findTarget(fileOf('datagrams-target.mjs'), process.cwd());
-  const plan = planOf({ ...DEFAULTS, target, nodes: 1, timeLimitSeconds: 1, recoverySeconds: 2, seed: 1 });
-  await runTest(plan, { store, target });
-  const seen = (file: string): unknown => JSON.parse(readFileSync(join(store, file), 'utf8'));
-  expect(seen('latest/nodes/n1/seen.json')).toEqual(seen('seen.json'));
 });
 
 test('settings, prepare, setup, status, logs, upgrades and faults of a target work in the simulation', async () => {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { defineTarget } from '../../../../targets/definition.ts';
 import type { TestOptions } from '../../../library.ts';
 
-const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+export const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 export const example = (name: string): string => fileOf(`../../../../examples/${name}`);
 
 export const brief: TestOptions = { timeLimitSeconds: 1, recoverySeconds: 2 };
@@ -16,7 +16,7 @@ export const twoProcesses = defineTarget({
   local: {
     command: {
       log: `node ${fileOf('services/log.mjs')}`,
-      forward: `node --env-file=${fileOf('services/forward.env')} --import ${fileOf('services/preload.mjs')} ${fileOf('services/forward.support.ts')}`,
+      forward: `node --env-file-if-exists=missing.env --env-file=${fileOf('services/forward.env')} --import ${fileOf('services/preload.mjs')} ${fileOf('services/forward.support.ts')}`,
     },
   },
   operations: {

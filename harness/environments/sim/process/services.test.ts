@@ -1,4 +1,5 @@
 /** Unmodified Node.js services in the simulation. services.slow.test.ts has longer runs. */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +8,16 @@ import { findTarget } from '../../../definitions/loaded.ts';
 import { run } from '../../../library.ts';
 import { DEFAULTS, planOf } from '../../../plan.ts';
 import { runTest } from '../../../runner/run.ts';
-import { brief, example, logService, sharedFiles, signals, slowRequests, twoProcesses } from './services.support.ts';
+import {
+  brief,
+  example,
+  fileOf,
+  logService,
+  sharedFiles,
+  signals,
+  slowRequests,
+  twoProcesses,
+} from './services.support.ts';
 
 let store = '';
 beforeEach(() => {
@@ -25,6 +35,15 @@ test('two bookings of one seat are found, and the same seed gives the same run',
     return files.map((file) => readFileSync(join(store, 'latest', file)).toString('base64'));
   };
   expect(await recorded()).toEqual(await recorded());
+});
+
+test('Node.js behaves in the simulation as in a real process', async () => {
+  execFileSync(process.execPath, [fileOf('services/behaviour/main.mjs')], { cwd: store, env: {} });
+  const target = await findTarget(fileOf('services/behaviour/target.mjs'), process.cwd());
+  const plan = planOf({ ...DEFAULTS, target, nodes: 1, timeLimitSeconds: 0.1, recoverySeconds: 2, seed: 1 });
+  await runTest(plan, { store, target });
+  const seen = (file: string): unknown => JSON.parse(readFileSync(join(store, file), 'utf8'));
+  expect(seen('latest/nodes/n1/seen.json')).toEqual(seen('seen.json'));
 });
 
 test('runs several processes on a node, TypeScript, and the options of node', async () => {

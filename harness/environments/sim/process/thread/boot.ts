@@ -4,11 +4,12 @@
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { inspect } from 'node:util';
+import { inspect, parseEnv } from 'node:util';
 import { workerData } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
 import type { ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
+import { installClocks } from './clocks.ts';
 import { installFiles } from './files.ts';
 import { installNativeWork } from './native-work.ts';
 import { SimulatedNetwork } from './network.ts';
@@ -16,7 +17,7 @@ import { ProcessKernel } from './process-kernel.ts';
 import { installRandom } from './random.ts';
 import { replace } from './replace.ts';
 import { simulateSignals } from './signals.ts';
-import { installTime } from './time.ts';
+import { installTimers } from './timers.ts';
 import { hideMachine, refuseUnsupported } from './unsupported.ts';
 
 /** Returns the kernel. `start` is called with the options of the process, when its host is ready. */
@@ -24,19 +25,22 @@ export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
   const kernel = new ProcessKernel(workerData as ThreadData);
   const real = { ...fs, promises: { ...fs.promises } };
   const setSeed = installRandom();
-  installTime(kernel);
+  installClocks(kernel);
+  installTimers(kernel);
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
   refuseUnsupported(kernel);
   printToLog(kernel);
   endWithProcess(kernel);
+  actAsMainThread();
   syncBuiltinESMExports();
   kernel.on('start', (options: StartOptions) => {
     const { hostName, hosts, seed, environment, files, directory, processId, processIds } = options;
     network.hosts = { self: hostName, addresses: hosts };
     setSeed(seed);
     kernel.tickOffsetNs = seed % NS_PER_MS;
-    process.env = { ...environment };
+    kernel.startedNs = kernel.now.monotonicNs;
+    Object.assign(process.env, environment);
     replace(process, { pid: processId, ppid: 1 });
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');
@@ -62,11 +66,31 @@ function printToLog(kernel: ProcessKernel): void {
   }
 }
 
+/** What `process` cannot do in a worker thread, or would do to the real process. */
+function actAsMainThread(): void {
+  let mask = 0o022;
+  replace(process, {
+    execArgv: [],
+    umask(next: number | string = mask) {
+      const before = mask;
+      mask = typeof next === 'string' ? Number.parseInt(next, 8) : next;
+      return before;
+    },
+    loadEnvFile(file: fs.PathLike = '.env') {
+      // Variables that are set already win over those in the file.
+      Object.assign(process.env, { ...parseEnv(fs.readFileSync(file, 'utf8')), ...process.env });
+    },
+  });
+}
+
 /** The ways in which a process ends by itself. */
 function endWithProcess(kernel: ProcessKernel): void {
   const exit = (code: unknown = process.exitCode ?? 0): never => {
     process.exitCode = Number(code);
-    process.emit('exit', Number(code));
+    // A listener may call `process.exit` again.
+    const listeners = process.listeners('exit');
+    process.removeAllListeners('exit');
+    for (const listener of listeners) listener.call(process, Number(code));
     return kernel.exit(Number(process.exitCode));
   };
   replace(process, { exit, reallyExit: exit, abort: () => kernel.exit(134, 'the process called process.abort()') });
@@ -74,11 +98,18 @@ function endWithProcess(kernel: ProcessKernel): void {
     process.emit('beforeExit', Number(process.exitCode ?? 0));
     if (kernel.references === 0) exit();
   };
+  let capture: ((error: Error) => void) | null = null;
   process.setUncaughtExceptionCaptureCallback((error) => {
-    // The types of Node.js do not know these events as something that a program emits.
+    // The types of Node.js do not know the second value of this event.
     const emit = process.emit.bind(process) as (name: string, ...values: unknown[]) => boolean;
-    emit('uncaughtExceptionMonitor', error, 'uncaughtException');
-    if (process.listenerCount('uncaughtException') > 0) emit('uncaughtException', error, 'uncaughtException');
-    else kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));
+    if (capture !== null) capture(error);
+    else if (!emit('uncaughtException', error, 'uncaughtException'))
+      kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));
+  });
+  replace(process, {
+    hasUncaughtExceptionCaptureCallback: () => capture !== null,
+    setUncaughtExceptionCaptureCallback(callback: typeof capture) {
+      capture = callback;
+    },
   });
 }

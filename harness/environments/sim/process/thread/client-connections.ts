@@ -3,14 +3,8 @@
  * connections within a thread. A client that is cut off must not use the connection of another one.
  */
 import http from 'node:http';
+import { type Dispatcher, globalDispatcher, setGlobalDispatcher } from './fetch-connections.ts';
 import { replace } from './replace.ts';
-
-interface Dispatcher {
-  dispatch(options: object, handler: object): boolean;
-}
-
-/** The property in which `fetch` looks for its connections. */
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 
 export function separateConnections(currentClient: () => string): void {
   const { getName } = http.Agent.prototype;
@@ -33,8 +27,7 @@ export function separateConnections(currentClient: () => string): void {
 function separateDispatchers(currentClient: () => string): void {
   // Any of its classes loads the implementation of `fetch`, which creates the shared dispatcher.
   void globalThis.Headers;
-  const globals = globalThis as unknown as { [DISPATCHER]: Dispatcher };
-  const Agent = globals[DISPATCHER].constructor as new () => Dispatcher;
+  const Agent = globalDispatcher()?.constructor as new () => Dispatcher;
   const agents = new Map<string, Dispatcher>();
   const agentOf = (client: string): Dispatcher => {
     let agent = agents.get(client);
@@ -44,5 +37,5 @@ function separateDispatchers(currentClient: () => string): void {
     }
     return agent;
   };
-  globals[DISPATCHER] = { dispatch: (options, handler) => agentOf(currentClient()).dispatch(options, handler) };
+  setGlobalDispatcher({ dispatch: (options, handler) => agentOf(currentClient()).dispatch(options, handler) });
 }

@@ -3,6 +3,7 @@ import { AsyncResource } from 'node:async_hooks';
 import net, { type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../protocol.ts';
 import { idleTimerOf } from './idle-timer.ts';
+import { isLoopback } from './names.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { systemError } from './system-error.ts';
 
@@ -13,13 +14,14 @@ interface Chunk {
   readonly encoding: BufferEncoding;
 }
 
-/** Members of Node's own class that its modules use, and that are the same in Node.js 20 to 24. */
+/** Members of Node's own class that its modules use, and that are the same in Node.js 20 to 26. */
 export interface InternalSocket extends Socket {
   connecting: boolean;
   server?: Server;
   _handle: object | null;
   _server?: Server;
   _unrefTimer(): void;
+  _undestroy(): void;
 }
 
 /** After this many bytes, a writer waits until the send buffer of the connection has space. */
@@ -84,7 +86,8 @@ export class Connection extends AsyncResource {
   }
 
   onConnected(local: SocketAddress): void {
-    this.#local = local;
+    const remote = this.#remote?.address ?? '';
+    this.#local = isLoopback(remote) ? { ...local, address: remote } : local;
     this.socket.connecting = false;
     this.run(() => {
       this.socket.emit('connect');

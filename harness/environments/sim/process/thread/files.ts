@@ -55,22 +55,23 @@ const KERNEL_FILES = /^\/(?:proc|sys)(?:\/|$)/;
 
 /** Returns replacements for all functions of `node:fs`, and of `node:fs/promises`. */
 export function createFiles(kernel: FileKernel, options: FilesOptions): typeof fs {
-  const { functions, promises } = new Files(kernel, options);
-  return Object.assign(functions, { promises }) as unknown as typeof fs;
+  return new Files(kernel, options).functions as unknown as typeof fs;
 }
 
 /** Replaces the functions in the modules of this thread. The caller calls `syncBuiltinESMExports` afterwards. */
 export function installFiles(kernel: FileKernel, options: FilesOptions): void {
-  const { promises, ...functions } = createFiles(kernel, options);
+  const files = new Files(kernel, options);
+  const { promises: _, ...functions } = files.functions;
   const changed = Object.entries(functions).filter(([name, value]) => value !== Reflect.get(options.real, name));
   replace(fs, Object.fromEntries(changed));
-  replace(fs.promises, { ...promises });
-  replace(process, { cwd: () => options.directory });
+  replace(fs.promises, files.promises);
+  replace(process, { cwd: () => files.workingDirectory, chdir: (to: string) => files.changeDirectory(to) });
 }
 
 class Files {
   readonly functions: Calls;
   readonly promises: Calls;
+  workingDirectory: string;
   readonly #kernel: FileKernel;
   readonly #options: FilesOptions;
   readonly #real: Calls;
@@ -87,6 +88,7 @@ class Files {
   constructor(kernel: FileKernel, options: FilesOptions) {
     this.#kernel = kernel;
     this.#options = options;
+    this.workingDirectory = options.directory;
     this.#pending = new PendingCalls(kernel);
     this.#real = options.real as unknown as Calls;
     this.#hasOtherChanges = hasOtherChanges(options.image, options.directory);
@@ -103,10 +105,18 @@ class Files {
     this.#defineContents();
     this.functions = { ...this.#real, ...this.#sync };
     this.promises = { ...(options.real.promises as unknown as Calls) };
+    Object.assign(this.functions, { promises: this.promises });
     this.#deriveForms();
     this.#defineSpecialForms();
     this.#defineStreams();
     this.#refuseOthers();
+  }
+
+  changeDirectory(to: string): void {
+    const directory = this.#sync.realpathSync?.(to) as string;
+    if (!(this.#sync.statSync?.(directory) as fs.Stats | undefined)?.isDirectory())
+      throw systemError('ENOTDIR', 'chdir', to);
+    this.workingDirectory = directory;
   }
 
   /** Loads memfs on first use, because that takes longer than the start of a process without files. */
@@ -114,7 +124,7 @@ class Files {
     if (this.#simulated === undefined) {
       const { directory } = this.#options;
       const { Volume } = require('memfs') as typeof import('memfs');
-      const system = { cwd: () => directory, platform: 'linux', emitWarning: () => undefined, env: {} };
+      const system = { cwd: () => this.workingDirectory, platform: 'linux', emitWarning: () => undefined, env: {} };
       const volume = Volume.fromNestedJSON({}, directory, { process: system });
       const tree = new FileTree(volume._core, this.#kernel, this.#options);
       replaceOperations(volume._core, tree, this.#kernel);
@@ -143,7 +153,7 @@ class Files {
     const name = nameOf(file);
     // The real function throws the right error.
     if (name === undefined) return file;
-    const full = path.resolve(this.#options.directory, name);
+    const full = path.resolve(this.workingDirectory, name);
     if (DEVICES.test(full) || KERNEL_FILES.test(full)) return full;
     const isFresh = this.#simulated === undefined && !this.#hasOtherChanges && this.#unseen.length === 0;
     if (isFresh && !isWithin(this.#options.directory, full)) return path.isAbsolute(name) ? file : full;
@@ -182,7 +192,7 @@ class Files {
     const sync = this.#sync;
     sync.openSync = (file, flags, mode) => {
       const name = nameOf(file);
-      const full = name === undefined ? '' : path.resolve(this.#options.directory, name);
+      const full = name === undefined ? '' : path.resolve(this.workingDirectory, name);
       if (STANDARD_STREAMS.includes(full)) return STANDARD_STREAMS.indexOf(full);
       const isReading = isForReading(flags);
       if (KERNEL_FILES.test(full) && !isReading) throw systemError('EACCES', 'open', name);

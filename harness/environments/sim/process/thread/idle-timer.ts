@@ -26,15 +26,17 @@ class IdleTimer {
     if (ms === 0) return;
     if (callback) this.#socket.once('timeout', callback);
     this.touch();
-    this.#wait(ms);
   }
 
   touch(): void {
-    if (this.#timeoutMs > 0) this.#activeMs = performance.now();
+    if (this.#timeoutMs === 0) return;
+    this.#activeMs = performance.now();
+    if (this.#timer === undefined) this.#wait(this.#timeoutMs);
   }
 
   #wait(ms: number): void {
     this.#timer = setTimeout(() => {
+      this.#timer = undefined;
       const leftMs = this.#activeMs + this.#timeoutMs - performance.now();
       if (leftMs > 0.5) this.#wait(Math.ceil(leftMs));
       else this.#socket.emit('timeout');

@@ -1,8 +1,12 @@
 /** Replaces `node:dns`. It knows only the hosts of the cluster. Everything else would ask the real network. */
 import dns from 'node:dns';
 import net from 'node:net';
+import { promisify } from 'node:util';
 import { replace } from './replace.ts';
 import { notFound } from './system-error.ts';
+
+export const LOOPBACK = '127.0.0.1';
+export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.');
 
 type Callback = (...parameters: unknown[]) => void;
 
@@ -20,9 +24,10 @@ const QUERIES: { readonly [name: string]: string } = {
 
 export function replaceLookups(addressOf: (name: string) => string | undefined): void {
   const lookup = async (name: string, options?: LookupOptions) => {
-    const address = net.isIP(name) === 0 ? addressOf(name) : name;
+    const address = addressOf(name);
     if (address === undefined) throw notFound('getaddrinfo', name);
-    return options?.all ? [{ address, family: 4 }] : { address, family: 4 };
+    const found = { address, family: net.isIP(address) };
+    return options?.all ? [found] : found;
   };
   replace(dns, {
     lookup(name: string, ...rest: unknown[]) {
@@ -35,6 +40,7 @@ export function replaceLookups(addressOf: (name: string) => string | undefined):
       );
     },
   });
+  Object.assign(dns.lookup, { [promisify.custom]: lookup });
   replace(dns.promises, { lookup });
   for (const name of Object.keys(dns).filter((one) => /^(?:resolve|reverse)/.test(one))) {
     const query = QUERIES[name] ?? name.replace('resolve', 'query');
@@ -43,7 +49,7 @@ export function replaceLookups(addressOf: (name: string) => string | undefined):
       if (address === undefined) throw notFound(query, host);
       return [address];
     };
-    replace(dns, {
+    const withCallback = {
       [name](host: string, ...rest: unknown[]) {
         const done = rest.at(-1) as Callback;
         try {
@@ -52,7 +58,9 @@ export function replaceLookups(addressOf: (name: string) => string | undefined):
           process.nextTick(done, error);
         }
       },
-    });
-    replace(dns.promises, { [name]: async (host: string) => answer(host) });
+    };
+    const withPromise = { [name]: async (host: string) => answer(host) };
+    for (const owner of [dns, dns.Resolver.prototype]) replace(owner, withCallback);
+    for (const owner of [dns.promises, dns.promises.Resolver.prototype]) replace(owner, withPromise);
   }
 }

@@ -5,6 +5,8 @@
  * The garbage collector also works at different times in each run, so code must not be able to observe it.
  */
 import crypto from 'node:crypto';
+import { promisify } from 'node:util';
+import { MessagePort } from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
@@ -13,6 +15,7 @@ export function installNativeWork(kernel: ProcessKernel): void {
   useSynchronousZlib();
   useSynchronousCrypto();
   queueSubtleCrypto(kernel);
+  deliverMessagesInTurn(kernel);
   hideGarbageCollection();
   compileAtOnce();
 }
@@ -48,14 +51,12 @@ function useSynchronousZlib(): void {
   }
 }
 
-/** Functions with a synchronous form of the same name. */
-const CRYPTO_FUNCTIONS = ['pbkdf2', 'scrypt', 'hkdf', 'generateKeyPair', 'generateKey', 'generatePrime', 'checkPrime'];
-
 type AnyFunction = (...parameters: unknown[]) => unknown;
 
 function useSynchronousCrypto(): void {
   const functions = crypto as unknown as { readonly [name: string]: AnyFunction | undefined };
-  for (const name of CRYPTO_FUNCTIONS) {
+  // The functions for random numbers are replaced already.
+  for (const name of Object.keys(crypto).filter((one) => !one.startsWith('random'))) {
     const synchronous = functions[`${name}Sync`];
     if (synchronous === undefined) continue;
     const isPair = name === 'generateKeyPair';
@@ -66,9 +67,12 @@ function useSynchronousCrypto(): void {
         process.nextTick(done, null, ...(isPair ? [result.publicKey, result.privateKey] : [result]));
       },
     });
+    Object.assign(functions[name] ?? {}, {
+      [promisify.custom]: async (...values: unknown[]) => synchronous(...values),
+    });
   }
   // These have one name for both forms.
-  for (const name of ['sign', 'verify', 'diffieHellman']) {
+  for (const name of ['sign', 'verify', 'diffieHellman', 'encapsulate', 'decapsulate']) {
     const real = functions[name];
     if (real === undefined) continue;
     replace(crypto, {
@@ -94,6 +98,19 @@ function queueSubtleCrypto(kernel: ProcessKernel): void {
         const result = last.then(() => Reflect.apply(real, this, parameters) as unknown);
         last = result.catch(() => undefined);
         return kernel.finishInTurn(result);
+      },
+    });
+  }
+}
+
+/** The other port of a `MessageChannel` gets its event in one of the next two rounds of the real event loop. */
+function deliverMessagesInTurn(kernel: ProcessKernel): void {
+  for (const name of ['postMessage', 'close'] as const) {
+    const real = MessagePort.prototype[name];
+    replace(MessagePort.prototype, {
+      [name](this: MessagePort, ...parameters: unknown[]) {
+        kernel.afterCallbacks(() => kernel.afterCallbacks(() => undefined));
+        return Reflect.apply(real, this, parameters);
       },
     });
   }

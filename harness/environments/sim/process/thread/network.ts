@@ -4,15 +4,15 @@
  */
 import dns from 'node:dns';
 import http from 'node:http';
-import net, { type Server, type Socket } from 'node:net';
+import net, { type AddressInfo, type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../protocol.ts';
 import { Connection, type InternalSocket } from './connection.ts';
 import { simulateDatagrams } from './datagrams.ts';
 import { simulateRequestTimeouts } from './http-timeouts.ts';
 import { idleTimerOf } from './idle-timer.ts';
-import { replaceLookups } from './names.ts';
+import { isLoopback, LOOPBACK, replaceLookups } from './names.ts';
 import type { ProcessKernel } from './process-kernel.ts';
-import { replace } from './replace.ts';
+import { internalModule, replace } from './replace.ts';
 import { systemError } from './system-error.ts';
 import { runTlsOverSockets } from './tls.ts';
 import { NotSimulated } from './unsupported.ts';
@@ -40,15 +40,18 @@ interface ListenOptions extends ConnectOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Members of Node's own class that its modules use, and that are the same in Node.js 20 to 24. */
+/** Members of Node's own class that its modules use, and that are the same in Node.js 20 to 26. */
 interface InternalServer extends Server {
   allowHalfOpen?: boolean;
+  pauseOnConnect?: boolean;
   _connections: number;
   _handle: object | null;
 }
 const { _normalizeArgs: normalizeArguments } = net as unknown as {
   _normalizeArgs(parameters: readonly unknown[]): readonly [ConnectOptions, Callback | null];
 };
+
+const { validatePort } = internalModule<{ validatePort(port: unknown): number }>('validators');
 
 const FIRST_FREE_PORT = 20_000;
 
@@ -64,7 +67,7 @@ export class SimulatedNetwork {
     this.#kernel = kernel;
     this.#replaceSockets();
     this.#replaceServers();
-    replaceLookups((name) => this.addressOf(name));
+    replaceLookups((name) => this.#lookUp(name));
     runTlsOverSockets();
     simulateDatagrams(kernel, {
       addressOf: (name) => this.addressOf(name),
@@ -74,11 +77,17 @@ export class SimulatedNetwork {
     this.#handleEvents();
   }
 
-  /** The address of a host by its name, as a name server would answer. Undefined if the cluster has no such host. */
+  /** The answer of a name server. */
+  #lookUp(name: string): string | undefined {
+    if (net.isIP(name) !== 0) return name;
+    return name === 'localhost' ? LOOPBACK : this.addressOf(name);
+  }
+
+  /** The address of the host that a name or an address leads to. Undefined if the cluster has no such host. */
   addressOf(name: string | undefined): string | undefined {
     const { self, addresses } = this.hosts;
-    if (name === undefined || name === 'localhost' || name === self) return addresses[self] ?? '127.0.0.1';
-    if (name === '127.0.0.1' || name === '::1' || name === '0.0.0.0' || name === '::') return addresses[self];
+    if (name === undefined || name === 'localhost' || name === self) return addresses[self] ?? LOOPBACK;
+    if (isLoopback(name) || name === '0.0.0.0' || name === '::') return addresses[self];
     return addresses[name] ?? Object.values(addresses).find((address) => address === name);
   }
 
@@ -111,17 +120,26 @@ export class SimulatedNetwork {
   #connect(socket: InternalSocket, options: ConnectOptions, listener: Callback | null): Socket {
     if (options.path) this.#refuse('Unix sockets');
     if (options.onread) this.#refuse('the option onread');
-    const { host = 'localhost', lookup = dns.lookup as unknown as Lookup } = options;
-    const port = Number(options.port);
+    if (options.port === undefined) {
+      const error = new TypeError('The "options" or "port" or "path" argument must be specified');
+      throw Object.assign(error, { code: 'ERR_MISSING_ARGS' });
+    }
+    const { lookup = dns.lookup as unknown as Lookup } = options;
+    const host = options.host || 'localhost';
+    const port = validatePort(options.port);
+    // A closed socket can connect again. Node.js has replaced its `write` if the other side closed it.
+    if (socket.destroyed) socket._undestroy();
+    Reflect.deleteProperty(socket, 'write');
     if (listener) socket.once('connect', listener);
     socket.connecting = true;
     const connection = this.#open(++this.#opened, socket);
     const connect = (address: string): void => {
       const remote = { address, port };
       connection.setEnds(remote);
-      if (this.addressOf(address) === undefined) {
+      const peer = this.addressOf(address);
+      if (peer === undefined) {
         process.nextTick(() => socket.destroy(systemError('ENETUNREACH', 'connect', remote)));
-      } else this.#kernel.emit('connect', connection.number, address, port, this.#kernel.currentClient());
+      } else this.#kernel.emit('connect', connection.number, peer, port, this.#kernel.currentClient());
     };
     if (net.isIP(host) !== 0) connect(host);
     else {
@@ -172,8 +190,8 @@ export class SimulatedNetwork {
     if (listener) server.once('listening', listener);
     if (options.signal?.aborted) process.nextTick(() => server.close());
     else options.signal?.addEventListener('abort', () => server.close(), { once: true });
-    const port = Number(options.port) || this.#nextFreePort++;
-    const address = options.host === undefined ? '::' : (this.addressOf(options.host) ?? options.host);
+    const port = validatePort(options.port ?? 0) || this.#nextFreePort++;
+    const address = options.host ? (this.#lookUp(options.host) ?? options.host) : '::';
     if (this.#servers.has(port)) {
       process.nextTick(() => server.emit('error', systemError('EADDRINUSE', 'listen', { address, port })));
       return server;
@@ -228,7 +246,11 @@ export class SimulatedNetwork {
     const { allowHalfOpen = false } = server;
     const socket = new net.Socket({ allowHalfOpen }) as InternalSocket;
     const connection = this.#open(number, socket);
-    connection.setEnds(remote, local);
+    const isWithinHost =
+      remote.address === local.address && (server.address() as AddressInfo).address !== local.address;
+    if (isWithinHost) connection.setEnds({ ...remote, address: LOOPBACK }, { address: LOOPBACK, port });
+    else connection.setEnds(remote, local);
+    if (server.pauseOnConnect) socket.pause();
     Object.assign(socket, { server, _server: server });
     server._connections++;
     connection.run(() => server.emit('connection', socket));
@@ -267,8 +289,17 @@ function sendSimulatedDates(): void {
     _storeHeader(this: typeof prototype, firstLine: string, headers: unknown) {
       if (!this.sendDate) return storeHeader.call(this, firstLine, headers);
       this.sendDate = false;
-      const hasDate = /"date"/i.test(JSON.stringify(headers ?? {}));
+      const hasDate = headerNames(headers).some((name) => name.toLowerCase() === 'date');
       return storeHeader.call(this, hasDate ? firstLine : `${firstLine}Date: ${new Date().toUTCString()}\r\n`, headers);
     },
+  });
+}
+
+/** Headers are an object, a list of pairs, or a list in which names and values alternate. */
+function headerNames(headers: unknown): readonly string[] {
+  if (!Array.isArray(headers)) return Object.keys(headers ?? {});
+  return headers.flatMap((entry: unknown, i) => {
+    if (Array.isArray(headers[0])) return String((entry as readonly unknown[])[0]);
+    return i % 2 === 0 ? String(entry) : [];
   });
 }

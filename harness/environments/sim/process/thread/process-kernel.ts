@@ -2,7 +2,7 @@
  * The event loop of a simulated process. It waits for a turn, runs the handlers of its events, and answers when no
  * callback is left. Node.js itself runs microtasks and `process.nextTick` after each handler, as usual.
  */
-import { receiveMessageOnPort } from 'node:worker_threads';
+import { MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
 import { stopInCode } from '../../stop-in-code.ts';
 import { FINISHED, GIVEN, type ThreadData } from '../process-thread.ts';
@@ -24,6 +24,7 @@ type Handler = (...values: never[]) => void;
 const SOON = /^Immediate$|^Worker$|Req/;
 
 const realSetImmediate = globalThis.setImmediate;
+const { postMessage } = MessagePort.prototype;
 
 export class ProcessKernel implements Kernel {
   now: HostState = { wallMs: 0, monotonicNs: 0, isDiskFull: false };
@@ -31,6 +32,8 @@ export class ProcessKernel implements Kernel {
   currentClient = (): string => '';
   /** Things that keep the process alive: servers, sockets, and timers that were not unref'd. */
   references = 0;
+  /** The time of the monotonic clock at which the process started. */
+  startedNs = 0;
   /** When the milliseconds of the event loop begin. */
   tickOffsetNs = 0;
   /** How often the clocks were read in this turn. */
@@ -77,10 +80,6 @@ export class ProcessKernel implements Kernel {
   /** Runs the callback in the next turn, as `setImmediate` does. */
   setImmediate(callback: () => void): void {
     this.#immediates.push(callback);
-  }
-
-  clearImmediate(callback: () => void): void {
-    this.#immediates = this.#immediates.filter((one) => one !== callback);
   }
 
   /** Runs the callback in this turn, after those that wait already. Node.js closes its native objects at such a time. */
@@ -170,7 +169,7 @@ export class ProcessKernel implements Kernel {
   #answer({ effects, next, turns: run, request }: TurnResult): void {
     const { port, turns } = this.#data;
     const message: ResultMessage = [effects, next, run, request];
-    port.postMessage(message);
+    postMessage.call(port, message);
     Atomics.add(turns, FINISHED, 1);
     Atomics.notify(turns, FINISHED);
   }

@@ -18,8 +18,9 @@ export function installRandom(): (seed: number) => void {
     const bytes = ArrayBuffer.isView(target)
       ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
       : new Uint8Array(target);
-    const end = size === undefined ? bytes.length : offset + size;
-    for (let i = offset; i < end; i += 4) {
+    const unit = 'BYTES_PER_ELEMENT' in target ? Number(target.BYTES_PER_ELEMENT) : 1;
+    const end = size === undefined ? bytes.length : (offset + size) * unit;
+    for (let i = offset * unit; i < end; i += 4) {
       const number = next32();
       for (let byte = 0; byte < 4 && i + byte < end; byte++) bytes[i + byte] = number >>> (8 * byte);
     }
@@ -31,12 +32,7 @@ export function installRandom(): (seed: number) => void {
       throw new RangeError(`The value of "max" is out of range. It must be greater than ${low}. Received ${high}`);
     return low + Math.floor(float() * (high - low));
   };
-  const randomUUID = (): string => {
-    const bytes = bytesOf(16);
-    bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
-    bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-    return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
-  };
+  const randomUUID = (): string => uuidOf(bytesOf(16), 4);
   const randomBytes = (size: number, done?: Done<Buffer>): Buffer | undefined => {
     const bytes = bytesOf(size);
     if (done === undefined) return bytes;
@@ -62,8 +58,17 @@ export function installRandom(): (seed: number) => void {
     },
     randomUUID,
   });
+  if ('randomUUIDv7' in crypto) replace(crypto, { randomUUIDv7: () => uuidOf(bytesOf(16), 7) });
   replace(crypto.webcrypto, { getRandomValues: (target: ArrayBufferView) => fill(target), randomUUID });
   return (seed) => {
     generator = xoroshiro128plus(seed);
   };
+}
+
+/** See RFC 9562, sections 5.4 and 5.7. */
+function uuidOf(bytes: Buffer, version: 4 | 7): string {
+  if (version === 7) bytes.writeUIntBE(Date.now(), 0, 6);
+  bytes[6] = (bytes.readUInt8(6) & 0x0f) | (version << 4);
+  bytes[8] = (bytes.readUInt8(8) & 0x3f) | 0x80;
+  return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }

@@ -1,3 +1,9 @@
+/** Access to the parts of Node.js that a simulated process gets in another form. */
+import { createRequire } from 'node:module';
+
+/** Loads a module of `node:internal`. The threads of simulated processes may do that, because of `--expose-internals`. */
+export const internalModule = <T>(name: string): T => createRequire(import.meta.url)(`internal/${name}`) as T;
+
 /** Replaces properties of Node's own modules and globals, which the compiler believes to be constant. */
 export function replace(owner: object, replacements: { readonly [name: string]: unknown }): void {
   for (const [name, value] of Object.entries(replacements)) {

@@ -1,10 +1,9 @@
 /** The thread of a simulated service: runs its program as `node FILE` would. */
 
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { extname, isAbsolute, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parseEnv } from 'node:util';
 import type { StartOptions } from '../protocol.ts';
 import { boot } from './boot.ts';
 
@@ -19,8 +18,10 @@ function preloadPath(preload: string, program: string): string {
 
 boot(async ({ program = '', parameters, preloads, environmentFiles }: StartOptions) => {
   process.argv = [process.argv[0] ?? 'node', program, ...parameters];
-  // As in Node.js, variables that are set already win over those in the files.
-  for (const file of environmentFiles) process.env = { ...parseEnv(readFileSync(file, 'utf8')), ...process.env };
+  // As in Node.js, the last file wins.
+  for (const { path, isOptional } of environmentFiles.toReversed()) {
+    if (!isOptional || existsSync(path)) process.loadEnvFile(path);
+  }
   for (const preload of preloads) await import(pathToFileURL(preloadPath(preload, program)).href);
   if (TYPESCRIPT.includes(extname(program))) {
     // Node.js 20 does not run TypeScript, and a run must be the same in every version.

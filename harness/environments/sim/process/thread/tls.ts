@@ -5,7 +5,7 @@
 import net, { type Socket } from 'node:net';
 import { constants } from 'node:os';
 import tls, { type ConnectionOptions } from 'node:tls';
-import { replace } from './replace.ts';
+import { internalModule, replace } from './replace.ts';
 
 interface InternalTlsSocket extends tls.TLSSocket {
   connecting: boolean;
@@ -44,10 +44,10 @@ export function runTlsOverSockets(): void {
  * streams throws an error, which would end the process.
  */
 function refuseWritesAfterEnd(): void {
-  const wrap = process.getBuiltinModule?.('_stream_wrap') as unknown as { readonly prototype: StreamWrap };
-  const { doWrite, doShutdown } = wrap.prototype;
+  const { prototype } = internalModule<{ readonly prototype: StreamWrap }>('js_stream_socket');
+  const { doWrite, doShutdown } = prototype;
   const ended = new WeakSet<StreamWrap>();
-  replace(wrap.prototype, {
+  replace(prototype, {
     doWrite(this: StreamWrap, request: object, buffers: readonly Uint8Array[]) {
       return ended.has(this) ? -constants.errno.EPIPE : doWrite.call(this, request, buffers);
     },

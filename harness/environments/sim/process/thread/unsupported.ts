@@ -4,6 +4,7 @@
  */
 import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
+import dns from 'node:dns';
 import os from 'node:os';
 import workerThreads from 'node:worker_threads';
 import type { Kernel } from './kernel.ts';
@@ -33,9 +34,21 @@ export function refuseUnsupported(kernel: Kernel): void {
   refuse(childProcess, 'child_process', processes);
   refuse(cluster, 'cluster', ['fork']);
   refuse(workerThreads, 'worker_threads', ['Worker']);
-  // Exists since Node.js 22. It writes real files.
-  const sqlite = process.getBuiltinModule?.('node:sqlite');
-  if (sqlite !== undefined) refuse(sqlite, 'sqlite', ['DatabaseSync', 'backup']);
+  refuse(process, 'process', ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups', 'execve']);
+  for (const owner of [dns, dns.promises]) refuse(owner, 'dns', ['lookupService']);
+  // These use real files. Not every version of Node.js has them.
+  const native = { sqlite: ['DatabaseSync', 'backup'], ffi: ['DynamicLibrary', 'dlopen'], wasi: ['WASI'] };
+  for (const [name, functions] of Object.entries(native))
+    refuse(process.getBuiltinModule(`node:${name}`) ?? {}, name, functions);
+  // A channel connects all threads, which here are the processes of all nodes.
+  const { BroadcastChannel: Channel, threadId } = workerThreads;
+  class BroadcastChannel extends Channel {
+    constructor(name: string) {
+      super(`${threadId}/${name}`);
+      Object.defineProperty(this, 'name', { value: name });
+    }
+  }
+  for (const owner of [globalThis, workerThreads]) replace(owner, { BroadcastChannel });
   // A service is not in a worker thread on a real machine.
   replace(workerThreads, { isMainThread: true, parentPort: null, workerData: null, threadId: 0 });
   refuseAddons(kernel);

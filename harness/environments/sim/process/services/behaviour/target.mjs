@@ -1,11 +1,11 @@
-/** One node that runs datagrams.mjs, whose file is stored with the run. */
+/** One node that runs main.mjs, whose file is stored with the run. */
 import { defineTarget } from 'consistency-harness';
 
 export default defineTarget({
-  name: 'datagrams',
+  name: 'behaviour',
   nodes: [1, 1],
   ports: 8080,
-  local: { command: 'node {{folder}}/datagrams.mjs' },
+  local: { command: 'node {{folder}}/main.mjs' },
   logs: ['seen.json'],
   operations: {
     read: { request: 'GET /kv/{{key}}', absent: 404 },

@@ -1,9 +1,5 @@
-/**
- * Replaces the clocks and timers of the thread by those of the simulated host. Time does not pass during a turn, except
- * for code that waits for it in a loop.
- */
+/** Replaces the timers of the thread by those of the simulated host. */
 import { AsyncResource } from 'node:async_hooks';
-import perfHooks from 'node:perf_hooks';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -11,63 +7,11 @@ import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 import { type QueuedTimer, TimerQueue } from './timer-queue.ts';
 
-/** A turn that reads the clocks more often than this waits for time to pass. It gets 1 ms for each further 1000 reads. */
-const MAX_CLOCK_READS = 10_000;
-const READS_PER_MS = 1_000;
 const MAX_DELAY_MS = 2 ** 31 - 1;
-
-export function installTime(kernel: ProcessKernel): void {
-  const read = () => {
-    if (++kernel.clockReads > MAX_CLOCK_READS && kernel.clockReads % READS_PER_MS === 0) kernel.block(['sleep', 1]);
-    return kernel.now;
-  };
-  const wallMs = (): number => read().wallMs;
-  installDate(wallMs);
-  installMonotonicClock(() => read().monotonicNs, wallMs);
-  installTimers(kernel);
-}
-
-function installDate(wallMs: () => number): void {
-  const RealDate = Date;
-  const SimulatedDate: DateConstructor = new Proxy(RealDate, {
-    construct: (target, parameters, newTarget) =>
-      Reflect.construct(
-        target,
-        parameters.length === 0 ? [wallMs()] : parameters,
-        newTarget === SimulatedDate ? target : newTarget,
-      ),
-    apply: () => new RealDate(wallMs()).toString(),
-    get: (target, name) => (name === 'now' ? wallMs : Reflect.get(target, name)),
-  });
-  RealDate.prototype.constructor = SimulatedDate;
-  globalThis.Date = SimulatedDate;
-}
-
-function installMonotonicClock(monotonicNs: () => number, wallMs: () => number): void {
-  // The clock begins when the process starts. The first turn sets it, because threads are started ahead of their use.
-  let startNs: number | undefined;
-  const elapsedMs = (): number => {
-    const now = monotonicNs();
-    startNs ??= now;
-    return (now - startNs) / 1e6;
-  };
-  const hrtime = (since?: readonly [number, number]): [number, number] => {
-    const ns = monotonicNs() - (since === undefined ? 0 : since[0] * 1e9 + since[1]);
-    return [Math.floor(ns / 1e9), ns % 1e9];
-  };
-  replace(performance, { now: elapsedMs });
-  Object.defineProperty(performance, 'timeOrigin', { get: () => wallMs() - elapsedMs(), configurable: true });
-  replace(process, {
-    hrtime: Object.assign(hrtime, { bigint: () => BigInt(monotonicNs()) }),
-    uptime: () => elapsedMs() / 1000,
-  });
-  const idle = () => ({ idle: 0, active: 0, utilization: 0 });
-  replace(perfHooks.performance, { eventLoopUtilization: idle });
-}
 
 type Callback = (...parameters: unknown[]) => void;
 
-function installTimers(kernel: ProcessKernel): void {
+export function installTimers(kernel: ProcessKernel): void {
   const queueOf = timerQueues(kernel);
   /** The timers whose numbers the program has asked for. */
   const numbered = new Map<number, Timeout>();
@@ -86,10 +30,7 @@ function installTimers(kernel: ProcessKernel): void {
 
     constructor(callback: Callback, ms: unknown, parameters: readonly unknown[], repeats: boolean) {
       super('Timeout');
-      if (typeof callback !== 'function') {
-        const error = new TypeError('The "callback" argument must be of type function.');
-        throw Object.assign(error, { code: 'ERR_INVALID_ARG_TYPE' });
-      }
+      requireCallback(callback);
       const delay = Number(ms);
       this._idleTimeout = delay >= 1 && delay <= MAX_DELAY_MS ? Math.trunc(delay) : 1;
       this._onTimeout = callback;
@@ -171,33 +112,34 @@ function installTimers(kernel: ProcessKernel): void {
 
   class Immediate extends AsyncResource {
     #callback: (() => void) | undefined;
+    #isReferenced = true;
 
     constructor(callback: Callback, parameters: readonly unknown[]) {
       super('Immediate');
-      this.#callback = () => {
-        this.#callback = undefined;
-        this.runInAsyncScope(callback, undefined, ...parameters);
-      };
+      requireCallback(callback);
+      this.#callback = () => this.runInAsyncScope(callback, this, ...parameters);
+      const run = () => this.#callback?.();
       // Versions of Node.js differ in how often `fetch` waits for the next turn, so its turns take no virtual time.
-      if (callerOf(setImmediate) === FETCH) kernel.afterCallbacks(() => this.#callback?.());
-      else kernel.setImmediate(this.#callback);
+      if (callerOf(setImmediate) === FETCH) kernel.afterCallbacks(run);
+      else kernel.setImmediate(run);
     }
 
     clear(): void {
-      if (this.#callback !== undefined) kernel.clearImmediate(this.#callback);
       this.#callback = undefined;
     }
 
     ref(): this {
+      this.#isReferenced = true;
       return this;
     }
 
     unref(): this {
+      this.#isReferenced = false;
       return this;
     }
 
     hasRef(): boolean {
-      return true;
+      return this.#isReferenced;
     }
   }
   const setImmediate = (callback: Callback, ...parameters: unknown[]) => new Immediate(callback, parameters);
@@ -235,6 +177,12 @@ function installTimers(kernel: ProcessKernel): void {
       return controller.signal;
     },
   });
+}
+
+function requireCallback(callback: unknown): void {
+  if (typeof callback === 'function') return;
+  const error = new TypeError('The "callback" argument must be of type function.');
+  throw Object.assign(error, { code: 'ERR_INVALID_ARG_TYPE' });
 }
 
 /** Returns a function that finds the timers of a client. A service has one queue, for the empty name. */

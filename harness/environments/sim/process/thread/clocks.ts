@@ -1,0 +1,115 @@
+/**
+ * Replaces the clocks of the thread by those of the simulated host. Time does not pass during a turn, except for code
+ * that waits for it.
+ */
+import type { MarkOptions, MeasureOptions } from 'node:perf_hooks';
+import type { ProcessKernel } from './process-kernel.ts';
+import { replace } from './replace.ts';
+
+/** A turn that reads the clocks more often than this waits for time to pass. It gets 1 ms for each further 1000 reads. */
+const MAX_CLOCK_READS = 10_000;
+const READS_PER_MS = 1_000;
+
+export function installClocks(kernel: ProcessKernel): void {
+  const read = () => {
+    if (++kernel.clockReads > MAX_CLOCK_READS && kernel.clockReads % READS_PER_MS === 0) kernel.block(['sleep', 1]);
+    return kernel.now;
+  };
+  const wallMs = (): number => read().wallMs;
+  const elapsedMs = (): number => (read().monotonicNs - kernel.startedNs) / 1e6;
+  replaceDate(wallMs);
+  replaceIntl(wallMs);
+  replaceTemporal(wallMs);
+  replacePerformance(elapsedMs, wallMs);
+  replace(process, { hrtime: hrtimeOf(() => read().monotonicNs), uptime: () => elapsedMs() / 1000 });
+  replaceBlockingSleep(kernel);
+}
+
+function replaceDate(wallMs: () => number): void {
+  const RealDate = Date;
+  const SimulatedDate: DateConstructor = new Proxy(RealDate, {
+    construct: (target, parameters, newTarget) =>
+      Reflect.construct(
+        target,
+        parameters.length === 0 ? [wallMs()] : parameters,
+        newTarget === SimulatedDate ? target : newTarget,
+      ),
+    apply: () => new RealDate(wallMs()).toString(),
+  });
+  RealDate.now = wallMs;
+  RealDate.prototype.constructor = SimulatedDate;
+  globalThis.Date = SimulatedDate;
+}
+
+/** Without a date, these functions format the present time. */
+function replaceIntl(wallMs: () => number): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const { formatToParts } = prototype;
+  const formatOf = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
+  Object.defineProperty(prototype, 'format', {
+    get(this: Intl.DateTimeFormat) {
+      const format = formatOf?.call(this) as Intl.DateTimeFormat['format'];
+      return (date = wallMs()) => format(date);
+    },
+  });
+  prototype.formatToParts = function (date = wallMs()) {
+    return formatToParts.call(this, date);
+  };
+}
+
+/** The parts of `Temporal` that tell the time. It exists since Node.js 26. */
+interface TemporalNamespace {
+  readonly Now: { timeZoneId(): string };
+  readonly Instant: { fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: string): ZonedDateTime } };
+}
+type ZonedDateTime = Record<'toPlainDateTime' | 'toPlainDate' | 'toPlainTime', () => object>;
+
+function replaceTemporal(wallMs: () => number): void {
+  const { Temporal } = globalThis as { readonly Temporal?: TemporalNamespace };
+  if (Temporal === undefined) return;
+  const instant = () => Temporal.Instant.fromEpochMilliseconds(wallMs());
+  const inZone = (zone = Temporal.Now.timeZoneId()) => instant().toZonedDateTimeISO(zone);
+  replace(Temporal.Now, {
+    instant,
+    zonedDateTimeISO: inZone,
+    plainDateTimeISO: (zone?: string) => inZone(zone).toPlainDateTime(),
+    plainDateISO: (zone?: string) => inZone(zone).toPlainDate(),
+    plainTimeISO: (zone?: string) => inZone(zone).toPlainTime(),
+  });
+}
+
+function replacePerformance(elapsedMs: () => number, wallMs: () => number): void {
+  const mark = performance.mark.bind(performance);
+  const measure = performance.measure.bind(performance);
+  Object.defineProperty(performance, 'timeOrigin', { get: () => wallMs() - elapsedMs(), configurable: true });
+  replace(performance, {
+    now: elapsedMs,
+    mark: (name: string, options?: MarkOptions) => mark(name, { startTime: elapsedMs(), ...options }),
+    measure(name: string, from?: string | MeasureOptions, to?: string) {
+      const options = typeof from === 'string' ? { start: from } : { ...from };
+      return measure(name, options.duration === undefined ? { end: to ?? elapsedMs(), ...options } : options);
+    },
+    eventLoopUtilization: () => ({ idle: 0, active: 0, utilization: 0 }),
+  });
+}
+
+function hrtimeOf(monotonicNs: () => number): NodeJS.HRTime {
+  const hrtime = (since?: readonly [number, number]): [number, number] => {
+    const ns = monotonicNs() - (since === undefined ? 0 : since[0] * 1e9 + since[1]);
+    return [Math.floor(ns / 1e9), ns % 1e9];
+  };
+  return Object.assign(hrtime, { bigint: () => BigInt(monotonicNs()) });
+}
+
+/** Programs sleep with `Atomics.wait`. They have no other thread that could wake them earlier. */
+function replaceBlockingSleep(kernel: ProcessKernel): void {
+  const { wait } = Atomics;
+  replace(Atomics, {
+    wait(array: Int32Array, index: number, value: number, ms = Number.POSITIVE_INFINITY) {
+      if (!Number.isFinite(ms)) return wait(array, index, value);
+      const outcome = wait(array, index, value, 0);
+      if (outcome === 'timed-out') kernel.block(['sleep', ms]);
+      return outcome;
+    },
+  });
+}

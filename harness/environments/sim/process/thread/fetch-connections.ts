@@ -1,0 +1,23 @@
+/** The connections of `fetch`. Node.js keeps them in a global dispatcher, which it creates when it loads `fetch`. */
+
+export interface Dispatcher {
+  dispatch(options: object, handler: object): boolean;
+}
+
+/** Node.js 26 uses the first of these properties, and older versions use the second. */
+const PROPERTIES = [2, 1].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+
+/** Undefined if `fetch` was not loaded. */
+export function globalDispatcher(): Dispatcher | undefined {
+  return PROPERTIES.map((name) => Reflect.get(globalThis, name) as Dispatcher | undefined).find(Boolean);
+}
+
+export function setGlobalDispatcher(dispatcher: Dispatcher): void {
+  const before = globalDispatcher();
+  for (const name of PROPERTIES) {
+    const old = Reflect.get(globalThis, name) as Dispatcher | undefined;
+    if (old === undefined) continue;
+    // In Node.js 26, the second property has an adapter for older versions of the package undici.
+    Reflect.set(globalThis, name, old === before ? dispatcher : Reflect.construct(old.constructor, [dispatcher]));
+  }
+}
