@@ -18,6 +18,7 @@ const BUNDLED = new Set([
   'edn-data',
   'execa',
   'fastest-levenshtein',
+  'http-parser-js',
   'lossless-json',
   'memfs',
   'msgpackr',

@@ -8,41 +8,18 @@ import http from 'node:http';
 import https from 'node:https';
 import { parseJson } from '../harness/core/input.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
-import { DidNotHappen } from './target.ts';
+import { DidNotHappen, type ExchangeAnswer, type ExchangeRequest } from './target.ts';
 
-export interface ExchangeRequest {
-  readonly url: string;
-  /** The default is `GET`. */
-  readonly method?: string;
-  readonly headers?: { readonly [name: string]: string };
-  /** Text is sent unchanged, any other value as JSON. Undefined sends no body. */
-  readonly body?: unknown;
-  readonly timeoutMs: number;
-}
-
-export interface ExchangeAnswer {
-  readonly status: number;
-  readonly text: string;
-  /** The parsed JSON, or undefined if the text is not JSON. */
-  readonly body: Json | undefined;
-}
+export type { ExchangeAnswer, ExchangeRequest };
 
 /** Rejects with `DidNotHappen` if the request was never sent, and with another error if the outcome is unknown. */
 export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
-  const { url, method = 'GET', headers, body, timeoutMs: requestedMs } = request;
+  const { url, method = 'GET', timeoutMs: requestedMs } = request;
   const timeoutMs = Math.max(1, Math.ceil(requestedMs));
-  const isJson = body !== undefined && typeof body !== 'string';
-  const text = isJson ? stringifyJson(body) : body;
+  const { headers, text } = contentOf(request);
   return new Promise((resolve, reject) => {
     const { request: send } = url.startsWith('https:') ? https : http;
-    const sent = send(url, {
-      method,
-      headers: {
-        ...(isJson ? { 'content-type': 'application/json' } : {}),
-        ...(text === undefined ? {} : { 'content-length': Buffer.byteLength(text) }),
-        ...headers,
-      },
-    });
+    const sent = send(url, { method, headers });
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
@@ -60,12 +37,31 @@ export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
       response.on('error', fail);
       response.on('end', () => {
         clearTimeout(timer);
-        const answer = Buffer.concat(chunks).toString();
-        resolve({ status: response.statusCode ?? 0, text: answer, body: parsedJson(answer) });
+        resolve(answerOf(response.statusCode ?? 0, chunks));
       });
     });
     sent.end(text);
   });
+}
+
+/** The body of a request as text, and its headers, including those that describe the body. */
+export function contentOf({ headers, body }: ExchangeRequest) {
+  const isJson = body !== undefined && typeof body !== 'string';
+  const text = isJson ? stringifyJson(body) : body;
+  return {
+    text,
+    headers: {
+      ...(isJson ? { 'content-type': 'application/json' } : {}),
+      ...(text === undefined ? {} : { 'content-length': Buffer.byteLength(text) }),
+      ...headers,
+    },
+  };
+}
+
+export function answerOf(status: number, chunks: readonly Uint8Array[]): ExchangeAnswer {
+  const text = Buffer.concat(chunks).toString();
+  // Many answers are empty, and the error of the parser would cost more than all the rest.
+  return { status, text, body: text === '' ? undefined : parsedJson(text) };
 }
 
 /** Returns the nested value at this path, or undefined: `at(answer, 'kvs', 0, 'value')`. */

@@ -341,6 +341,29 @@ export interface Service extends NodeStart {
   status?(inquiry: Inquiry, node: NodeId): Promise<NodeStatus | undefined>;
   /** How the processes run in containers. Undefined if the service cannot run in containers. */
   readonly container?: ServiceContainer;
+  /** Opens a client whose requests the environment sends. Undefined if the client is code and not data. */
+  httpClient?(opening: HttpOpening): AnyClient;
+}
+
+interface HttpOpening extends Pick<Opening, 'node' | 'timeoutMs'>, Pick<Addresses, 'route'> {
+  send(request: ExchangeRequest): Promise<ExchangeAnswer>;
+}
+
+export interface ExchangeRequest {
+  readonly url: string;
+  /** The default is `GET`. */
+  readonly method?: string;
+  readonly headers?: { readonly [name: string]: string };
+  /** Text is sent unchanged, any other value as JSON. Undefined sends no body. */
+  readonly body?: unknown;
+  readonly timeoutMs: number;
+}
+
+export interface ExchangeAnswer {
+  readonly status: number;
+  readonly text: string;
+  /** The parsed JSON, or undefined if the text is not JSON. */
+  readonly body: Json | undefined;
 }
 
 /**

@@ -15,7 +15,7 @@ import type {
 } from '../../targets/definition.ts';
 import { type ExchangeAnswer, exchange } from '../../targets/exchange.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { type Client, type ClientOptions, DidNotHappen, type Endpoints, hostAndPort } from '../../targets/target.ts';
+import { type Addresses, type Client, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
 import { exactNumber } from '../core/input.ts';
 import type { Json } from '../core/json.ts';
 import { fill, type OperationValue, operationValues, portNamed, singlePlaceholder } from './placeholders.ts';
@@ -38,14 +38,16 @@ type Values = { readonly [name: string]: OperationValue };
 interface HttpClientOptions extends Pick<ClientOptions, 'timeoutMs'> {
   readonly definition: Deployment;
   readonly operations: Operations;
+  /** Replaces the network of the machine. */
+  readonly send?: typeof exchange;
 }
 
 export class HttpClient implements Client<RegisterOps> {
-  readonly #endpoints: Endpoints;
+  readonly #endpoints: Pick<Addresses, 'route'>;
   readonly answeredBy: NodeId;
   readonly #options: HttpClientOptions;
 
-  constructor(endpoints: Endpoints, node: NodeId, options: HttpClientOptions) {
+  constructor(endpoints: Pick<Addresses, 'route'>, node: NodeId, options: HttpClientOptions) {
     this.#endpoints = endpoints;
     this.answeredBy = node;
     this.#options = options;
@@ -69,7 +71,7 @@ export class HttpClient implements Client<RegisterOps> {
     }
   }
 
-  /** Nothing to close: `fetch` keeps connections for later requests. */
+  /** Nothing to close: `node:http` keeps connections for later requests. */
   close(): void {}
 
   async #read(request: ReadRequest, values: Values): Promise<RegisterValue> {
@@ -104,11 +106,11 @@ export class HttpClient implements Client<RegisterOps> {
   }
 
   #send({ request, headers = {}, body, port }: HttpRequest, values: Values): Promise<ExchangeAnswer> {
-    const { definition, timeoutMs } = this.#options;
+    const { definition, timeoutMs, send = exchange } = this.#options;
     const [method = '', path = ''] = request.split(' ');
     const endpoint = this.#endpoints.route('client', this.answeredBy, portNamed(definition, port));
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
-    return exchange({
+    return send({
       url: `http://${hostAndPort(endpoint)}${fill(path, (name) => encodeURIComponent(textOf(values[name])))}`,
       method,
       headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)])),

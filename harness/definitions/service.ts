@@ -28,6 +28,7 @@ import type {
 import { StartFailure } from '../core/errors.ts';
 import { canExecute } from '../environments/executables.ts';
 import { clusterContext, nodeContext } from './contexts.ts';
+import { HttpClient } from './http-client.ts';
 import { nodeCommandOf } from './node-command.ts';
 import { FOLDER, fill, NodePlaceholders, placeholdersIn, portNamed, portsOf, wordsOf } from './placeholders.ts';
 import { connectionProblem, httpAnswer, httpProblem, tcpAnswer, valueAt } from './questions.ts';
@@ -45,7 +46,7 @@ interface ServiceOptions {
 }
 
 export function serviceOf(definition: AnyDefinition, options: ServiceOptions): Service {
-  const { docker, status, setup, upgrade, logs, operator } = definition;
+  const { docker, status, setup, upgrade, logs, operator, operations } = definition;
   const other = upgrade && upgraded(definition, upgrade);
   const joining = operator?.joining && joined(definition, operator.joining);
   return {
@@ -59,6 +60,9 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     founders: (nodes) => operator?.founders?.({ nodes, settings: options.settings }) ?? nodes,
     ...(docker && { container: containerOf(definition, options, { docker, other, joining }) }),
     ...(logs && { logs }),
+    ...(operations && {
+      httpClient: ({ node, route, ...rest }) => new HttpClient({ route }, node, { ...rest, definition, operations }),
+    }),
     ...readiness(definition, options),
     ...(setup && { setup: (inquiry) => setUp(definition, options, inquiry) }),
     ...(status !== undefined && { status: statusOf(definition, options, status) }),

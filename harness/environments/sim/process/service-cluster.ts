@@ -15,6 +15,7 @@ import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
 import { SimulatedClients } from './clients.ts';
 import { HostFiles } from './file-system.ts';
+import { HttpSession } from './http-session.ts';
 import { NetworkCard } from './network-card.ts';
 import { type ProcessThread, threadsForRun } from './process-thread.ts';
 import type { FileImage } from './protocol.ts';
@@ -99,8 +100,16 @@ export class ServiceCluster extends SimCluster {
   }
 
   openClient(name: NodeId, opening: ClientOpening): AnyClient {
-    this.#systems.addresses.add(name);
-    return this.#clientThread.open(this.#systems.of(this.addClient(name, opening.node)), opening);
+    const { addresses } = this.#systems;
+    addresses.add(name);
+    const { node, timeoutMs } = opening;
+    const host = this.#systems.of(this.addClient(name, node));
+    const { program } = this.#request;
+    if (program.kind !== 'service' || program.httpClient === undefined) return this.#clientThread.open(host, opening);
+    const session = new HttpSession(host, node);
+    const route = (_from: string, to: NodeId, port: number) => ({ host: addresses.of(to), port });
+    const client = program.httpClient({ node, timeoutMs, route, send: (request) => session.exchange(request) });
+    return { invoke: (invocation) => client.invoke(invocation), close: () => session.close() };
   }
 
   watchErrors(listener: (error: ClientError) => void): () => void {

@@ -81,7 +81,8 @@ const MAX_FIRST_LINE = 200;
 export function segmentName(bytes: Uint8Array): string | undefined {
   const type = TYPES[bytes[0] ?? -1];
   if (type !== 'DATA') return type;
-  const start = String.fromCharCode(...bytes.subarray(HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE));
+  const segment = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const start = segment.toString('latin1', HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE);
   return REQUEST.exec(start)?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1] ?? type;
 }
 
@@ -283,8 +284,9 @@ class Connection implements TcpConnection {
     if (this.#isAbandoned) return;
     this.#isAbandoned = true;
     this.#onDrained = undefined;
+    if (!this.#isConnected) this.#forget();
     // Linux resets the connection if the process has not read everything that arrived.
-    if (this.#unreadBytes > 0) this.reset();
+    else if (this.#unreadBytes > 0) this.reset();
     else this.finish();
   }
 
