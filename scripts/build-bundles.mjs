@@ -57,7 +57,22 @@ async function buildThreads(root) {
   await write(root, bundleThreads(root));
 }
 
-const bundleThreads = (root) => [bundle(root, SERVICE, { codeSplitting: false }), bundle(root, CLIENTS, {})];
+/**
+ * Since Node.js 22, an `import` of node:http also loads `fetch` and HTTP/2. They would keep the real clocks and timers,
+ * because a thread replaces those later.
+ */
+const httpWithoutFetch = {
+  name: 'http-without-fetch',
+  transform: {
+    filter: { code: 'node:http' },
+    handler: (code) => ({
+      code: code.replace(/^import http from 'node:http';/m, "const http = process.getBuiltinModule('node:http');"),
+      map: null,
+    }),
+  },
+};
+
+const bundleThreads = (root) => [bundle(root, SERVICE, { codeSplitting: false, plugins: [httpWithoutFetch] }), bundle(root, CLIENTS, { plugins: [httpWithoutFetch] })];
 
 /** Returns the names of the files. */
 async function write(root, bundles) {
@@ -71,7 +86,7 @@ async function write(root, bundles) {
   return outputs.map(({ fileName }) => fileName);
 }
 
-async function bundle(root, input, options) {
+async function bundle(root, input, { plugins = [], ...options }) {
   const { rolldown } = await import('rolldown');
   const build = await rolldown({
     input,
@@ -79,7 +94,7 @@ async function bundle(root, input, options) {
     platform: 'node',
     checks: { ineffectiveDynamicImport: false },
     external: isExternal,
-    plugins: [originalAddresses(root)],
+    plugins: [originalAddresses(root), ...plugins],
   });
   try {
     const { output } = await build.generate({

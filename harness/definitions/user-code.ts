@@ -36,6 +36,9 @@ const calls = new AsyncLocalStorage<Call>();
 /** Files are never removed from this set, because their timers and sockets can outlive the run that opened them. */
 const loaded = new Set<UserCode>();
 
+/** Marks `process` itself, because the simulation restores this object when it uses a thread again. */
+const GUARDED = Symbol('guarded');
+
 export class UserCode {
   readonly #file: UserFile;
   readonly #listeners = new Set<(error: ClientError) => void>();
@@ -136,7 +139,7 @@ function packageOf(path: string): string | undefined {
 function callThatCaused(error: unknown): Call | undefined {
   const call = calls.getStore();
   if (call !== undefined) return call;
-  const code = [...loaded].find((one) => one.appearsIn(error));
+  const code = [...loaded].findLast((one) => one.appearsIn(error));
   return code && { code, name: 'open' };
 }
 
@@ -150,7 +153,8 @@ class ExitRefused extends Error {
  * report of the harness, would treat them as its own errors.
  */
 function guardProcess(): void {
-  if (loaded.size > 0) return;
+  if (GUARDED in process) return;
+  Object.defineProperty(process, GUARDED, { configurable: true });
   guardEvents();
   const exit = process.exit;
   process.exit = (code) => {

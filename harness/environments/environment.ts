@@ -64,6 +64,8 @@ export interface DeployRequest {
   readonly reached?: ((situation: string) => void) | undefined;
   /** Stops the run in the code of a node. Only the simulation does so. */
   readonly breakpoint?: Breakpoint | undefined;
+  /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
+  readonly onThreadReuse?: (() => void) | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */
   readonly overrides?: MessageOverrides | undefined;
 }

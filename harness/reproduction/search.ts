@@ -124,7 +124,12 @@ export class Search {
 
 /** Runs a reproduction. A run that the signal has ended says nothing, so it does not count as a failure. */
 export async function repeated(plan: ReproductionPlan, signal: AbortSignal | undefined): Promise<TestResult> {
-  const result = await runTest(plan, { store: null, judging: checkingOptions(plan), ...(signal && { signal }) });
+  const result = await runTest(plan, {
+    store: null,
+    isTrial: true,
+    judging: checkingOptions(plan),
+    ...(signal && { signal }),
+  });
   if (signal?.aborted !== true) return result;
   const { reproduction: _, ...interrupted } = result;
   return interrupted;

@@ -6,6 +6,7 @@
 
 import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
+import { isService } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { nodeNames, type ReproductionPlan, type TestPlan } from '../plan.ts';
 import { contactOf } from '../runner/contacts.ts';
@@ -44,7 +45,7 @@ import {
   sizeOf,
 } from './reproduction.ts';
 import { nemesisNameOf } from './script.ts';
-import { Search } from './search.ts';
+import { checkingOptions, Search } from './search.ts';
 
 interface ShrinkOptions {
   /** The cost limit, in events of the simulation. */
@@ -122,6 +123,7 @@ export async function shrink(
       onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),
   });
   if (search === undefined) return undefined;
+  const first = { best: search.best, result: search.result };
   // A large run may also fail for reasons other than the planted bug. If it fails even without the bug, accept only
   // candidates that pass without it.
   search.mustPassWithoutBug = !(await search.passesWithoutBug());
@@ -131,6 +133,7 @@ export async function shrink(
     if (partCount(search) >= before) break;
   }
   await runPasses(FINAL_PASSES, search);
+  if (isService(targetIn(plan)) && !(await failsInNewThreads(search.best))) search.restore(first);
   return {
     plan: finalPlan(search),
     before: sizeOf(complete.reproduction),
@@ -139,6 +142,12 @@ export async function shrink(
     cutShort: search.isFinished,
     passesWithoutBug: plan.bug === null ? undefined : await passesWithoutBug(search.best),
   };
+}
+
+/** The search has used the threads of a service many times. A replay has new ones. */
+async function failsInNewThreads(plan: ReproductionPlan): Promise<boolean> {
+  const { reproduction } = await runTest(plan, { store: null, judging: checkingOptions(plan) });
+  return reproduction?.failed === true;
 }
 
 /** Judges with all checkers, because a reproduction that fails without the bug is of no use. */

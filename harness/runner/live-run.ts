@@ -30,7 +30,7 @@ import { FailFast } from './judge.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import { NodeLogs } from './node-logs.ts';
 import { nodeAccess, openClient, programOrigin } from './open-client.ts';
-import type { DeploymentSteps, RunOptions, RunProgress } from './run-options.ts';
+import type { DeploymentSteps, LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import { withVisits } from './visits.ts';
 import { delayZones } from './zone-delays.ts';
@@ -74,7 +74,7 @@ export class LiveRun {
   /** An error outside of the phases, such as a full disk. The run heals and ends early, and then throws it. */
   #failure: { readonly error: unknown } | undefined;
 
-  static async deploy(test: Test, options: RunOptions, writer: RunWriter, steps: DeploymentSteps): Promise<LiveRun> {
+  static async deploy(test: Test, options: LiveOptions, writer: RunWriter, steps: DeploymentSteps): Promise<LiveRun> {
     const { plan, target, environment, nemeses } = test;
     const { bug, settings, fabric } = plan;
     const zones = zonesOf(plan, nodeNames(plan));
@@ -101,6 +101,7 @@ export class LiveRun {
       },
       observer: options.observer ?? writer.createObserver(nameOf),
       breakpoint: options.breakpoint,
+      onThreadReuse: options.onThreadReuse,
       overrides: overridesOf(plan, script?.messageOverrides),
       reached,
     });

@@ -2,7 +2,7 @@
 import type { LinearizableOptions } from '../../checkers/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
-import type { Breakpoint, ClusterObserver, RunStep } from '../environments/environment.ts';
+import type { Breakpoint, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
 
 export interface RunOptions {
   /** The folder of recorded runs; null stores nothing. */
@@ -17,6 +17,11 @@ export interface RunOptions {
   readonly observer?: ClusterObserver;
   /** Stops the run in the code of a node, until a debugger lets it go on. */
   readonly breakpoint?: Breakpoint;
+  /**
+   * The run is one of many in a search. If it fails in threads that were used before, it is not repeated in new ones:
+   * the caller confirms what it has found.
+   */
+  readonly isTrial?: boolean;
   /** Receives the whole history before it is judged. */
   onHistory?(history: readonly Op[]): void;
   /** Limits which checkers judge the run, and how much they may cost. */
@@ -27,6 +32,8 @@ export interface RunOptions {
   /** Called when a slow part of the deployment begins. */
   readonly onStep?: OnStep;
 }
+
+export type LiveOptions = RunOptions & Pick<DeployRequest, 'onThreadReuse'>;
 
 export interface RunProgress {
   readonly phase: 'running' | 'healing' | 'recovering' | 'checking';

@@ -14,7 +14,7 @@ import { judgeRun } from './judge.ts';
 import { LiveRun } from './live-run.ts';
 import { delegateRun } from './namespaced-run.ts';
 import type { TestResult } from './result.ts';
-import { DeploymentSteps, type RunOptions } from './run-options.ts';
+import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
 
 const warnByNode = (text: string): void => process.emitWarning(text);
@@ -25,10 +25,31 @@ const warnByNode = (text: string): void => process.emitWarning(text);
  */
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   const delegated = await delegateRun(plan, options);
-  return 'result' in delegated ? delegated.result : runInThisProcess(delegated.plan, options);
+  return 'result' in delegated ? delegated.result : runConfirmed(delegated.plan, options);
 }
 
-async function runInThisProcess(plan: TestPlan, options: RunOptions): Promise<TestResult> {
+/**
+ * A simulated service runs much faster in threads that it has used before, but a process might leave something in its
+ * thread that the cleaning misses. So only new threads decide that a run has failed, and only their runs are stored.
+ */
+async function runConfirmed(plan: TestPlan, options: RunOptions): Promise<TestResult> {
+  const { store, observer, breakpoint, isTrial = false } = options;
+  const mayReuse = isTrial || (store === null && observer === undefined && breakpoint === undefined);
+  if (!mayReuse) return runInThisProcess(plan, options);
+  let hasReused = false;
+  const onThreadReuse = (): void => {
+    hasReused = true;
+  };
+  try {
+    const result = await runInThisProcess(plan, { ...options, onThreadReuse });
+    if (result.valid === true || !hasReused || isTrial) return result;
+  } catch (error) {
+    if (!hasReused) throw error;
+  }
+  return runInThisProcess(plan, options);
+}
+
+async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<TestResult> {
   const startedAt = performance.now();
   if (options.target === undefined) await ensureLoaded(plan);
   const test = resolve(plan, options.target);
@@ -72,7 +93,7 @@ async function runInThisProcess(plan: TestPlan, options: RunOptions): Promise<Te
  * Runs all phases on a cluster. The cluster is garbage when this returns, so judging does not compete with it for
  * memory.
  */
-async function recordRun(test: Test, options: RunOptions, writer: RunWriter) {
+async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   const steps = new DeploymentSteps(options.onStep);
   const run = await LiveRun.deploy(test, options, writer, steps).catch((error: unknown) => {
     if (error instanceof StartFailure) throw writer.explainStartFailure(error);

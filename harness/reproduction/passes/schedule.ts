@@ -6,6 +6,7 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';
+import { messageNameOf } from '../../environments/sim/message-name.ts';
 import type { ReproductionPlan } from '../../plan.ts';
 import { runTest } from '../../runner/run.ts';
 import { targetIn } from '../../test.ts';
@@ -275,12 +276,13 @@ interface SentMessage {
 
 async function fatesIn(plan: ReproductionPlan): Promise<MessageEvent[]> {
   const program = targetIn(plan).run({ bug: plan.bug ?? undefined, settings: plan.settings });
+  const nameOf = messageNameOf(program);
   const sent: SentMessage[] = [];
   await runTest(plan, {
     store: null,
     observer: {
       sent(timeNs, number, from, to, bytes) {
-        const name = program.kind === 'program' ? program.messageName?.(bytes) : undefined;
+        const name = nameOf(bytes);
         sent[number] = { timeNs, from, to, name, arrivedNs: [], isLost: false };
       },
       delivered: (timeNs, number) => sent[number]?.arrivedNs.push(timeNs),

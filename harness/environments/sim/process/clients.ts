@@ -15,15 +15,15 @@ import {
 import { ClientMistake, StartFailure } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import type { ClientOpening, ProgramOrigin } from '../../environment.ts';
-import type { ProcessThread } from './process-thread.ts';
 import type { CallResult, ClientCall } from './protocol.ts';
 import type { HostAddresses } from './service.ts';
 import { type ProcessHost, SimulatedProcess } from './simulated-process.ts';
+import type { RunThreads } from './thread-pool.ts';
 
 interface ClientsOptions {
   readonly origin: ProgramOrigin;
   readonly nodes: readonly NodeId[];
-  readonly thread: ProcessThread;
+  readonly threads: RunThreads;
   readonly addresses: HostAddresses;
   /** The host of the thread itself, which no fault affects. */
   readonly host: ProcessHost;
@@ -45,12 +45,26 @@ export class SimulatedClients {
   readonly #listeners = new Set<(error: ClientError) => void>();
   #requests = 0;
 
-  constructor({ origin, nodes, thread, addresses, host: main, undecided }: ClientsOptions) {
+  constructor({ origin, nodes, threads, addresses, host: main, undecided }: ClientsOptions) {
     this.#main = main;
     const { host, runtime } = main.incarnation;
     this.#process = new SimulatedProcess(
-      thread,
       {
+        parameters: [],
+        preloads: [],
+        environmentFiles: [],
+        environment: {},
+        hostName: host.id,
+        hosts: addresses.all(),
+        processId: 1,
+        processIds: [1],
+        seed: runtime.random.int(2 ** 31),
+        files: main.files.image(),
+        directory: '/data',
+        target: { origin, nodes },
+      },
+      {
+        threads,
         hostOf: (client) => this.#hosts.get(client) ?? main,
         hostNamed: (name) => addresses.find(name),
         addressOf: (name) => addresses.of(name),
@@ -64,20 +78,7 @@ export class SimulatedClients {
       },
       runtime.random.fork('process'),
     );
-    this.#process.start({
-      parameters: [],
-      preloads: [],
-      environmentFiles: [],
-      environment: {},
-      hostName: host.id,
-      hosts: addresses.all(),
-      processId: 1,
-      processIds: [1],
-      seed: runtime.random.int(2 ** 31),
-      files: main.files.image(),
-      directory: '/data',
-      target: { origin, nodes },
-    });
+    this.#process.start();
   }
 
   /** Opens a client on its own host. */

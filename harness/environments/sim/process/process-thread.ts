@@ -1,11 +1,10 @@
 /**
  * The worker thread of a simulated process. It sleeps except during its turns. The simulation gets the result of a turn
  * at a fixed virtual time, and waits for it if necessary, so threads do not make the simulation less deterministic.
- * Threads are started ahead of their use, because a start takes longer than most short tests.
  */
 import { fileURLToPath } from 'node:url';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import type { ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
+import type { HostState, ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
 
 /** What a thread runs: the program of a service, or the clients of a target. */
 export type ThreadKind = 'service' | 'clients';
@@ -15,6 +14,8 @@ export interface ThreadData {
   /** Counts the turns that were given to the thread, and those that it has finished. */
   readonly turns: Int32Array;
   readonly port: MessagePort;
+  /** Whether the thread may be asked to run another process after its first one. */
+  readonly isReusable: boolean;
 }
 
 export const GIVEN = 0;
@@ -22,6 +23,9 @@ export const FINISHED = 1;
 
 /** Real time after which a turn counts as endless. */
 const TURN_TIMEOUT_MS = 20_000;
+
+/** A thread that needs longer to clean itself is replaced by a new one. */
+const RESET_TIMEOUT_MS = 5_000;
 
 /** V8 would let each thread collect 48 MB of garbage before it looks for more. This saves a fifth of the memory of a node. */
 const MAX_YOUNG_GENERATION_MB = 8;
@@ -38,13 +42,16 @@ export class ProcessThread {
   /** The number of turns that were given. */
   #given = 0;
   #isEnded = false;
+  /** `stuck`: the thread is in the middle of the code of its process, such as `fsyncSync` or `process.exit`. */
+  #state: 'idle' | 'working' | 'stuck' = 'idle';
+  #now: HostState | undefined;
   /** Infinite as soon as a debugger can stop the thread. */
   #timeoutMs = TURN_TIMEOUT_MS;
 
-  constructor(kind: ThreadKind) {
+  constructor(kind: ThreadKind, { isReusable }: Pick<ThreadData, 'isReusable'>) {
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
-    const workerData: ThreadData = { turns: this.#turns, port: port2 };
+    const workerData: ThreadData = { turns: this.#turns, port: port2, isReusable };
     this.#worker = new Worker(bundleOf(kind), {
       workerData,
       transferList: [port2],
@@ -66,6 +73,8 @@ export class ProcessThread {
     const { wallMs, monotonicNs, isDiskFull, clientLeadsNs } = now;
     const message: TurnMessage = [wallMs, monotonicNs, isDiskFull, clientLeadsNs, events, maxTurns, stop];
     this.#port.postMessage(message);
+    this.#state = 'working';
+    this.#now = now;
     this.#given++;
     Atomics.store(this.#turns, GIVEN, this.#given);
     Atomics.notify(this.#turns, GIVEN);
@@ -73,13 +82,33 @@ export class ProcessThread {
 
   /** Waits until the turn is finished. Throws EndlessTurn. */
   finish(): TurnResult {
+    const result = this.#resultWithin(this.#timeoutMs);
+    if (result === undefined) throw new EndlessTurn(`no end within ${TURN_TIMEOUT_MS / 1000} s`);
+    return result;
+  }
+
+  /** Lets the thread clean itself for another process. Returns false if it cannot. */
+  beginReset(): boolean {
+    if (this.#state === 'working') this.#resultWithin(RESET_TIMEOUT_MS);
+    if (this.#state !== 'idle' || this.#now === undefined) return false;
+    this.begin({ now: this.#now, events: [['reset']], maxTurns: 1 });
+    return true;
+  }
+
+  /** Returns whether the thread is clean. */
+  finishReset(): boolean {
+    return this.#resultWithin(RESET_TIMEOUT_MS)?.effects.some(([name]) => name === 'clean') === true;
+  }
+
+  #resultWithin(timeoutMs: number): TurnResult | undefined {
+    this.#state = 'stuck';
     for (let finished = this.#finished; finished !== this.#given; finished = this.#finished) {
-      const outcome = Atomics.wait(this.#turns, FINISHED, finished, this.#timeoutMs);
-      if (outcome === 'timed-out') throw new EndlessTurn(`no end within ${TURN_TIMEOUT_MS / 1000} s`);
+      if (Atomics.wait(this.#turns, FINISHED, finished, timeoutMs) === 'timed-out') return undefined;
     }
     const received = receiveMessageOnPort(this.#port) as { readonly message: ResultMessage } | undefined;
     if (received === undefined) throw new Error('a simulated process finished its turn without a result');
     const [effects, next, turns, request] = received.message;
+    if (next === 'events' || next === 'immediates') this.#state = 'idle';
     return { effects, next, turns, request };
   }
 
@@ -93,27 +122,6 @@ export class ProcessThread {
     this.#port.close();
     await this.#worker.terminate();
   }
-}
-
-/** Threads that were started for the next run. */
-const ready: { readonly [kind in ThreadKind]: ProcessThread[] } = { service: [], clients: [] };
-let runs = 0;
-
-/**
- * Returns the threads for a new run. If this process has had a run before, it probably has another one: then the threads
- * for that are started now, while this run needs only one processor.
- */
-export function threadsForRun(services: number): {
-  readonly services: ProcessThread[];
-  readonly clients: ProcessThread;
-} {
-  const take = (kind: ThreadKind): ProcessThread => ready[kind].pop() ?? new ProcessThread(kind);
-  const threads = { services: Array.from({ length: services }, () => take('service')), clients: take('clients') };
-  if (runs++ > 0) {
-    while (ready.service.length < services) ready.service.push(new ProcessThread('service'));
-    if (ready.clients.length === 0) ready.clients.push(new ProcessThread('clients'));
-  }
-  return threads;
 }
 
 /** The threads run a bundle, because they would load hundreds of modules otherwise. */

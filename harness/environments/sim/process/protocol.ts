@@ -27,6 +27,8 @@ export interface SocketAddress {
 /** An event that a process handles. `socket` and `request` are numbers that the thread has chosen. */
 export type ProcessEvent =
   | readonly ['start', StartOptions]
+  /** The process has ended. The thread cleans itself, and answers with the effect `clean` if it could. */
+  | readonly ['reset']
   /** Runs the callbacks of `setImmediate` that the turn before has left. */
   | readonly ['immediates']
   /** The time of the effect `alarm` has come. `client` is empty for a service. */
@@ -92,6 +94,7 @@ export type ProcessEffect =
     ]
   /** The process called a function that cannot be simulated, such as `child_process.spawn`. */
   | readonly ['unsupported', call: string]
+  | readonly ['clean']
   /** The process has ended by itself. `error` is the stack of the error that ended it. */
   | readonly ['exit', code: number, error?: string | undefined];
 
@@ -114,7 +117,7 @@ export interface Turn {
 export interface TurnResult {
   readonly effects: readonly ProcessEffect[];
   /** `immediates`: callbacks of `setImmediate` are left, which belong to the next turn. `blocked`: see `request`. */
-  readonly next: 'events' | 'immediates' | 'blocked';
+  readonly next: 'events' | 'immediates' | 'blocked' | 'nothing';
   /** The number of turns that the process has run. */
   readonly turns: number;
   readonly request?: BlockingRequest | undefined;

@@ -17,11 +17,11 @@ import { SimulatedClients } from './clients.ts';
 import { HostFiles } from './file-system.ts';
 import { HttpSession } from './http-session.ts';
 import { NetworkCard } from './network-card.ts';
-import { type ProcessThread, threadsForRun } from './process-thread.ts';
 import type { FileImage } from './protocol.ts';
 import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
 import type { ProcessHost } from './simulated-process.ts';
 import { TcpStack } from './tcp.ts';
+import { RunThreads } from './thread-pool.ts';
 import { isDatagram, UdpStack } from './udp.ts';
 
 const START_TIMEOUT_S = 30;
@@ -33,7 +33,7 @@ const OBSERVER = 'harness';
 interface ClusterParts {
   readonly systems: HostSystems;
   readonly service: SimulatedService;
-  readonly clientsThread: ProcessThread;
+  readonly threads: RunThreads;
   readonly undecided: string[];
 }
 
@@ -53,16 +53,16 @@ export class ServiceCluster extends SimCluster {
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
     const undecided: string[] = [];
     const systems = new HostSystems(nodes);
-    const threads = threadsForRun(nodes.length);
+    const threads = new RunThreads(request.onThreadReuse);
     const service = new SimulatedService({
       service: program,
       nodes,
-      threads: threads.services,
+      threads,
       addresses: systems.addresses,
       hostOf: (incarnation) => systems.of(incarnation),
       undecided: (reason) => undecided.push(reason),
     });
-    const cluster = new ServiceCluster(request, { systems, service, undecided, clientsThread: threads.clients });
+    const cluster = new ServiceCluster(request, { systems, service, undecided, threads });
     try {
       await cluster.drive(cluster.#waitUntilReady(program));
       return cluster;
@@ -72,7 +72,7 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  private constructor(request: DeployRequest, { systems, service, undecided, clientsThread }: ClusterParts) {
+  private constructor(request: DeployRequest, { systems, service, undecided, threads }: ClusterParts) {
     super(request, (incarnation) => service.start(incarnation));
     const { origin, nodes, program } = request;
     const hasVersions = program.kind === 'service' && program.upgraded !== undefined;
@@ -87,7 +87,7 @@ export class ServiceCluster extends SimCluster {
     this.#clientThread = new SimulatedClients({
       origin,
       nodes,
-      thread: clientsThread,
+      threads,
       addresses: systems.addresses,
       host: systems.of(this.addObserver(OBSERVER)),
       undecided: (reason) => undecided.push(reason),

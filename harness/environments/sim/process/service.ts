@@ -7,9 +7,9 @@ import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess }
 import { StartFailure } from '../../../core/errors.ts';
 import { nodeCommandOf } from '../../../definitions/node-command.ts';
 import type { HostedNode, Incarnation } from '../host.ts';
-import { ProcessThread } from './process-thread.ts';
 import type { StartOptions } from './protocol.ts';
 import { type ProcessEnvironment, type ProcessHost, SimulatedProcess } from './simulated-process.ts';
+import type { RunThreads } from './thread-pool.ts';
 
 /** The working directory of every node. Each node has its own, because each has its own disk. */
 export const DIRECTORY = '/data';
@@ -17,8 +17,7 @@ export const DIRECTORY = '/data';
 export interface ServiceOptions {
   readonly service: Service;
   readonly nodes: readonly NodeId[];
-  /** Threads for the first processes of the nodes. */
-  readonly threads: ProcessThread[];
+  readonly threads: RunThreads;
   readonly addresses: HostAddresses;
   /** Gives a host its operating system. */
   hostOf(incarnation: Incarnation): ProcessHost;
@@ -108,9 +107,13 @@ export class SimulatedService {
       const signal = (processId: number, name: string): void =>
         incarnation.handleAfter(0, () => running.get(processId)?.deliver(['signal', name]));
       for (const [processId, process] of numbered) {
-        const started = this.#createProcess(incarnation, process, { signal, exited: exited(process.name) });
+        const started = new SimulatedProcess(
+          { ...this.#startOptions(incarnation, process), processId, processIds },
+          { ...this.#environmentOf(incarnation), signal, exited: exited(process.name) },
+          incarnation.runtime.random.fork(process.name),
+        );
         running.set(processId, started);
-        started.start({ ...this.#startOptions(incarnation, process), processId, processIds });
+        started.start();
       }
     };
     const runAll = (): void =>
@@ -158,23 +161,16 @@ export class SimulatedService {
     }
   }
 
-  #createProcess(
-    incarnation: Incarnation,
-    process: ServiceProcess,
-    events: Pick<ProcessEnvironment, 'exited' | 'signal'>,
-  ): SimulatedProcess {
-    const { addresses, undecided, hostOf } = this.#options;
-    const { host, runtime } = incarnation;
+  #environmentOf(incarnation: Incarnation): Omit<ProcessEnvironment, 'exited'> {
+    const { addresses, undecided, hostOf, threads } = this.#options;
     const system = hostOf(incarnation);
-    const environment: ProcessEnvironment = {
+    return {
+      threads,
       hostOf: () => system,
       hostNamed: (name) => addresses.find(name),
       addressOf: (name) => addresses.of(name),
-      undecided: (reason) => undecided(`${host.id} ${reason}`),
-      ...events,
+      undecided: (reason) => undecided(`${incarnation.host.id} ${reason}`),
     };
-    const thread = this.#options.threads.pop() ?? new ProcessThread('service');
-    return new SimulatedProcess(thread, environment, runtime.random.fork(process.name));
   }
 
   #startOptions(incarnation: Incarnation, process: ServiceProcess): Omit<StartOptions, 'processId' | 'processIds'> {
@@ -195,9 +191,9 @@ export class SimulatedService {
     };
   }
 
-  /** Waits until all threads have ended. */
+  /** Waits until all processes have ended. */
   async stop(): Promise<void> {
-    await Promise.all([...this.#ending, ...this.#options.threads.map((thread) => thread.end())]);
+    await Promise.all(this.#ending);
   }
 }
 

@@ -21,6 +21,7 @@ import type {
   TurnResult,
 } from './protocol.ts';
 import type { ConnectionListener, TcpConnection, TcpStack } from './tcp.ts';
+import type { RunThreads } from './thread-pool.ts';
 import type { UdpStack } from './udp.ts';
 
 /** The time that a turn takes on the simulated processor. It lets events arrive between two turns. */
@@ -42,6 +43,7 @@ export interface ProcessHost {
 
 /** What a process needs from the cluster. */
 export interface ProcessEnvironment {
+  readonly threads: RunThreads;
   /** The host on which a client runs. A service has one host, whose name is empty here. */
   hostOf(client: string): ProcessHost;
   /** Finds a host by its name or address. Undefined if there is none. */
@@ -63,6 +65,8 @@ export class SimulatedProcess implements FileObserver {
   /** Where the process stops in its next turn, under a debugger. */
   stop: Stop | undefined;
   readonly #thread: ProcessThread;
+  readonly #options: StartOptions;
+  #ending: Promise<void> | undefined;
   readonly #environment: ProcessEnvironment;
   readonly #random: Random;
   readonly #connections = new Map<number, TcpConnection>();
@@ -88,17 +92,18 @@ export class SimulatedProcess implements FileObserver {
   /** `busy`: a turn is in progress, or its time has not passed. `blocked`: the process waits for the answer to a request. */
   #state: 'idle' | 'busy' | 'blocked' | 'ended' = 'idle';
 
-  constructor(thread: ProcessThread, environment: ProcessEnvironment, random: Random) {
-    this.#thread = thread;
+  constructor(options: StartOptions, environment: ProcessEnvironment, random: Random) {
+    this.#options = options;
+    this.#thread = environment.threads.take(options);
     this.#environment = environment;
     this.#random = random;
     this.#datagrams = new ProcessDatagrams(environment, (incarnation, event) => this.#deliverTo(incarnation, event));
   }
 
-  start(options: StartOptions): void {
+  start(): void {
     this.#stopObserving = this.#host.files.observe(this);
-    this.#sharesFiles = options.processIds.length > 1;
-    this.deliver(['start', options]);
+    this.#sharesFiles = this.#options.processIds.length > 1;
+    this.deliver(['start', this.#options]);
   }
 
   /** Lets the process handle the event, now or in a later turn. Must be called as an event of its incarnation. */
@@ -122,7 +127,8 @@ export class SimulatedProcess implements FileObserver {
   /** Ends the process. The operating system closes its connections. */
   async end(): Promise<void> {
     this.#stop();
-    await this.#thread.end();
+    this.#ending ??= this.#environment.threads.release(this.#thread);
+    await this.#ending;
   }
 
   #stop(): void {
@@ -212,6 +218,7 @@ export class SimulatedProcess implements FileObserver {
       return;
     }
     const goOn = (): void => {
+      if (this.#isEnded) return;
       this.#state = 'idle';
       if (next === 'immediates') this.#waiting.push(['immediates']);
       if (this.#waiting.length > 0) this.#runTurn();

@@ -10,12 +10,14 @@ import { NS_PER_MS } from '../../../../core/time.ts';
 import type { ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
 import { installClocks } from './clocks.ts';
+import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
 import { installNativeWork } from './native-work.ts';
 import { SimulatedNetwork } from './network.ts';
 import { ProcessKernel } from './process-kernel.ts';
 import { installRandom } from './random.ts';
 import { replace } from './replace.ts';
+import { prepareReuse } from './reuse.ts';
 import { simulateSignals } from './signals.ts';
 import { installTimers } from './timers.ts';
 import { hideMachine, refuseUnsupported } from './unsupported.ts';
@@ -23,33 +25,50 @@ import { hideMachine, refuseUnsupported } from './unsupported.ts';
 /** Returns the kernel. `start` is called with the options of the process, when its host is ready. */
 export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
   const kernel = new ProcessKernel(workerData as ThreadData);
+  try {
+    install(kernel, start);
+  } catch (error) {
+    // Otherwise the simulation would wait for this thread until its time limit.
+    const advice = `the simulation does not work with Node.js ${process.versions.node}: choose --env local`;
+    kernel.on('start', () => kernel.exit(1, `${advice} (${String(error)})`));
+  }
+  return kernel;
+}
+
+function install(kernel: ProcessKernel, start: (options: StartOptions) => unknown): void {
+  const { isReusable } = workerData as ThreadData;
   const real = { ...fs, promises: { ...fs.promises } };
   const setSeed = installRandom();
   installClocks(kernel);
-  installTimers(kernel);
+  const fetchClock = installTimers(kernel);
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
   refuseUnsupported(kernel);
   printToLog(kernel);
   endWithProcess(kernel);
-  actAsMainThread();
   syncBuiltinESMExports();
+  let restartFiles: ((options: FilesOptions) => void) | undefined;
   kernel.on('start', (options: StartOptions) => {
     const { hostName, hosts, seed, environment, files, directory, processId, processIds } = options;
     network.hosts = { self: hostName, addresses: hosts };
-    setSeed(seed);
+    kernel.isEnded = false;
     kernel.tickOffsetNs = seed % NS_PER_MS;
     kernel.startedNs = kernel.now.monotonicNs;
     Object.assign(process.env, environment);
     replace(process, { pid: processId, ppid: 1 });
+    actAsMainThread();
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');
     const sharedBy = { index: processIds.indexOf(processId), count: processIds.length };
-    installFiles(kernel, { real, image: files, sharedBy, directory });
+    const filesOptions = { real, image: files, sharedBy, directory };
+    if (restartFiles === undefined) {
+      restartFiles = installFiles(kernel, filesOptions);
+      if (isReusable) prepareReuse({ kernel, network, fetchClock });
+    } else restartFiles(filesOptions);
+    setSeed(seed);
     syncBuiltinESMExports();
     void start(options);
   });
-  return kernel;
 }
 
 function printToLog(kernel: ProcessKernel): void {
@@ -99,9 +118,14 @@ function endWithProcess(kernel: ProcessKernel): void {
     if (kernel.references === 0) exit();
   };
   let capture: ((error: Error) => void) | null = null;
+  kernel.onReset(() => {
+    capture = null;
+    process.exitCode = undefined;
+  });
   process.setUncaughtExceptionCaptureCallback((error) => {
     // The types of Node.js do not know the second value of this event.
     const emit = process.emit.bind(process) as (name: string, ...values: unknown[]) => boolean;
+    if (kernel.isEnded) return;
     if (capture !== null) capture(error);
     else if (!emit('uncaughtException', error, 'uncaughtException'))
       kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));

@@ -4,9 +4,11 @@
  */
 import http from 'node:http';
 import { type Dispatcher, globalDispatcher, setGlobalDispatcher } from './fetch-connections.ts';
+import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 
-export function separateConnections(currentClient: () => string): void {
+export function separateConnections(kernel: ProcessKernel): void {
+  const { currentClient } = kernel;
   const { getName } = http.Agent.prototype;
   replace(http.Agent.prototype, {
     getName(this: http.Agent, options?: http.RequestOptions) {
@@ -14,20 +16,25 @@ export function separateConnections(currentClient: () => string): void {
     },
   });
   const { fetch } = globalThis;
-  let isSeparated = false;
+  let shared: Dispatcher | undefined;
+  kernel.onReset(() => {
+    if (shared !== undefined) setGlobalDispatcher(shared);
+    shared = undefined;
+  });
   replace(globalThis, {
     fetch(...parameters: Parameters<typeof fetch>) {
-      if (!isSeparated) separateDispatchers(currentClient);
-      isSeparated = true;
+      shared ??= separateDispatchers(currentClient);
       return fetch(...parameters);
     },
   });
 }
 
-function separateDispatchers(currentClient: () => string): void {
+/** Returns the dispatcher that it has replaced. */
+function separateDispatchers(currentClient: () => string): Dispatcher | undefined {
   // Any of its classes loads the implementation of `fetch`, which creates the shared dispatcher.
   void globalThis.Headers;
-  const Agent = globalDispatcher()?.constructor as new () => Dispatcher;
+  const shared = globalDispatcher();
+  const Agent = shared?.constructor as new () => Dispatcher;
   const agents = new Map<string, Dispatcher>();
   const agentOf = (client: string): Dispatcher => {
     let agent = agents.get(client);
@@ -38,4 +45,5 @@ function separateDispatchers(currentClient: () => string): void {
     return agent;
   };
   setGlobalDispatcher({ dispatch: (options, handler) => agentOf(currentClient()).dispatch(options, handler) });
+  return shared;
 }

@@ -150,7 +150,7 @@ const kernel = boot((options: StartOptions) => {
   clients.catch(() => undefined);
 });
 kernel.currentClient = () => currentClient.getStore() ?? '';
-separateConnections(kernel.currentClient);
+separateConnections(kernel);
 kernel.onIdle = () => undefined;
 kernel.on('call', (request: number, client: string, call: ClientCall) => {
   void currentClient.run(client, async () => {

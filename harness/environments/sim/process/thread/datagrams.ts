@@ -19,7 +19,7 @@ const BUFFER_SIZE = 212_992;
 const EPHEMERAL_PORTS = { first: 32_768, count: 28_000 } as const;
 const GROUP = /^(?:22[4-9]|23\d)\.|^255\.255\.255\.255$|^10\.255\.255\.255$|^ff/i;
 
-/** The native object, which has the same methods in Node.js 20 to 24. */
+/** The native object, which has the same methods in Node.js 20 to 26. */
 interface NativeSocket {
   onmessage(size: number, handle: NativeSocket, bytes?: Buffer, remote?: object): void;
   close(done?: () => void): void;
@@ -91,6 +91,11 @@ export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
     open: refuse,
   });
   for (const name of ['bind', 'connect', 'send']) replace(prototype, { [`${name}6`]: Reflect.get(prototype, name) });
+  kernel.onReset(() => {
+    for (const socket of sockets.values()) close.call(socket.native);
+    sockets.clear();
+    created = 0;
+  });
   kernel.on('datagram', (number: number, bytes: Uint8Array, remote: SocketAddress) =>
     sockets.get(number)?.receive(bytes, remote),
   );
@@ -124,7 +129,7 @@ class DatagramSocket extends AsyncResource {
   remote: SocketAddress | undefined;
   readonly #kernel: ProcessKernel;
   readonly #names: Names;
-  readonly #native: NativeSocket;
+  readonly native: NativeSocket;
   #isReading = false;
 
   constructor(kernel: ProcessKernel, names: Names, { number, native }: SocketParts) {
@@ -132,7 +137,7 @@ class DatagramSocket extends AsyncResource {
     this.#kernel = kernel;
     this.#names = names;
     this.number = number;
-    this.#native = native;
+    this.native = native;
   }
 
   /** Gives the socket a port. */
@@ -174,13 +179,13 @@ class DatagramSocket extends AsyncResource {
     if (!this.#isReading || !this.#isFromPeer(remote)) return;
     const buffer = Buffer.from(bytes);
     const sender = { ...remote, family: 'IPv4' };
-    this.runInAsyncScope(() => this.#native.onmessage(buffer.length, this.#native, buffer, sender));
+    this.runInAsyncScope(() => this.native.onmessage(buffer.length, this.native, buffer, sender));
   }
 
   /** Only connected sockets report that their peer has no such port. */
   fail(remote: SocketAddress): void {
     if (!this.#isReading || this.remote === undefined || !this.#isFromPeer(remote)) return;
-    this.runInAsyncScope(() => this.#native.onmessage(-ECONNREFUSED, this.#native));
+    this.runInAsyncScope(() => this.native.onmessage(-ECONNREFUSED, this.native));
   }
 
   #isFromPeer({ address, port }: SocketAddress): boolean {

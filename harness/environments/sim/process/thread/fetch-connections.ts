@@ -5,19 +5,30 @@ export interface Dispatcher {
 }
 
 /** Node.js 26 uses the first of these properties, and older versions use the second. */
-const PROPERTIES = [2, 1].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+export const DISPATCHER_PROPERTIES = [2, 1].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
 
 /** Undefined if `fetch` was not loaded. */
 export function globalDispatcher(): Dispatcher | undefined {
-  return PROPERTIES.map((name) => Reflect.get(globalThis, name) as Dispatcher | undefined).find(Boolean);
+  return DISPATCHER_PROPERTIES.map((name) => Reflect.get(globalThis, name) as Dispatcher | undefined).find(Boolean);
 }
 
 export function setGlobalDispatcher(dispatcher: Dispatcher): void {
   const before = globalDispatcher();
-  for (const name of PROPERTIES) {
+  for (const name of DISPATCHER_PROPERTIES) {
     const old = Reflect.get(globalThis, name) as Dispatcher | undefined;
     if (old === undefined) continue;
     // In Node.js 26, the second property has an adapter for older versions of the package undici.
     Reflect.set(globalThis, name, old === before ? dispatcher : Reflect.construct(old.constructor, [dispatcher]));
   }
+}
+
+/** Gives `fetch` a dispatcher that was never used. Returns false if the program has installed one of another class. */
+export function renewGlobalDispatcher(): boolean {
+  const Agent = globalDispatcher()?.constructor;
+  if (Agent === undefined) return true;
+  // Node.js does not export its class, and the package undici has one with the same name.
+  const sources = (process as unknown as { binding(name: 'natives'): { [id: string]: string } }).binding('natives');
+  if (Agent.name !== 'Agent' || !sources['internal/deps/undici/undici']?.includes(String(Agent))) return false;
+  setGlobalDispatcher(Reflect.construct(Agent, []));
+  return true;
 }

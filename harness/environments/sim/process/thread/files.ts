@@ -58,14 +58,18 @@ export function createFiles(kernel: FileKernel, options: FilesOptions): typeof f
   return new Files(kernel, options).functions as unknown as typeof fs;
 }
 
-/** Replaces the functions in the modules of this thread. The caller calls `syncBuiltinESMExports` afterwards. */
-export function installFiles(kernel: FileKernel, options: FilesOptions): void {
+/**
+ * Replaces the functions in the modules of this thread. The caller calls `syncBuiltinESMExports` afterwards. Returns a
+ * function that gives the next process of the thread its files.
+ */
+export function installFiles(kernel: FileKernel, options: FilesOptions): (next: FilesOptions) => void {
   const files = new Files(kernel, options);
   const { promises: _, ...functions } = files.functions;
   const changed = Object.entries(functions).filter(([name, value]) => value !== Reflect.get(options.real, name));
   replace(fs, Object.fromEntries(changed));
   replace(fs.promises, files.promises);
   replace(process, { cwd: () => files.workingDirectory, chdir: (to: string) => files.changeDirectory(to) });
+  return (next) => files.restart(next);
 }
 
 class Files {
@@ -73,13 +77,13 @@ class Files {
   readonly promises: Calls;
   workingDirectory: string;
   readonly #kernel: FileKernel;
-  readonly #options: FilesOptions;
+  #options: FilesOptions;
   readonly #real: Calls;
   readonly #sync: Calls = {};
   readonly #pending: PendingCalls;
   readonly #syncs = new Map<number, (code?: string) => void>();
   /** Whether an earlier process has changed files outside of its directory. */
-  readonly #hasOtherChanges: boolean;
+  #hasOtherChanges: boolean;
   #simulated: { readonly tree: FileTree; readonly volume: Volume } | undefined;
   /** Changes by other processes of the host that the tree does not contain. */
   #unseen: TimedFileChange[] = [];
@@ -110,6 +114,17 @@ class Files {
     this.#defineSpecialForms();
     this.#defineStreams();
     this.#refuseOthers();
+  }
+
+  restart(options: FilesOptions): void {
+    // memfs numbers the open files of all its volumes with one counter.
+    if (this.#simulated !== undefined) Object.assign(this.#simulated.volume._core.constructor, { fd: 2 ** 31 - 1 });
+    this.#options = options;
+    this.workingDirectory = options.directory;
+    this.#hasOtherChanges = hasOtherChanges(options.image, options.directory);
+    this.#simulated = undefined;
+    this.#unseen = [];
+    this.#syncs.clear();
   }
 
   changeDirectory(to: string): void {

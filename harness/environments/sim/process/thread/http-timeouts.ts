@@ -1,12 +1,13 @@
 /**
  * Lets `headersTimeout` and `requestTimeout` of `node:http` expire in simulated time. The server looks for slow requests
- * in intervals, but by a real timer, and asks a native list that knows only the real time.
+ * in intervals, but by a real timer, and asks a native list that knows only the real time. `node:http2` has real timers, too.
  */
+import type { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Server, Socket } from 'node:net';
-import { replace } from './replace.ts';
+import { internalModule, replace } from './replace.ts';
 
-/** Members of Node's own classes that are the same in Node.js 20 to 24. */
+/** Members of Node's own classes that are the same in Node.js 20 to 26. */
 interface ConnectionsList {
   /** The connections on which a request has begun and has not ended. */
   active(): readonly Parser[];
@@ -71,4 +72,23 @@ function slowRequest({ incoming }: Parser, before: SlowRequest | undefined): Slo
 function propertyOf(server: Server, name: string): unknown {
   const symbol = Object.getOwnPropertySymbols(server).find((one) => String(one).includes(name));
   return symbol === undefined ? undefined : Reflect.get(server, symbol);
+}
+
+/** A session or a stream of HTTP/2. It restarts its timer whenever it is used. */
+interface Http2Part extends EventEmitter {
+  readonly destroyed: boolean;
+  _onTimeout(): void;
+}
+
+/** Must be called before `node:http2` is loaded, which makes this function the `setTimeout` of its classes. */
+export function simulateHttp2Timeouts(): void {
+  const { kTimeout } = internalModule<{ readonly kTimeout: symbol }>('timers');
+  replace(internalModule('stream_base_commons'), {
+    setStreamTimeout(this: Http2Part, ms: number, callback?: () => void) {
+      if (this.destroyed) return this;
+      clearTimeout(Reflect.get(this, kTimeout));
+      if (callback !== undefined) this[ms > 0 ? 'once' : 'off']('timeout', callback);
+      return Object.assign(this, { timeout: ms, [kTimeout]: ms > 0 ? setTimeout(() => this._onTimeout(), ms).unref() : null });
+    },
+  });
 }

@@ -8,7 +8,7 @@ import net, { type AddressInfo, type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../protocol.ts';
 import { Connection, type InternalSocket } from './connection.ts';
 import { simulateDatagrams } from './datagrams.ts';
-import { simulateRequestTimeouts } from './http-timeouts.ts';
+import { simulateHttp2Timeouts, simulateRequestTimeouts } from './http-timeouts.ts';
 import { idleTimerOf } from './idle-timer.ts';
 import { isLoopback, LOOPBACK, replaceLookups } from './names.ts';
 import type { ProcessKernel } from './process-kernel.ts';
@@ -74,7 +74,21 @@ export class SimulatedNetwork {
       self: () => this.addressOf('localhost'),
     });
     sendSimulatedDates();
+    simulateHttp2Timeouts();
     this.#handleEvents();
+    kernel.onReset(() => {
+      this.#servers.clear();
+      this.#opened = 0;
+      this.#nextFreePort = FIRST_FREE_PORT;
+    });
+  }
+
+  get hasConnections(): boolean {
+    return this.#sockets.size > 0;
+  }
+
+  failConnections(): void {
+    for (const connection of [...this.#sockets.values()]) connection.onFailed('ETIMEDOUT');
   }
 
   /** The answer of a name server. */
@@ -280,6 +294,8 @@ function returnThis<T>(this: T): T {
 
 /** The header `Date` of answers comes from a clock that cannot be replaced, so it is written here. */
 function sendSimulatedDates(): void {
+  // HTTP/2 is not loaded yet, so it will take this function.
+  replace(internalModule('http'), { utcDate: () => new Date().toUTCString() });
   const prototype = http.OutgoingMessage.prototype as unknown as {
     sendDate: boolean;
     _storeHeader(firstLine: string, headers: unknown): void;

@@ -38,11 +38,15 @@ export class ProcessKernel implements Kernel {
   tickOffsetNs = 0;
   /** How often the clocks were read in this turn. */
   clockReads = 0;
+  /** The simulation has ended the process, and ignores what it still does. */
+  isEnded = false;
   readonly #data: ThreadData;
   readonly #handlers = new Map<string, Handler>();
   #effects: ProcessEffect[] = [];
   #immediates: (() => void)[] = [];
   #pendingWork = 0;
+  readonly #resets: (() => void)[] = [];
+  #onceIdle: (() => void) | undefined;
   /** The number of turns that were received. */
   #received = 0;
   /** Turns that the process may still run without the simulation, and those that it has run. */
@@ -97,6 +101,24 @@ export class ProcessKernel implements Kernel {
     }
   }
 
+  /** Resolves within this turn, when no callback is left. */
+  whenIdle(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onceIdle = resolve;
+    });
+  }
+
+  /** Registers a function that forgets the state of a process, before the thread runs another one. */
+  onReset(reset: () => void): void {
+    this.#resets.push(reset);
+  }
+
+  reset(): void {
+    for (const reset of this.#resets) reset();
+    this.#immediates = [];
+    this.references = 0;
+  }
+
   /** Waits for turns, and never returns to the event loop of Node.js without one. */
   run(): void {
     const { events, maxTurns } = this.#receive();
@@ -114,7 +136,7 @@ export class ProcessKernel implements Kernel {
   /** Ends the process. Its thread sleeps until it is terminated. */
   exit(code: number, error?: string): never {
     this.emit('exit', code, error);
-    this.#answer({ effects: this.#takeEffects(), next: 'events', turns: this.#turns });
+    this.#answer({ effects: this.#takeEffects(), next: 'nothing', turns: this.#turns });
     for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
   }
 
@@ -144,6 +166,12 @@ export class ProcessKernel implements Kernel {
       realSetImmediate(() => this.#finishWhenIdle());
       return;
     }
+    if (this.#onceIdle !== undefined) {
+      this.#onceIdle();
+      this.#onceIdle = undefined;
+      realSetImmediate(() => this.#finishWhenIdle());
+      return;
+    }
     if (this.#immediates.length > 0 && this.#turnsLeft > 0) {
       this.#turnsLeft--;
       this.#turns++;
@@ -151,7 +179,7 @@ export class ProcessKernel implements Kernel {
       realSetImmediate(() => this.#finishWhenIdle());
       return;
     }
-    if (this.#immediates.length === 0 && this.references === 0) this.onIdle();
+    if (this.#immediates.length === 0 && this.references === 0 && !this.isEnded) this.onIdle();
     this.#answer({
       effects: this.#takeEffects(),
       next: this.#immediates.length > 0 ? 'immediates' : 'events',

@@ -9,7 +9,7 @@ import { replace } from './replace.ts';
 
 type Done<T> = (error: Error | null, value: T) => void;
 
-/** Returns a function that sets the seed: threads are started before the seed of their run is known. */
+/** Returns a function that sets the seed of the next process. */
 export function installRandom(): (seed: number) => void {
   let generator = xoroshiro128plus(0);
   const next32 = (): number => uniformInt(generator, 0, 0xffff_ffff);

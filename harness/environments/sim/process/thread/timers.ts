@@ -11,14 +11,33 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
 
 type Callback = (...parameters: unknown[]) => void;
 
-export function installTimers(kernel: ProcessKernel): void {
+/** `fetch` counts the time for all its timeouts with one timer, which it keeps as long as the thread lives. */
+export interface FetchClock {
+  /** It stops at the first tick at which no timeout is left. */
+  isRunning(): boolean;
+  /** Fires the timer now, if it runs. */
+  tick(): void;
+}
+
+export function installTimers(kernel: ProcessKernel): FetchClock {
   const queueOf = timerQueues(kernel);
   /** The timers whose numbers the program has asked for. */
   const numbered = new Map<number, Timeout>();
   let lastNumber = 0;
+  let fetchTimer: Timeout | undefined;
+  kernel.onReset(() => {
+    numbered.clear();
+    lastNumber = 0;
+  });
 
   /** Like the class of Node.js, including the fields that packages use. */
   class Timeout extends AsyncResource {
+    static readonly fetchClock: FetchClock = {
+      isRunning: () => fetchTimer !== undefined && fetchTimer.#running !== undefined,
+      tick() {
+        if (fetchTimer !== undefined) fetchTimer.#running?.timer.fire();
+      },
+    };
     _onTimeout: Callback | null;
     _idleTimeout: number;
     _repeat: number | null;
@@ -36,6 +55,7 @@ export function installTimers(kernel: ProcessKernel): void {
       this._onTimeout = callback;
       this._repeat = repeats ? this._idleTimeout : null;
       this.#parameters = parameters;
+      if (callback.name === 'onTick' && callerOf(setTimeout) === FETCH) fetchTimer = this;
       this.refresh();
     }
 
@@ -43,7 +63,7 @@ export function installTimers(kernel: ProcessKernel): void {
       if (this._onTimeout === null) return this;
       this.#stop();
       if (this.#number !== undefined) numbered.set(this.#number, this);
-      const queue = queueOf(kernel.currentClient());
+      const queue = queueOf(this === fetchTimer ? '' : kernel.currentClient());
       this.#running = { queue, timer: queue.add(this._idleTimeout, (timer) => this.#fire(timer)) };
       if (this.#isReferenced) kernel.references++;
       return this;
@@ -177,6 +197,7 @@ export function installTimers(kernel: ProcessKernel): void {
       return controller.signal;
     },
   });
+  return Timeout.fetchClock;
 }
 
 function requireCallback(callback: unknown): void {
@@ -193,6 +214,10 @@ function timerQueues(kernel: ProcessKernel): (client: string) => TimerQueue {
     for (const queue of used) queue.updateAlarm();
     used.clear();
   };
+  kernel.onReset(() => {
+    queues.clear();
+    used.clear();
+  });
   kernel.on('alarm', (client: string) => {
     const [first, ...others] = queueOf(client).takeDue();
     // Each has its own macrotask, so that Node.js runs the microtasks between them.

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import http from 'node:http';
+import http2 from 'node:http2';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,6 +18,7 @@ async function portOf(server) {
 const tcpServer = (...parameters) => portOf(net.createServer(...parameters));
 const httpServer = async (handle) => `http://${HOST}:${await portOf(http.createServer(handle))}`;
 const greet = (socket) => socket.end('hello');
+const isNow = (date) => Math.abs(Date.parse(date) - Date.now()) < 3_600_000;
 const errorOf = async (emitter) => (await once(emitter, 'error'))[0];
 
 async function connectedPair(options = {}) {
@@ -113,7 +115,15 @@ export const network = {
     const url = await httpServer((request, response) => response.writeHead(200, headers[request.url.slice(1)]).end());
     const answers = await Promise.all(headers.map((_, i) => fetch(`${url}/${i}`)));
     const dates = answers.map((answer) => answer.headers.get('date'));
-    return dates.map((date) => (Math.abs(Date.parse(date) - Date.now()) < 3_600_000 ? 'now' : date));
+    return dates.map((date) => isNow(date) || date);
+  },
+  async 'the header Date and the timeout of HTTP/2'() {
+    const port = await portOf(http2.createServer((_request, response) => response.end()));
+    const session = http2.connect(`http://${HOST}:${port}`);
+    const [{ date }] = await once(session.request().resume(), 'response');
+    await once(session.setTimeout(300), 'timeout');
+    session.close();
+    return isNow(date);
   },
   async 'a server notices that its client has left'() {
     const server = http.createServer();

@@ -1,0 +1,65 @@
+/**
+ * Keeps the threads of ended processes for later runs of the same command. A new thread needs much longer to start and
+ * to compile the code of Node.js than a short run takes. thread/reuse.ts cleans a thread.
+ */
+import { stringifyJson } from '../../../core/json.ts';
+import { ProcessThread } from './process-thread.ts';
+import type { StartOptions } from './protocol.ts';
+
+/** Limits for the memory of threads that nobody uses. */
+const MAX_IDLE_THREADS = 16;
+const MAX_IDLE_MS = 10_000;
+
+interface IdleThread {
+  readonly command: string;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Shared by all runs of this thread. The oldest comes first. */
+const idle = new Map<ProcessThread, IdleThread>();
+
+/** The threads of one run. */
+export class RunThreads {
+  readonly #onReuse: (() => void) | undefined;
+  readonly #commands = new Map<ProcessThread, string>();
+
+  /** Without `onReuse`, all threads are new, and end with their process. */
+  constructor(onReuse: (() => void) | undefined) {
+    this.#onReuse = onReuse;
+  }
+
+  take({ hostName, program, parameters, preloads, environment, target }: StartOptions): ProcessThread {
+    const kind = program === undefined ? 'clients' : 'service';
+    if (this.#onReuse === undefined) return new ProcessThread(kind, { isReusable: false });
+    const command = stringifyJson([hostName, program, parameters, preloads, environment, target]);
+    const used = takeIdle(command);
+    if (used !== undefined) this.#onReuse();
+    const thread = used ?? new ProcessThread(kind, { isReusable: true });
+    this.#commands.set(thread, command);
+    return thread;
+  }
+
+  async release(thread: ProcessThread): Promise<void> {
+    const command = this.#commands.get(thread);
+    this.#commands.delete(thread);
+    if (command === undefined || !thread.beginReset()) return thread.end();
+    idle.set(thread, { command, timer: setTimeout(() => void remove(thread).end(), MAX_IDLE_MS).unref() });
+    const [oldest = thread] = idle.keys();
+    if (idle.size > MAX_IDLE_THREADS) await remove(oldest).end();
+  }
+}
+
+function takeIdle(wanted: string): ProcessThread | undefined {
+  for (const [thread, { command }] of idle) {
+    if (command !== wanted) continue;
+    if (remove(thread).finishReset()) return thread;
+    void thread.end();
+  }
+  return undefined;
+}
+
+function remove(thread: ProcessThread): ProcessThread {
+  clearTimeout(idle.get(thread)?.timer);
+  idle.delete(thread);
+  return thread;
+}

@@ -1,0 +1,58 @@
+/** Makes Node.js load the modules of a program again, when a thread is used for another process. */
+import Module from 'node:module';
+import { internalModule } from './replace.ts';
+
+interface Parent {
+  readonly path: string;
+}
+
+/** The loader of CommonJS modules. */
+const loader = Module as unknown as {
+  _load(request: string, parent: Parent): unknown;
+  _resolveFilename(request: string, parent: Parent | null | undefined, ...more: unknown[]): string;
+};
+
+/** Returns a function that forgets the modules that are loaded from now on. Its caller restores `require.cache` first. */
+export function watchModules(): () => void {
+  const requests: (readonly [request: string, parent: Parent])[] = [];
+  const resolve = loader._resolveFilename;
+  loader._resolveFilename = (request, parent, ...more) => {
+    if (parent) requests.push([request, { path: parent.path }]);
+    return resolve.call(loader, request, parent, ...more);
+  };
+  return () => {
+    forgetResolutions(requests.splice(0));
+    forgetImports();
+  };
+}
+
+/**
+ * `require` remembers which file a request led to. With an old entry, it takes a module that `import` has only looked at
+ * for a cycle, and returns no exports. It drops an entry when the request is repeated while its module is not loaded.
+ */
+function forgetResolutions(requests: readonly (readonly [request: string, parent: Parent])[]): void {
+  const resolve = loader._resolveFilename;
+  const stop = new Error('the module is not needed');
+  loader._resolveFilename = () => {
+    throw stop;
+  };
+  for (const [request, parent] of requests) {
+    try {
+      loader._load(request, parent);
+    } catch (error) {
+      if (error !== stop) throw error;
+    }
+  }
+  loader._resolveFilename = resolve;
+}
+
+function forgetImports(): void {
+  const { loadCache } = internalModule<{
+    getOrInitializeCascadedLoader(): { readonly loadCache: Map<string, unknown> };
+  }>('modules/esm/loader').getOrInitializeCascadedLoader();
+  // These stay loaded: Node.js, the harness, and its compiler for TypeScript.
+  const kept = ['node:', new URL('../../../../../bundles/', import.meta.url).href, import.meta.resolve('jiti')];
+  for (const url of [...loadCache.keys()]) {
+    if (!kept.some((start) => url.startsWith(start))) Map.prototype.delete.call(loadCache, url);
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * Cleans a thread after its process, so that it can run the same command again. The next process loads all its modules
+ * again, and finds the objects of Node.js as they were, but their code is already compiled. A thread in which the
+ * process has done something that cannot be undone does not report that it is clean, and is ended.
+ */
+import asyncHooks, { AsyncLocalStorage } from 'node:async_hooks';
+import diagnostics from 'node:diagnostics_channel';
+import http from 'node:http';
+import Module from 'node:module';
+import { DISPATCHER_PROPERTIES, renewGlobalDispatcher } from './fetch-connections.ts';
+import { watchModules } from './module-caches.ts';
+import type { SimulatedNetwork } from './network.ts';
+import type { ProcessKernel } from './process-kernel.ts';
+import { internalModule, replace } from './replace.ts';
+import { Snapshot } from './snapshot.ts';
+import type { FetchClock } from './timers.ts';
+
+/** Node.js never frees some parts of a module, so a thread grows with each process. */
+const MAX_GROWTH_BYTES = 96 * 2 ** 20;
+/** A program may connect again when its connections fail. */
+const MAX_CLOSING_ROUNDS = 5;
+/** Modules that change the state of Node.js where a snapshot does not see it. */
+const LASTING_MODULES = /^(?:domain|repl|test|trace_events)(?:\/|$)/;
+
+interface ThreadParts {
+  readonly kernel: ProcessKernel;
+  readonly network: SimulatedNetwork;
+  readonly fetchClock: FetchClock;
+}
+
+/** Must be called before the first process of the thread loads a module. */
+export function prepareReuse(parts: ThreadParts): void {
+  const { kernel } = parts;
+  const prepared = prepareCleaning(parts);
+  // The internal modules of a later version of Node.js may differ. Then the thread is never clean, and runs use new ones.
+  const ignore = (): void => undefined;
+  prepared.catch(ignore);
+  kernel.on('reset', () => {
+    kernel.isEnded = true;
+    prepared.then((clean) => clean()).then((isClean) => isClean && kernel.emit('clean'), ignore);
+  });
+}
+
+/** Records the present state at once. Resolves with a function that restores it, and tells whether it could. */
+async function prepareCleaning(parts: ThreadParts): Promise<() => Promise<boolean>> {
+  const { kernel } = parts;
+  let hasLastingChange = false;
+  const onLastingChange = (): void => {
+    hasLastingChange = true;
+  };
+  watchLastingChanges(onLastingChange);
+  disableContextsOnReset(kernel);
+  const forgetModules = watchModules();
+  const snapshot = snapshotOfNode(onLastingChange);
+  const maxBytes = usedBytes() + MAX_GROWTH_BYTES;
+  return async () => {
+    if (hasLastingChange || usedBytes() > maxBytes || !(await closeConnections(parts))) return false;
+    kernel.reset();
+    performance.clearMarks();
+    performance.clearMeasures();
+    if (hasLastingChange || !snapshot.restore()) return false;
+    forgetModules();
+    return renewGlobalDispatcher();
+  };
+}
+
+/**
+ * Node.js forgets a connection only when it has ended. The program still notices that, but what it does now reaches
+ * nobody, and its timers never fire.
+ */
+async function closeConnections({ kernel, network, fetchClock }: ThreadParts): Promise<boolean> {
+  replace(globalThis, { fetch: () => new Promise(() => undefined) });
+  for (let round = 0; round < MAX_CLOSING_ROUNDS; round++) {
+    network.failConnections();
+    await kernel.whenIdle();
+    fetchClock.tick();
+    await kernel.whenIdle();
+    if (!network.hasConnections && !fetchClock.isRunning()) return true;
+  }
+  return false;
+}
+
+interface BuiltinModule {
+  readonly constructor: { readonly map: ReadonlyMap<string, BuiltinModule>; readonly prototype: BuiltinModule };
+  readonly id: string;
+  readonly exports: object;
+  /** Undefined until the module is imported from outside of Node.js. */
+  readonly exportKeys?: readonly string[];
+  compileForPublicLoader(this: BuiltinModule): object;
+}
+
+/** Node.js loads most of its parts on demand. Each is recorded when a program gets it for the first time. */
+function snapshotOfNode(onLastingChange: () => void): Snapshot {
+  const snapshot = new Snapshot(DISPATCHER_PROPERTIES);
+  const record = ({ id, exports }: BuiltinModule): void => {
+    if (LASTING_MODULES.test(id)) onLastingChange();
+    if (!id.startsWith('internal/')) snapshot.add(exports);
+  };
+  const helpers = internalModule<{ loadBuiltinModule(id: string): BuiltinModule }>('modules/helpers');
+  const { map, prototype } = helpers.loadBuiltinModule('fs').constructor;
+  const { compileForPublicLoader } = prototype;
+  prototype.compileForPublicLoader = function () {
+    const exports = compileForPublicLoader.call(this);
+    record(this);
+    return exports;
+  };
+  for (const [name, { get, configurable }] of Object.entries(Object.getOwnPropertyDescriptors(globalThis))) {
+    if (get === undefined || !configurable || name === 'process' || name === 'Buffer') continue;
+    Object.defineProperty(globalThis, name, { get: () => snapshot.add(get.call(globalThis)) });
+  }
+  snapshot.add([globalThis, process, Buffer, performance, process.stdout, process.stderr, http.globalAgent]);
+  for (const module of map.values()) if (module.exportKeys !== undefined) record(module);
+  return snapshot;
+}
+
+/** These functions give Node.js callbacks of the program, which it would still call in the next process. */
+function watchLastingChanges(onChange: () => void): void {
+  // The WebSocket of Node.js keeps random bytes for later use.
+  diagnostics.subscribe('undici:websocket:open', onChange);
+  const lasting: readonly (readonly [owner: object, ...names: string[]])[] = [
+    [asyncHooks, 'createHook'],
+    [diagnostics.Channel.prototype, 'subscribe', 'bindStore'],
+    [Module, 'register', 'registerHooks'],
+    [PerformanceObserver.prototype, 'observe'],
+    [BroadcastChannel.prototype, 'postMessage'],
+  ];
+  for (const [owner, ...names] of lasting) for (const name of names) beforeCall(owner, name, onChange);
+  Module.syncBuiltinESMExports();
+}
+
+/** Before Node.js 24, each `AsyncLocalStorage` that was ever used makes all promises slower. */
+function disableContextsOnReset(kernel: ProcessKernel): void {
+  const used = new Set<AsyncLocalStorage<unknown>>();
+  beforeCall(AsyncLocalStorage.prototype, '_enable', (storage) => used.add(storage));
+  kernel.onReset(() => {
+    for (const storage of used) storage.disable();
+    used.clear();
+  });
+}
+
+/** Does nothing if this version of Node.js has no such function. */
+function beforeCall<T extends object>(owner: T, name: string, listener: (self: T) => unknown): void {
+  const real: unknown = Reflect.get(owner, name);
+  if (typeof real !== 'function') return;
+  replace(owner, {
+    [name](this: T, ...parameters: unknown[]) {
+      listener(this);
+      return Reflect.apply(real, this, parameters);
+    },
+  });
+}
+
+const { memoryUsage } = process;
+
+function usedBytes(): number {
+  const { heapUsed, external } = memoryUsage();
+  return heapUsed + external;
+}
