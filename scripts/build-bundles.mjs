@@ -72,7 +72,10 @@ const httpWithoutFetch = {
   },
 };
 
-const bundleThreads = (root) => [bundle(root, SERVICE, { codeSplitting: false, plugins: [httpWithoutFetch] }), bundle(root, CLIENTS, { plugins: [httpWithoutFetch] })];
+const bundleThreads = (root) => [
+  bundle(root, SERVICE, { codeSplitting: false, plugins: [httpWithoutFetch] }),
+  bundle(root, CLIENTS, { plugins: [httpWithoutFetch] }),
+];
 
 /** Returns the names of the files. */
 async function write(root, bundles) {

@@ -4,11 +4,13 @@
  * a candidate may be tried with several seeds. Costs are counted in events of the simulation, so that the search finds
  * the same on every machine.
  */
+import { isService } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import type { CheckingOptions } from '../runner/run-options.ts';
+import { targetIn } from '../test.ts';
 import type { Reproduction } from './reproduction.ts';
 
 interface SearchOptions {
@@ -21,6 +23,8 @@ interface SearchOptions {
 /** The cost limit of a candidate with all its seeds, in events of the simulation. One seed is always tried. */
 const CANDIDATE_BUDGET = 60_000;
 const MAX_SEEDS = 12;
+/** What a Node.js service costs, in events of a program: it loads its modules for each run, and its events take longer. */
+const SERVICE_COST = { run: 10_000, event: 10 } as const;
 
 export class Search {
   /** The smallest reproduction so far. */
@@ -111,7 +115,8 @@ export class Search {
   async #run(plan: ReproductionPlan): Promise<TestResult> {
     const result = await repeated(plan, this.#options.signal);
     this.runs++;
-    this.events += result.counts.events ?? 0;
+    const { events = 0 } = result.counts;
+    this.events += isService(targetIn(plan)) ? SERVICE_COST.run + SERVICE_COST.event * events : events;
     this.#options.onRun?.(this);
     return result;
   }

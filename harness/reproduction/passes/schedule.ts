@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../../targets/runtime.ts';
+import { isService } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
@@ -147,7 +148,8 @@ const CONSTANT: Timing = { messages: 'constant', syncs: 'constant' };
 export async function useConstantLatency(search: Search): Promise<void> {
   const { timing } = search.reproduction;
   if (isConstant(timing)) return;
-  if (await search.try({ timing: CONSTANT }, { budgetFactor: LATENCY_BUDGET_FACTOR, vary: shifted })) return;
+  const vary = isService(targetIn(search.best)) ? tightened : shifted;
+  if (await search.try({ timing: CONSTANT }, { budgetFactor: LATENCY_BUDGET_FACTOR, vary })) return;
   if (timing.syncs === 'drawn') await search.try({ timing: { ...timing, syncs: 'constant' } });
 }
 
@@ -157,6 +159,21 @@ function shifted(reproduction: Reproduction, random: Random): Reproduction {
     return { ...fault, atMs: Math.max(0, fault.atMs + (2 * random.float() - 1) ** power * SHIFT_MS) };
   });
   return { ...reproduction, faults };
+}
+
+/**
+ * Also shortens the small gaps between operations. A request to a service needs many messages, so it ends much earlier
+ * with constant latencies, and two requests that raced would no longer overlap.
+ */
+function tightened(reproduction: Reproduction, random: Random): Reproduction {
+  let last = { wasMs: Number.NEGATIVE_INFINITY, atMs: 0 };
+  const operations = reproduction.operations.map((operation) => {
+    const gapMs = operation.atMs - last.wasMs;
+    last = { wasMs: operation.atMs, atMs: gapMs < SHORT_MS ? last.atMs + gapMs * random.float() : operation.atMs };
+    return { ...operation, atMs: last.atMs };
+  });
+  // Operations must stay behind the healing, and a failure of recovery is no race.
+  return shifted(reproduction.healAtMs === undefined ? { ...reproduction, operations } : reproduction, random);
 }
 
 const isConstant = ({ messages, syncs }: Timing): boolean => messages === 'constant' && syncs === 'constant';
@@ -234,6 +251,8 @@ const MAX_CANDIDATES = 600;
  * Replaces random latencies by constant ones and a few recorded delays, if constant latencies alone hide the failure.
  */
 export async function replaceDrawnLatency(search: Search): Promise<void> {
+  // Few operations are left now, so it is easier to make them overlap.
+  if (isService(targetIn(search.best))) await useConstantLatency(search);
   if (search.reproduction.timing.messages === 'drawn') await recordFates(search, MAX_MESSAGES_DURING_SEARCH);
 }
 

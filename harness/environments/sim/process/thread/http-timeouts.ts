@@ -88,7 +88,10 @@ export function simulateHttp2Timeouts(): void {
       if (this.destroyed) return this;
       clearTimeout(Reflect.get(this, kTimeout));
       if (callback !== undefined) this[ms > 0 ? 'once' : 'off']('timeout', callback);
-      return Object.assign(this, { timeout: ms, [kTimeout]: ms > 0 ? setTimeout(() => this._onTimeout(), ms).unref() : null });
+      return Object.assign(this, {
+        timeout: ms,
+        [kTimeout]: ms > 0 ? setTimeout(() => this._onTimeout(), ms).unref() : null,
+      });
     },
   });
 }
