@@ -17,6 +17,7 @@ export interface ShownMessage {
 /** A node reacts within this time: it may have to sync its disk before it sends. */
 const REACTION_NS = msToNs(3);
 const MAX_CAUSED = 8;
+const MAX_PACKETS = 16;
 
 interface ShownOperation {
   readonly attempt: Attempt;
@@ -37,7 +38,7 @@ export function messagesOfOperation(shown: ShownOperation, traced: Trace): reado
   // The client may have tried several times. Without an answer, the first request is as good as the others.
   const request = answer === undefined ? messages.find(isRequest) : messages.findLast(isRequest);
   if (request === undefined) return [];
-  const caused = causedBy(request, answer?.atNs, messages);
+  const caused = causedBy(request, answer?.atNs, traced);
   return [
     { message: request, label: labels.request },
     ...caused.map((message) => ({ message, label: message.name })),
@@ -53,20 +54,23 @@ function messagesOfClient({ process, fromNs, toNs }: Attempt, { messages }: Trac
   return own.slice(-MAX_CAUSED).map((message) => ({ message, label: message.name }));
 }
 
-/** Messages between nodes that follow from the request. Each kind is listed once for each pair of nodes. */
+/**
+ * Messages between nodes that follow from the request. Each kind is listed once for each pair of nodes, except for a
+ * service: its races consist of requests with the same name.
+ */
 function causedBy(
   request: TracedMessage,
   untilNs = Number.POSITIVE_INFINITY,
-  messages: readonly TracedMessage[],
+  { messages, hasConnections }: Trace,
 ): readonly TracedMessage[] {
   const caused = [request];
   const known = new Set<string>();
   for (const message of messages) {
     const kind = `${message.from} ${message.to} ${message.name}`;
-    if (message.sentNs > untilNs || caused.length > MAX_CAUSED) break;
+    if (message.sentNs > untilNs || caused.length > (hasConnections ? MAX_PACKETS : MAX_CAUSED)) break;
     if (isClient(message.from) || isClient(message.to) || known.has(kind)) continue;
     if (!caused.some((earlier) => isReaction(message, earlier))) continue;
-    known.add(kind);
+    if (!hasConnections) known.add(kind);
     caused.push(message);
   }
   return caused.slice(1);

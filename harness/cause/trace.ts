@@ -27,10 +27,14 @@ export interface Trace {
   readonly result: TestResult;
   readonly history: readonly Op[];
   readonly messages: readonly TracedMessage[];
+  /** The messages are the packets of a service. */
+  readonly hasConnections: boolean;
   readonly states: readonly StateChange[];
   /** What is in a message, as far as the target tells. */
   contentOf(message: TracedMessage): string | undefined;
 }
+
+const TCP_PACKETS = new Set(['SYN', 'SYN-ACK', 'ACK', 'FIN']);
 
 export async function trace(plan: ReproductionPlan): Promise<Trace> {
   const { target } = resolve(plan);
@@ -57,7 +61,14 @@ export async function trace(plan: ReproductionPlan): Promise<Trace> {
       return undefined;
     }
   };
-  return { plan, result, history, messages: observer.messages, states, contentOf };
+  const hasConnections = program.kind === 'service';
+  // TCP's own packets would hide the requests. They explain something only if they were lost or delayed.
+  const changed = new Set(plan.reproduction.messages.map(({ name }) => name));
+  const messages = observer.messages.filter(
+    ({ name = '', arrivedNs }) =>
+      !(hasConnections && TCP_PACKETS.has(name)) || arrivedNs === undefined || changed.has(name),
+  );
+  return { plan, result, history, messages, hasConnections, states, contentOf };
 }
 
 class Recorder implements ClusterObserver {
