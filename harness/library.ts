@@ -52,7 +52,7 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
     });
   refuseObjectOnRealNodes(definedTarget, planWith(seed));
   const runOnce = (plan: TestPlan, kept: string | null): Promise<TestResult> =>
-    runTest(plan, { store: kept, target: definedTarget, ...(signal && { signal }) });
+    runTest(plan, { store: kept, isTrial: kept === null, target: definedTarget, ...(signal && { signal }) });
   let result: TestResult | undefined;
   for (let i = 0; i < seeds && (result?.valid ?? true) === true && signal?.aborted !== true; i++) {
     const plan = planWith(seed + i);

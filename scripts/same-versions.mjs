@@ -1,6 +1,8 @@
 /**
  * `npm run same-versions -- [--seeds N] [VERSION ...]`: simulates services with this version of Node.js and with others
- * (22 and 24, if none is given), all at the same time, and compares the runs byte by byte. Exit code 1 if a run differs.
+ * (22, 24 and 26, if none is given), all at the same time, and compares the runs byte by byte. The runs to compare with
+ * have new threads, and all others have used ones. Then it runs the tests that depend on internal parts of Node.js with
+ * each version. Exit code 1 if a run differs or a test fails.
  *
  * The services do not use `fetch`: it is a part of Node.js, and its versions close connections at different moments.
  */
@@ -14,13 +16,15 @@ import { parseArgs } from 'node:util';
 
 const BAD_ARGUMENTS = 254;
 const CHILD = fileURLToPath(new URL('same-versions-child.mjs', import.meta.url));
+const VITEST = fileURLToPath(new URL('../node_modules/vitest/vitest.mjs', import.meta.url));
+const TESTS = ['process/services.test', 'process/thread-pool.test', '-t', 'as in a real process|lasting change none'];
 const SERVICES = ['express', 'hono-ws', 'ioredis'];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { seeds: { type: 'string', default: '10' } },
 });
 const seeds = Number(values.seeds);
-const versions = positionals.length > 0 ? positionals : ['22', '24'];
+const versions = positionals.length > 0 ? positionals : ['22', '24', '26'];
 if (!(Number.isInteger(seeds) && seeds >= 1) || versions.some((version) => !/^\d+(\.\d+){0,2}$/.test(version))) {
   console.error('Usage: npm run same-versions -- [--seeds N] [VERSION ...]');
   process.exit(BAD_ARGUMENTS);
@@ -31,13 +35,19 @@ let differing = 0;
 try {
   const programs = [process.execPath, ...versions.map(install)];
   for (const service of SERVICES) {
-    const [ours, ...others] = await Promise.all(programs.map((program) => runsOf(program, service)));
+    const [ours, ...others] = await Promise.all([
+      runsOf(process.execPath, service, 'new'),
+      ...programs.map((program) => runsOf(program, service, 'used')),
+    ]);
     for (const theirs of others) {
       const different = ours.runs.filter((run, i) => run !== theirs.runs[i]).length;
       differing += different;
       const same = `${seeds - different} of ${seeds} runs are the same`;
       console.log(`${service}, Node.js ${ours.version} and ${theirs.version}: ${same}`);
     }
+  }
+  for (const program of programs.slice(1)) {
+    if (spawnSync(program, [VITEST, 'run', ...TESTS], { stdio: 'inherit' }).status !== 0) differing++;
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });
@@ -55,8 +65,8 @@ function install(version) {
 }
 
 /** Returns the version, and a line for each seed. */
-async function runsOf(program, service) {
-  const child = spawn(program, [CHILD, service, String(seeds)], { stdio: ['ignore', 'pipe', 'inherit'] });
+async function runsOf(program, service, threads) {
+  const child = spawn(program, [CHILD, service, String(seeds), threads], { stdio: ['ignore', 'pipe', 'inherit'] });
   const [output, code] = await Promise.all([
     text(child.stdout),
     new Promise((resolve) => {

@@ -44,6 +44,8 @@ export class SimulatedClients {
   readonly #pending = new Map<number, PendingCall>();
   readonly #listeners = new Set<(error: ClientError) => void>();
   #requests = 0;
+  /** Why the thread has ended. */
+  #failure: Error | undefined;
 
   constructor({ origin, nodes, threads, addresses, host: main, undecided }: ClientsOptions) {
     this.#main = main;
@@ -74,7 +76,10 @@ export class SimulatedClients {
         },
         clientLeadsNs: () => this.#clientLeadsNs(),
         undecided: (reason) => undecided(`the client ${reason}`),
-        exited: (code, error) => this.#fail(new ClientDefect(error ?? `a client ended the process with code ${code}`)),
+        exited: (code, error = `exit code ${code}`) => {
+          undecided(`the process of the clients has ended: ${error}`);
+          this.#fail(new ClientDefect(error));
+        },
       },
       runtime.random.fork('process'),
     );
@@ -131,6 +136,7 @@ export class SimulatedClients {
   }
 
   #call(call: ClientCall, host = this.#main): Promise<Json | undefined> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const request = ++this.#requests;
     return new Promise((resolve, reject) => {
       this.#pending.set(request, { resolve, reject });
@@ -162,6 +168,7 @@ export class SimulatedClients {
 
   /** The thread has ended, so no call will be answered. */
   #fail(error: Error): void {
+    this.#failure = error;
     for (const { reject } of this.#pending.values()) reject(error);
     this.#pending.clear();
   }

@@ -1,51 +1,32 @@
 /**
- * Runs services that use well-known npm packages, unmodified, in the simulation. Each runs twice with the same seed, and
- * must give the same history.
+ * Runs services that use well-known npm packages, unmodified, in the simulation. Each runs twice with the same seed, in
+ * used threads and in new ones, and must give the same run.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { build } from '../../../built.support.ts';
 import { reasonToSkip } from '../../../core/optional.support.ts';
-import { findTarget } from '../../../definitions/loaded.ts';
-import { DEFAULTS, type PlanOptions, planOf } from '../../../plan.ts';
-import { runTest } from '../../../runner/run.ts';
+import type { PlanOptions } from '../../../plan.ts';
+import { fingerprint } from './fingerprint.case.ts';
 
 beforeAll(build);
 
-let store = '';
-beforeEach(() => {
-  store = mkdtempSync(join(tmpdir(), 'harness-packages-'));
-});
-afterEach(() => rmSync(store, { recursive: true, force: true }));
-
 const services = fileURLToPath(new URL('services', import.meta.url));
 
-async function record(file: string, options: Partial<PlanOptions>) {
-  const target = await findTarget(file, process.cwd());
-  const plan = planOf({
-    ...DEFAULTS,
-    target,
-    seed: 1,
-    nodes: 3,
-    timeLimitSeconds: 3,
-    recoverySeconds: 3,
-    rate: 50,
-    nemesisIntervalSeconds: 0.5,
-    ...options,
-  });
-  const { valid, checkers } = await runTest(plan, { store, target });
-  return { valid, checkers, history: readFileSync(join(store, 'latest', 'history.jsonl'), 'utf8') };
-}
-
-async function recordTwice(file: string, options: Partial<PlanOptions>) {
-  const first = await record(file, options);
-  const second = await record(file, options);
-  expect(second.history === first.history).toBe(true);
-  return first;
+async function recordTwice(file: string, given: Partial<PlanOptions>) {
+  const options = { timeLimitSeconds: 3, recoverySeconds: 3, ...given };
+  // Leaves threads that have run something else.
+  await fingerprint(file, { ...options, seed: 2, timeLimitSeconds: 0.5, threads: 'used' });
+  const used = await fingerprint(file, { ...options, threads: 'used' });
+  const fresh = await fingerprint(file, { ...options, threads: 'new' });
+  expect(used.hashes.events).toBe(fresh.hashes.events);
+  // The keys of TLS do not follow the seed.
+  if (given.settings?.package !== 'https') expect(used.hashes.bytes).toBe(fresh.hashes.bytes);
+  return fresh;
 }
 
 const registers = ['fastify', 'express', 'hono-ws', 'http2', 'https', 'ioredis'].map(

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import type { AnyClient, ClientError, Service } from '../../../../targets/target.ts';
+import { type AnyClient, ClientDefect, type ClientError, type Service } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { secondsToNs } from '../../../core/time.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
@@ -68,7 +68,7 @@ export class ServiceCluster extends SimCluster {
       return cluster;
     } catch (error) {
       await cluster.stop();
-      throw error;
+      throw error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
     }
   }
 

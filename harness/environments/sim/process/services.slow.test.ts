@@ -1,12 +1,15 @@
 /** Longer runs of Node.js services in the simulation, with faults. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { execaNode } from 'execa';
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { openRun } from '../../../../histories/index.ts';
 import { build } from '../../../built.support.ts';
+import { storedCause } from '../../../cause/stored-cause.ts';
 import { run, type TestOptions } from '../../../library.ts';
-import { brief, endlessService, example, logService } from './services.support.ts';
+import { fingerprint } from './fingerprint.case.ts';
+import { brief, endlessService, example, fileOf, logService } from './services.support.ts';
 
 let store = '';
 beforeAll(build);
@@ -46,7 +49,7 @@ test.each([
 });
 
 test('settings, prepare, setup, status, logs, upgrades and faults of a target work in the simulation', async () => {
-  const file = fileURLToPath(new URL('services/target.mjs', import.meta.url));
+  const file = fileOf('services/target.mjs');
   const options: TestOptions = { ...faults, nemesis: 'greet,kill:primaries,upgrade', settings: { greeting: 'long' } };
   // The limit makes the run invalid or unknown, because only such runs are stored.
   const { nemesis } = await run(file, { ...options, minOkRate: 1, store });
@@ -56,19 +59,35 @@ test('settings, prepare, setup, status, logs, upgrades and faults of a target wo
   expect(readFileSync(join(store, 'latest', 'history.jsonl'), 'utf8')).toContain('{"node":"n1","result":"long"}');
 });
 
+test.each(['http-kv/target.yaml', 'http-kv/primary.ts', 'booking/target.yaml'])(
+  'the same seed of %s gives the same run under all faults, in used threads and in new ones',
+  async (name) => {
+    for (const seed of [1, 2]) {
+      const { hashes } = await fingerprint(example(name), { seed, threads: 'used' });
+      expect(await fingerprint(example(name), { seed, threads: 'new' })).toMatchObject({ hashes });
+    }
+  },
+);
+
 test.each([
-  ['http-kv', example('http-kv/target.yaml')],
-  ['booking', example('booking/target.yaml')],
-  ['log', logService({ SYNC: 'promise' })],
-])('the same seed of %s gives the same history under all faults', async (_name, target) => {
-  for (const seed of [1, 2]) {
-    const recorded = async () => {
-      // Only runs that are not valid are stored, so the limit makes every run invalid or unknown.
-      const options: TestOptions = { ...faults, seed, minOkRate: 1, nemesis: 'partition,pause,kill,clock,packet,disk' };
-      const { valid } = await run(target, { ...options, timeLimitSeconds: 2, store });
-      expect(valid).not.toBe(true);
-      return readFileSync(join(store, 'latest', 'history.jsonl'), 'utf8');
-    };
-    expect(await recorded()).toBe(await recorded());
-  }
+  ['throw', /failing-client\.mjs:6.*the driver has a bug/],
+  ['abort', /the process of the clients has ended/],
+])('the service is not blamed for a client that fails in the background: %s', async (failure, because) => {
+  const result = await run(fileOf('services/failing-client.mjs'), { ...brief, settings: { failure }, store });
+  expect(result.valid).toBe('unknown');
+  expect(JSON.stringify(result.checkers)).toMatch(because);
+});
+
+test('the lost update of the README is replayed, shrunk to three requests, and explained by them', async () => {
+  const harness = async (...words: string[]): Promise<string> =>
+    (await execaNode(fileOf('../../../../bin/harness.js'), [...words, '--store', store], { reject: false })).stdout;
+  await harness('test', '--target', example('booking/target.yaml'), '--seed=1', '--key-count=1', '--time-limit=3');
+  const stored = realpathSync(join(store, 'latest'));
+  expect(await harness('replay', stored)).toContain('the history is identical');
+  expect(await harness('shrink', stored)).toMatch(/operations +\d+ +3\n.*\nmessage events +0 +0\n/);
+  expect(await harness('inspect', stored)).toMatch(/Why it happened\s+Lost update/);
+  const labels = storedCause(openRun(stored))?.picture.messages.map(({ label }) => label) ?? [];
+  // Both requests read the seat before one of them writes it.
+  const requests = labels.filter((label) => /^(?:GET|PUT|SYN|ACK)/.test(label ?? ''));
+  expect(requests).toEqual(['PUT /#', 'GET /#', 'GET /#', 'PUT /#', 'PUT /#']);
 });

@@ -8,6 +8,7 @@ import { findTarget } from '../../../definitions/loaded.ts';
 import { run } from '../../../library.ts';
 import { DEFAULTS, planOf } from '../../../plan.ts';
 import { runTest } from '../../../runner/run.ts';
+import { fingerprint } from './fingerprint.case.ts';
 import {
   brief,
   example,
@@ -35,6 +36,25 @@ test('two bookings of one seat are found, and the same seed gives the same run',
     return files.map((file) => readFileSync(join(store, 'latest', file)).toString('base64'));
   };
   expect(await recorded()).toEqual(await recorded());
+});
+
+// After a change of the simulation, `npx vitest run -u` writes the new hashes. `npm run same-versions` tries more seeds.
+test('a seed gives the same run on every machine and version of Node.js', async () => {
+  const runs: string[] = [];
+  for (const service of ['express', 'hono-ws', 'ioredis']) {
+    const { hashes } = await fingerprint(fileOf('services/packages.mjs'), {
+      settings: { package: service },
+      threads: 'new',
+    });
+    runs.push(`${service} ${hashes.events.slice(0, 16)}`);
+  }
+  expect(runs).toMatchInlineSnapshot(`
+    [
+      "express cd601979bba1a35a",
+      "hono-ws a454113ffd1fe358",
+      "ioredis 4797fc4217a4f882",
+    ]
+  `);
 });
 
 test('Node.js behaves in the simulation as in a real process', async () => {

@@ -138,7 +138,7 @@ class Files {
   get #disk(): { readonly tree: FileTree; readonly volume: Volume } {
     if (this.#simulated === undefined) {
       const { directory } = this.#options;
-      const { Volume } = require('memfs') as typeof import('memfs');
+      const { Volume } = loadMemfs();
       const system = { cwd: () => this.workingDirectory, platform: 'linux', emitWarning: () => undefined, env: {} };
       const volume = Volume.fromNestedJSON({}, directory, { process: system });
       const tree = new FileTree(volume._core, this.#kernel, this.#options);
@@ -443,6 +443,17 @@ class Files {
     this.#kernel.references--;
     this.#syncs.delete(request);
     if (code !== undefined) throw systemError(code, syscall);
+  }
+}
+
+/** memfs draws a random number when it is loaded. Only the first process of a thread would lose that number. */
+function loadMemfs(): typeof import('memfs') {
+  const { random } = Math;
+  replace(Math, { random: () => 0.5 });
+  try {
+    return require('memfs') as typeof import('memfs');
+  } finally {
+    replace(Math, { random });
   }
 }
 

@@ -58,6 +58,7 @@ async function prepareCleaning(parts: ThreadParts): Promise<() => Promise<boolea
     kernel.reset();
     performance.clearMarks();
     performance.clearMeasures();
+    performance.clearResourceTimings();
     if (hasLastingChange || !snapshot.restore()) return false;
     forgetModules();
     return renewGlobalDispatcher();

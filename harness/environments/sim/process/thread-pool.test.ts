@@ -1,0 +1,44 @@
+/** A run must not depend on what its threads have run before. packages.slow.test.ts shows that for real packages. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { findTarget } from '../../../definitions/loaded.ts';
+import { DEFAULTS, planOf } from '../../../plan.ts';
+import { runTest } from '../../../runner/run.ts';
+import { fingerprint } from './fingerprint.case.ts';
+import { fileOf } from './services.support.ts';
+
+const file = fileOf('services/untidy-target.mjs');
+const optionsFor = (change: string) => ({
+  nodes: 1,
+  nemesis: 'none',
+  rate: 10,
+  timeLimitSeconds: 4,
+  settings: { change },
+});
+
+// Idle threads must not expire while a busy machine prepares the next run.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.runAllTimers().useRealTimers());
+
+test.each([
+  ['none', 0],
+  ['freeze', 1],
+  ['subscribe', 1],
+  ['dispatcher', 1],
+])('after the lasting change %s, the same run needs %d new threads', async (change, newThreads) => {
+  const record = () => fingerprint(file, { ...optionsFor(change), threads: 'used' });
+  const first = await record();
+  expect(first).toMatchObject({ valid: true, newThreads: 2 });
+  expect(await record()).toMatchObject({ hashes: first.hashes, newThreads });
+});
+
+test('idle threads end', async () => {
+  await fingerprint(file, { ...optionsFor('none'), threads: 'used' });
+  vi.runAllTimers();
+  expect(await fingerprint(file, { ...optionsFor('none'), threads: 'used' })).toMatchObject({ newThreads: 2 });
+});
+
+test.each(['hidden-at-start', 'hidden-later'])('a change that the cleaning misses fails no run: %s', async (change) => {
+  const target = await findTarget(file, process.cwd());
+  const plan = planOf({ ...DEFAULTS, ...optionsFor(change), target, recoverySeconds: 1, seed: 1 });
+  for (let i = 0; i < 2; i++) expect(await runTest(plan, { store: null, target })).toMatchObject({ valid: true });
+});
