@@ -2,12 +2,18 @@
  * `npm run bench services`: measures how fast a Node.js service runs in the simulation, and how much processor time the
  * same requests cost real processes. The code of Node.js is the same in both, so the second number shows what the
  * simulation cannot save. Linux only, because the processor time of the processes is read from /proc.
+ *
+ * `npm run bench services -- packages` measures services that use well-known packages, and installs the large ones.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import Table from 'cli-table3';
 import { findTarget } from '../harness/definitions/loaded.ts';
-import { DEFAULTS, planOf } from '../harness/plan.ts';
+import { run } from '../harness/library.ts';
+import { DEFAULTS, type PlanOptions, planOf } from '../harness/plan.ts';
 import { runTest } from '../harness/runner/run.ts';
 
 const SECONDS = 20;
@@ -15,38 +21,95 @@ const RATE = 100;
 const FIRST_PORT = 18_080;
 /** The unit of times in /proc, which is the same on all machines. */
 const TICKS_PER_SECOND = 100;
-const example = (file: string): string => fileURLToPath(new URL(`../../examples/http-kv/${file}`, import.meta.url));
+const USED_RUNS = 3;
+const fileOf = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+const example = (file: string): string => fileOf(`examples/http-kv/${file}`);
+const SERVICES = fileOf('harness/environments/sim/process/services');
 
 const line = (what: string, value: string): void => console.log(`${what.padEnd(62)} ${value.padStart(10)}`);
 const seconds = (value: number): string => `${value.toFixed(1)} s`;
 
-console.log(`examples/http-kv, 3 nodes, ${RATE} requests per second for ${SECONDS} s`);
-await simulated();
-await real();
+const folder = mkdtempSync(join(tmpdir(), 'harness-bench-'));
+try {
+  console.log(`Node.js ${process.versions.node}, 3 nodes, ${RATE} requests per second`);
+  if (process.argv[2] === 'packages') await packages();
+  else {
+    await simulated();
+    await real();
+  }
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
 process.exit();
 
 async function simulated(): Promise<void> {
-  const target = await findTarget(example('target.yaml'), process.cwd());
-  const plan = planOf({ ...DEFAULTS, target, nodes: 3, rate: RATE, timeLimitSeconds: SECONDS, seed: 1 });
+  const file = example('target.yaml');
+  const words = ['test', '--target', file, '--nodes=3', `--time-limit=${SECONDS}`, '--seed=1', '--store', folder];
+  const command = await timed(() => spawnSync(process.execPath, [fileOf('bin/harness.js'), ...words]));
+  line(`examples/http-kv: the whole command for ${SECONDS} s (goal 6 s)`, command);
+  const { speed, megabytes } = await measure(file, { isTrial: false });
+  line('Virtual seconds per second in new threads (goal 4)', speed);
+  line('Memory per thread: three nodes and the harness (goal 50 MB)', `${(megabytes / 4).toFixed(0)} MB`);
+  await measure(file, { isTrial: true });
+  for (let i = 0; i < USED_RUNS; i++) {
+    line(`Virtual seconds per second in used threads, run ${i + 2}`, (await measure(file, { isTrial: true })).speed);
+  }
+}
+
+async function packages(): Promise<void> {
+  const registers = join(SERVICES, 'packages.mjs');
+  for (const seed of [1, 2, 3]) {
+    const options = { nodes: 3, nemesis: 'partition@1', timeLimitSeconds: 3, seed, store: folder };
+    line(`A test of express with 3 s of partitions, number ${seed}`, await timed(() => run(registers, options)));
+  }
+  cpSync(SERVICES, folder, { recursive: true });
+  const large = ['@automerge/automerge-repo@2.5.6', '@automerge/automerge-repo-network-websocket@2.5.6', 'ws@8'];
+  execFileSync('npm', ['install', '--prefix', folder, '--no-save', '--ignore-scripts', ...large], { stdio: 'ignore' });
+  const targets = [
+    ...['fastify', 'express', 'hono-ws', 'ioredis'].map((name) => [name, registers] as const),
+    ['hocuspocus', join(SERVICES, 'sets.mjs')],
+    ['automerge', join(folder, 'sets.mjs')],
+  ] as const;
+  const head = ['', 'valid', 'speed, new', 'used', 'start per node, new', 'used'];
+  const table = new Table({ head, style: { head: [], border: [], compact: true } });
+  for (const [name, file] of targets) {
+    const options = { settings: { package: name }, timeLimitSeconds: 10, isTrial: true };
+    const first = await measure(file, { ...options, isTrial: false });
+    await measure(file, options);
+    const used = await measure(file, options);
+    table.push([name, String(first.valid), first.speed, used.speed, first.start, used.start]);
+  }
+  console.log(table.toString());
+}
+
+async function measure(file: string, { isTrial, ...options }: Partial<PlanOptions> & { readonly isTrial: boolean }) {
+  const target = await findTarget(file, process.cwd());
+  const plan = planOf({ ...DEFAULTS, nodes: 3, rate: RATE, timeLimitSeconds: SECONDS, seed: 1, ...options, target });
   const before = process.memoryUsage.rss();
   let most = 0;
-  let firstProgressMs = 0;
+  let startMs = 0;
   const startedAt = performance.now();
-  const { virtualMs, wallMs } = await runTest(plan, {
+  // The start has ended when a client sends its first packet.
+  const sent = (_timeNs: number, _number: number, from: string): void => {
+    if (from.startsWith('c')) startMs ||= performance.now() - startedAt;
+  };
+  const { valid, virtualMs, wallMs } = await runTest(plan, {
     store: null,
     target,
+    isTrial,
+    observer: { sent, delivered() {}, dropped() {}, state() {} },
     onProgress() {
-      firstProgressMs ||= performance.now() - startedAt;
       most = Math.max(most, process.memoryUsage.rss());
     },
   });
-  line('Simulation: virtual seconds per second (goal 4)', (virtualMs / wallMs).toFixed(1));
-  line('Simulation: real time of the run', seconds(wallMs / 1000));
-  line('Simulation: start of all nodes and clients', seconds(firstProgressMs / 1000));
-  line(
-    'Simulation: memory per node, with a quarter of the clients',
-    `${((most - before) / 4 / 2 ** 20).toFixed(0)} MB`,
-  );
+  const start = `${(startMs / plan.nodes).toFixed(0)} ms`;
+  return { valid, start, speed: (virtualMs / wallMs).toFixed(1), megabytes: (most - before) / 2 ** 20 };
+}
+
+async function timed(work: () => unknown): Promise<string> {
+  const startedAt = performance.now();
+  await work();
+  return seconds((performance.now() - startedAt) / 1000);
 }
 
 async function real(): Promise<void> {

@@ -71,7 +71,7 @@ export class CauseFinder {
     }
   }
 
-  /** Whether the run is of a Node.js service in the simulation: its cause can be found, but that takes minutes. */
+  /** Whether the run is of a Node.js service in the simulation: its cause can be found, but that takes much longer than the run. */
   isTooSlow({ valid, run, plan }: TestResult): boolean {
     return this.#isOn && valid === false && run !== null && plan.env === DEFAULTS.env && isService(targetIn(plan));
   }
@@ -94,7 +94,7 @@ export class CauseFinder {
  */
 const hasCause = (checker: string | undefined): boolean => checker !== 'limits';
 
-/** Only runs of the simulation repeat exactly. A Node.js service would take minutes. */
+/** Only runs of the simulation repeat exactly. A Node.js service can take minutes. */
 const isQuicklyRepeated = (plan: TestPlan): boolean =>
   plan.env === DEFAULTS.env && plan.reproduction === undefined && plan.inProgram !== true && !isService(targetIn(plan));
 
@@ -169,7 +169,7 @@ function attempt<T>(read: () => T, session: Session): T | undefined {
 }
 
 /**
- * Uses the reproduction that `harness shrink` has stored, or shrinks the run now. That would take minutes for a Node.js
+ * Uses the reproduction that `harness shrink` has stored, or shrinks the run now. That can take minutes for a Node.js
  * service, so its run has to be shrunk first.
  */
 async function searchCause(run: OpenedRun, checker: string | undefined, session: Session): Promise<Cause | undefined> {
