@@ -44,9 +44,21 @@ export async function debugRun(run: DebuggedRun, { signal, onStop }: DebugOption
     return message.outcome;
   } finally {
     stops.close();
-    const hasEnded = worker.terminate();
-    // Node.js can crash if the process exits while a debugged thread ends. A thread that stands still may never end.
-    if (!signal.aborted) await Promise.race([hasEnded, delay(1_000, undefined, { ref: false })]);
+    await end(worker);
+  }
+}
+
+const END_ATTEMPTS = 100;
+const END_ATTEMPT_MS = 20;
+
+/**
+ * A stopped thread waits for its debugger in two places, and each `terminate` ends only the wait that has begun. The
+ * process must not exit earlier: Node.js would wait for the thread for ever, or crash.
+ */
+async function end(worker: Worker): Promise<void> {
+  worker.setMaxListeners(0);
+  for (let i = 0; i < END_ATTEMPTS; i++) {
+    if (await Promise.race([worker.terminate().then(() => true), delay(END_ATTEMPT_MS, false)])) return;
   }
 }
 
