@@ -32,7 +32,7 @@ const BUNDLED = new Set([
 /** Optional dependencies of the bundled packages, which they load on demand. */
 const NOT_BUNDLED = new Set(['msgpackr-extract']);
 
-export const BUNDLES = 'dist/bundles';
+const BUNDLES = 'dist/bundles';
 const CLI = { harness: 'harness/cli/start.ts' };
 const NODE = { node: 'harness/environments/real/node/main.ts' };
 /** The threads of simulated processes. A single file starts fastest. */

@@ -4,8 +4,9 @@
  * and style, and the server sends its policy. Skips a page that is newer than its sources.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { isNewerThan, replaceFile } from './build-files.mjs';
 
 /** Folders that both pages import code from. */
 const SHARED = ['harness/core', 'harness/report', 'harness/inspect', 'histories', 'checkers'];
@@ -62,18 +63,6 @@ async function bundle(root, from, options) {
   return (Array.isArray(result) ? result[0] : result).output;
 }
 
-/** Replaces a file atomically, because other processes may be reading it. */
-function replaceFile(file, content) {
-  mkdirSync(path.dirname(file), { recursive: true });
-  const temporary = `${file}.${process.pid}.tmp`;
-  try {
-    writeFileSync(temporary, content);
-    renameSync(temporary, file);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
-}
-
 /** Adds a policy that allows scripts and styles by their hashes, so that no script from a history can run. */
 function withPolicy(html) {
   const scripts = hashesOf(html, /<script type="module"[^>]*>([\s\S]*?)<\/script>/g);
@@ -97,12 +86,8 @@ function hashesOf(html, elements) {
 }
 
 function isUpToDate(root, output, folders) {
-  if (!existsSync(output)) return false;
-  const builtAt = statSync(output).mtimeMs;
   const files = folders.flatMap((folder) => filesIn(path.join(root, folder)));
-  return [...files, ...OTHER_SOURCES.map((file) => path.join(root, file))].every(
-    (file) => !existsSync(file) || statSync(file).mtimeMs <= builtAt,
-  );
+  return isNewerThan(output, [...files, ...OTHER_SOURCES.map((file) => path.join(root, file))]);
 }
 
 function filesIn(folder) {

@@ -1,0 +1,76 @@
+/**
+ * Compiles each TypeScript source to a module in dist, and writes the declarations of the package's entries. It checks
+ * no types: `npm run types` does that.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { isNewerThan, replaceFile } from './build-files.mjs';
+
+const FOLDERS = ['harness', 'targets', 'checkers', 'nemesis', 'histories', 'bench'];
+/** Tests and their helpers, and the sources that other steps of the build compile. */
+const NOT_MODULES = [
+  /\.(?:test|support|d)\.ts$/,
+  /\/fixtures\//,
+  /^harness\/generators\/(?:testing|simulate)\.ts$/,
+  /^harness\/(?:report|serve)\/app\//,
+  /^checkers\/linearizable\/core\//,
+];
+const SETTINGS = ['package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'scripts/build-modules.mjs'];
+
+export async function buildModules(root) {
+  const settings = SETTINGS.map((file) => path.join(root, file));
+  for (const source of sourcesIn(root)) {
+    const output = path.join(root, 'dist', path.relative(root, source).replace(/\.ts$/, '.js'));
+    if (!isNewerThan(output, [source, ...settings])) await compile(source, output);
+  }
+  removeStale(root);
+}
+
+/** Runs in a process of its own, so that the other steps of the build can use a second core. */
+export async function buildDeclarations(root) {
+  const stamp = path.join(root, 'dist/.declared');
+  if (isNewerThan(stamp, [...sourcesIn(root), ...SETTINGS.map((file) => path.join(root, file))])) return;
+  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
+  const compiler = spawn(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' });
+  const [code, signal] = await once(compiler, 'exit');
+  if (code !== 0) throw new Error(`cannot write the type declarations: tsc ended with ${signal ?? code}`);
+  replaceFile(stamp, '');
+}
+
+async function compile(source, output) {
+  const { transformSync } = await import('rolldown/utils');
+  const { code, map, errors } = transformSync(source, readFileSync(source, 'utf8'), {
+    tsconfig: false,
+    target: 'es2023',
+    sourcemap: true,
+    typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
+  });
+  if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join('\n'));
+  const sources = [path.relative(path.dirname(output), source)];
+  replaceFile(`${output}.map`, JSON.stringify({ ...map, sources, sourcesContent: undefined }));
+  replaceFile(output, `${code}//# sourceMappingURL=${path.basename(output)}.map\n`);
+}
+
+/** Removes outputs without a source, because other modules could still import them. */
+function removeStale(root) {
+  const ending = /\.(?:js|js\.map|d\.ts)$/;
+  const dist = path.join(root, 'dist');
+  for (const file of filesIn(dist).filter((name) => ending.test(name))) {
+    if (!existsSync(path.join(root, file.replace(ending, '.ts')))) rmSync(path.join(dist, file));
+  }
+}
+
+const sourcesIn = (root) =>
+  filesIn(root)
+    .filter((file) => file.endsWith('.ts') && !NOT_MODULES.some((pattern) => pattern.test(file)))
+    .map((file) => path.join(root, file));
+
+const filesIn = (parent) =>
+  FOLDERS.flatMap((folder) =>
+    readdirSync(path.join(parent, folder), { recursive: true }).map(
+      (file) => `${folder}/${file.replaceAll(path.sep, '/')}`,
+    ),
+  );
