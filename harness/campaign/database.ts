@@ -15,12 +15,16 @@ import type { Campaign } from './campaign.ts';
 import type { Cause, RunRecord } from './record.ts';
 import { type FailureGroup, totalsOf } from './totals.ts';
 
-// Only commands that need the history import this module, so it can load the database at once.
-const { default: sqlite } = await withPackages(
+// Only commands that need the history import this module, so it can load the database at once. If the optional package
+// is missing, the error waits for the first use, because campaigns also run without their history.
+const loaded = await withPackages(
   'trends of campaigns',
   ['node-sqlite3-wasm'],
   () => import('node-sqlite3-wasm'),
-);
+).catch((error: unknown) => {
+  if (error instanceof UserError) return error;
+  throw error;
+});
 
 interface CampaignRow {
   /** Name and shard of the campaign, which stay the same when it is resumed. */
@@ -135,6 +139,7 @@ export function addCampaign(store: string, campaign: StoredCampaign): void {
 
 /** Returns all campaigns, the oldest first; an empty list if there is no history yet. */
 export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
+  if (loaded instanceof UserError) throw loaded;
   const path = join(store, HISTORY);
   if (withStoreError('read', path, () => statSync(path, { throwIfNoEntry: false })) === undefined) return [];
   return withDatabase(path, (database) => {
@@ -167,6 +172,8 @@ const RETRY_MS = 50;
 const STALE_LOCK_MS = 60_000;
 
 function withDatabase<T>(path: string, work: (database: Database) => T): T {
+  if (loaded instanceof UserError) throw loaded;
+  const { default: sqlite } = loaded;
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
     let database: Database | undefined;
     try {

@@ -49,13 +49,13 @@ interface Limits {
 }
 
 /** Reads the flags. Call this before the campaign starts, so that a wrong value is reported at once. */
-export function limitsOf(values: Values, session: Session): Limits {
+export async function limitsOf(values: Values, session: Session): Promise<Limits> {
   const regressions = values.text('regressions');
   return {
     mostKept: values.wholeNumber('most-kept', { low: 0 }),
     budget: (values.wholeNumber('effort', { low: 1, high: 1_000 }) ?? DEFAULT_EFFORT) * EVENTS_PER_EFFORT,
     regressions: regressions === undefined ? undefined : writableDirectory(resolve(session.io.cwd, regressions)),
-    outputs: new CiOutputs(values, session),
+    outputs: await CiOutputs.prepare(values, session),
   };
 }
 

@@ -40,7 +40,14 @@ export class CiOutputs {
   readonly #summary: string | undefined;
   #hasFailed = false;
 
-  constructor(values: Values, session: Session) {
+  /** Call this before the runs: it refuses outputs that could not be written after them. */
+  static async prepare(values: Values, session: Session): Promise<CiOutputs> {
+    const outputs = new CiOutputs(values, session);
+    if (outputs.#junit !== undefined) await (await import('../inspect/formats/junit.ts')).loadJunitBuilder();
+    return outputs;
+  }
+
+  private constructor(values: Values, session: Session) {
     const { cwd, env } = session.io;
     const junit = values.text('junit');
     this.#session = session;

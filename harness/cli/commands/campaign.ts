@@ -48,7 +48,7 @@ const campaignMerge: Command = {
     if (shards.length === 0 && first !== undefined) throw new UserError(first);
     const merged = mergeShards(shards);
     const store = writableStoreOf(values);
-    const limits = limitsOf(values, session);
+    const limits = await limitsOf(values, session);
     const directory = writableDirectory(join(resolve(store), CAMPAIGNS, `${merged.campaign.name}-merged`));
     writeShards(directory, merged);
     for (const { campaign, folders } of merged.shards) {
@@ -103,7 +103,7 @@ export const campaign: Command = {
     const startedAt = new Date();
     const fresh = input.values.text('resume') === undefined ? await newCampaign(input, session, startedAt) : undefined;
     const store = fresh === undefined ? storeOf(input.values) : writableStoreOf(input.values);
-    const finishOptions = { limits: limitsOf(input.values, session), session, store };
+    const finishOptions = { limits: await limitsOf(input.values, session), session, store };
     const jobs = jobsOf(input.values);
     const fabric = fresh?.entries.find((entry) => entry.env === 'local')?.fabric;
     const prepared = await prepareFabric(fabric ?? undefined);

@@ -57,7 +57,7 @@ export const test: Command = {
     const prepared = await prepareFabric(requested.fabric);
     if ('code' in prepared) return prepared.code;
     const plan = withFabric(requested, prepared.fabric);
-    const outputs = new CiOutputs(values, session);
+    const outputs = await CiOutputs.prepare(values, session);
     const causes = new CauseFinder(session, { isOn: !values.isOn('no-shrink') });
     if (testCount > 1) {
       return runSeries(

@@ -32,12 +32,12 @@ export interface JUnitCase {
   readonly text?: string;
 }
 
+/** Throws a UserError if the optional package is missing. */
+export const loadJunitBuilder = (): Promise<typeof import('junit-report-builder')> =>
+  withPackages('reports as JUnit XML', ['junit-report-builder'], () => import('junit-report-builder'));
+
 export async function junitXml(suites: readonly JUnitSuite[]): Promise<string> {
-  const { default: loaded } = await withPackages(
-    'reports as JUnit XML',
-    ['junit-report-builder'],
-    () => import('junit-report-builder'),
-  );
+  const { default: loaded } = await loadJunitBuilder();
   // The types describe an ES module, but Node loads the CommonJS one, whose default export is the whole module.
   const builder = (loaded as unknown as typeof loaded.default).newBuilder();
   for (const { name, properties, seconds, cases, replay } of suites) {
