@@ -2,11 +2,13 @@
  * `npm run bench shrink [-- --write] [-- BUG...]`: finds every planted bug, shrinks the failing run, and prints its
  * size before and after and the time. With --write, the reproductions replace the regressions that `npm test` replays.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { UserError } from '../harness/core/errors.ts';
+import { withVersions } from '../harness/made-with.ts';
 import { targetNamed, targets } from '../harness/names.ts';
 import { failureOf } from '../harness/reproduction/failure.ts';
 import type { Size } from '../harness/reproduction/reproduction.ts';
@@ -55,7 +57,8 @@ async function shrinkBug({ target, bug }: HuntTarget): Promise<boolean> {
     const seconds = (performance.now() - startedAt) / 1000;
     if (result === undefined) return printRow([bug.name, 'does not fail again']);
     const { before, after, plan: shrunkPlan, passesWithoutBug } = result;
-    if (isWriting) writeReproduction(join(REGRESSIONS, `${target}-${bug.name}.json`), formatReproduction(shrunkPlan));
+    if (isWriting)
+      writeReproduction(join(REGRESSIONS, `${target}-${bug.name}.json`), formatReproduction(withVersions(shrunkPlan)));
     const isWithin =
       after.operations <= GOAL.operations &&
       after.faults + after.messages <= GOAL.events &&

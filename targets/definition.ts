@@ -81,6 +81,8 @@ export interface AnyDefinition extends Deployment {
 
   /** Opens a client session. May return a promise. If it fails, the harness calls it again with the next operation. */
   open?(session: Session): unknown;
+  /** @deprecated Use `open`, whose session has all three arguments. */
+  openService?(endpoints: Endpoints, node: NodeId, options: ClientOptions): unknown;
   /** A client without code, in place of `open`: the HTTP request that each operation sends. */
   readonly operations?: Operations | undefined;
 
@@ -113,6 +115,8 @@ export interface TargetDefinition<S extends SettingDefinitions, W extends Worklo
   readonly workloads?: readonly W[] | undefined;
   readonly settings?: S | undefined;
   open?(session: Session<SettingValues<S>>): SessionClient<OpsOf<W>> | Promise<SessionClient<OpsOf<W>>>;
+  /** @deprecated Use `open`, whose session has all three arguments. */
+  openService?(endpoints: Endpoints, node: NodeId, options: ClientOptions): SessionClient<OpsOf<W>>;
 }
 
 /** Returns the definition unchanged, with its types checked. A target file exports the result as its default export. */
@@ -303,7 +307,7 @@ export interface Deployment {
   /** Called once, after the cluster is ready and before the first operation. Creates tables, topics and the like. */
   readonly setup?: ((cluster: ClusterContext) => unknown) | undefined;
   /** How to find out which node leads. Faults that aim at primaries need it, such as `kill:primaries`. */
-  readonly status?: StatusCheck | ((node: NodeContext) => NodeAnswer | Promise<NodeAnswer>) | undefined;
+  readonly status?: StatusCheck | ((node: NodeContext, name: NodeId) => NodeAnswer | Promise<NodeAnswer>) | undefined;
   /**
    * The other version of the system. The nemesis `upgrade` installs it on nodes, and later restores the first version.
    */

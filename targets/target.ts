@@ -259,9 +259,11 @@ export interface Target {
    */
   watchErrors?(listener: (error: ClientError) => void, mode?: { readonly detectLoops?: boolean }): () => void;
   /** The definition, if it has no functions. Threads of the simulation use it in place of the file. */
-  readonly data?: object;
+  readonly data?: object | undefined;
   /** Whether the nodes run Node.js programs, so that the service can also run in the simulation. */
   readonly isNodeService?: boolean;
+  /** Only for targets of users: hashes of the files that the local commands name. */
+  commandHashes?(settings: Settings): { readonly [file: string]: string };
 }
 
 /** Regular expressions for single lines that nodes log. */

@@ -6,6 +6,7 @@
  */
 
 import { randomOf } from '../core/random.ts';
+import type { MadeWith } from '../core/versions.ts';
 import type { TestPlan } from '../plan.ts';
 import { type Entry, isRealTime } from './entry.ts';
 import { drawPlan } from './swarm.ts';
@@ -25,6 +26,8 @@ export interface Campaign {
   readonly minutes: number | null;
   readonly runs: number | null;
   readonly shard: Shard;
+  /** The versions that began the campaign. */
+  readonly madeWith?: MadeWith;
 }
 
 /** Shard number `index` of `of` shards, counted from 1. */

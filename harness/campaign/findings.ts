@@ -10,6 +10,7 @@ import { reproductionFile, writeReproduction } from '../../histories/runs/opened
 import { causeFields, causeOf, eventCount, MOST_EVENTS } from '../cause/steps.ts';
 import { causeOfStory, storeCause } from '../cause/stored-cause.ts';
 import { UserError } from '../core/errors.ts';
+import { withVersions } from '../made-with.ts';
 import { type ReproductionPlan, replayLine, type TestPlan } from '../plan.ts';
 import { failureOf } from '../reproduction/failure.ts';
 import { formatReproduction } from '../reproduction/reproduction.ts';
@@ -114,7 +115,7 @@ export async function shrinkFailure(
   const { history } = openRun(run).history();
   const shrunk = await shrink({ plan, history, failure }, { budget, signal });
   if (shrunk === undefined) return undefined;
-  const text = formatReproduction(shrunk.plan);
+  const text = formatReproduction(withVersions(shrunk.plan));
   writeReproduction(join(run, reproductionFile), text);
   await explain(run, shrunk.plan, signal);
   const regression = join(regressions, `${nameOf(plan, failure.checker, failure.shape)}.json`);

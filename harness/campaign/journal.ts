@@ -4,6 +4,7 @@
  * partial last line is ignored, and its run is repeated. Several processes may write to one journal. If two of them
  * record the same run, the first record counts.
  */
+
 import {
   closeSync,
   existsSync,
@@ -20,6 +21,7 @@ import { listOf, number, object, optional, orNull, positive, type Shape, text, w
 import { AppendFile } from '../../histories/store.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './entries.ts';
@@ -256,6 +258,7 @@ const isCampaignShape = object({
   minutes: orNull(above0),
   runs: orNull(positive),
   shard: object({ index: positive, of: positive }),
+  madeWith: optional(isMadeWith),
 } satisfies Fields<Campaign>);
 
 const outcome = oneOf<Outcome>({ valid: true, invalid: true, unknown: true, crashed: true, idle: true });

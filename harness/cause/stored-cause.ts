@@ -2,12 +2,14 @@
  * Stores the cause of a failure in the folder of its run, so that it is searched only once. `harness inspect`, the
  * report and the summary for CI read it.
  */
+
 import { join } from 'node:path';
 import type { OpenedRun } from '../../histories/index.ts';
 import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { causeFile } from '../../histories/runs/run-directory.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
+import { harnessVersions, type MadeWith } from '../core/versions.ts';
 import { objectOf } from '../inspect/stored-verdicts.ts';
 import type { Story } from '../inspect/story-data.ts';
 import type { ReproductionPlan } from '../plan.ts';
@@ -20,6 +22,7 @@ export interface StoredCause extends Cause {
   readonly checker: string;
   /** The size of the smallest run, from which the steps are. */
   readonly size: Size;
+  readonly madeWith?: MadeWith;
 }
 
 /** Increase this version when older and newer versions of the harness cannot read each other's causes. */
@@ -28,7 +31,13 @@ const CAUSE_VERSION = 1;
 /** `run` is the folder of the run, and `plan` the reproduction that the cause explains. */
 export function storeCause(run: string, cause: Cause, { reproduction }: ReproductionPlan): void {
   const { checker } = reproduction.failure;
-  const stored: StoredCause = { version: CAUSE_VERSION, checker, size: sizeOf(reproduction), ...cause };
+  const stored: StoredCause = {
+    version: CAUSE_VERSION,
+    checker,
+    size: sizeOf(reproduction),
+    ...cause,
+    madeWith: harnessVersions(),
+  };
   writeFileAtomically(join(run, causeFile), `${stringifyJson(stored as unknown as Json, 2)}\n`);
 }
 

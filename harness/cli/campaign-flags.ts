@@ -1,4 +1,5 @@
 /** The flags of `harness campaign`. Builds the campaign from these flags or from a campaign file. */
+
 import { dirname, relative, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import { CAMPAIGN_VERSION, type Campaign, type Shard } from '../campaign/campaign.ts';
@@ -6,7 +7,7 @@ import { entriesOf } from '../campaign/entries.ts';
 import { type Entry, isRealTime } from '../campaign/entry.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
 import { UserError } from '../core/errors.ts';
-import { freshSeed } from '../core/random.ts';
+import { harnessVersions } from '../core/versions.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { environments } from '../environments/index.ts';
@@ -14,6 +15,7 @@ import { targets } from '../names.ts';
 import { workloads } from '../workloads/index.ts';
 import type { Flag, Flags, Input } from './command.ts';
 import type { Values } from './config.ts';
+import { defaultSeed } from './shared-flags.ts';
 
 const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => {
   return { group, describe, isConfigurable: false, ...more };
@@ -92,8 +94,9 @@ export async function campaignFrom({ positional, values }: Input, cwd: string, n
   }
   return {
     version: CAMPAIGN_VERSION,
+    madeWith: harnessVersions(),
     name: nameOf(values) ?? request.name ?? name,
-    seed: seed ?? freshSeed(),
+    seed: seed ?? defaultSeed(),
     entries,
     minutes,
     runs,

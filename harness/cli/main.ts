@@ -2,8 +2,9 @@
  * The entry point of the command line: parses it, runs the command, and turns the result into an exit code. A UserError
  * is printed as one sentence. Any other error is a bug of the harness and is printed with its stack.
  */
-import { readFileSync } from 'node:fs';
+
 import { UserError } from '../core/errors.ts';
+import { PACKAGE_VERSION } from '../core/versions.ts';
 import { followOuterProcess } from '../environments/local/inside.ts';
 import type { Command } from './command.ts';
 import { interruptedExitCode } from './command.ts';
@@ -59,7 +60,7 @@ export async function main(words: readonly string[], io: Io): Promise<number> {
   // Read before parsing, because errors of the parser are printed as JSON, too.
   const isJson = words.some((word) => word === '--json' || word === '--json=true');
   try {
-    const parsed = await parse(words, commands, version(), io);
+    const parsed = await parse(words, commands, PACKAGE_VERSION, io);
     if (parsed.kind === 'text') {
       io.stdout.write(`${parsed.text}\n`);
       return EXIT.valid;
@@ -94,14 +95,4 @@ export async function runCommandLine(): Promise<void> {
   // arrive.
   followOuterProcess();
   await exitWhenWritten(await main(process.argv.slice(2), io));
-}
-
-/** The version in package.json, which is two folders above the sources and three above the built files. */
-function version(): string {
-  for (const place of ['../../package.json', '../../../package.json']) {
-    try {
-      return (JSON.parse(readFileSync(new URL(place, import.meta.url), 'utf8')) as { version: string }).version;
-    } catch {}
-  }
-  return 'unknown';
 }

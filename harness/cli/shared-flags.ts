@@ -2,10 +2,12 @@
  * Flags that several commands share: how to check linearizability (algorithm, time and memory limits), the name of a
  * model, and the number of parallel runs.
  */
+
 import { algorithmNames } from '../../checkers/index.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { modelFor, models } from '../../checkers/models/index.ts';
 import { UserError } from '../core/errors.ts';
+import { freshSeed } from '../core/random.ts';
 import { lookUp } from '../names.ts';
 import type { Flags } from './command.ts';
 import type { Values } from './config.ts';
@@ -76,4 +78,12 @@ export function modelNamed(name: string): string {
   const [base = name] = name.split(':', 1);
   lookUp<{ readonly name: string }>('model', models, base);
   return modelFor(name).name;
+}
+
+/** The seed of a command without --seed: that of the variable HARNESS_SEED, or else a new one. */
+export function defaultSeed(): number {
+  const text = process.env.HARNESS_SEED?.trim() ?? '';
+  if (text === '') return freshSeed();
+  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
+  throw new UserError(`HARNESS_SEED must be a whole number from 0 to ${Number.MAX_SAFE_INTEGER}, got ${text}`);
 }

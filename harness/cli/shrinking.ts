@@ -1,9 +1,11 @@
 /** Shrinks a stored run for the commands `shrink` and `inspect`: shows the progress, and stores the reproduction. */
+
 import { join } from 'node:path';
 import type { OpenedRun } from '../../histories/index.ts';
 import { reproductionFile, writeReproduction } from '../../histories/runs/opened-run.ts';
 import { type Cause, causeOf, eventCount, MOST_EVENTS } from '../cause/steps.ts';
 import { UserError } from '../core/errors.ts';
+import { withVersions } from '../made-with.ts';
 import type { ReproductionPlan, TestPlan } from '../plan.ts';
 import { failureOf } from '../reproduction/failure.ts';
 import { type Failure, formatReproduction } from '../reproduction/reproduction.ts';
@@ -47,7 +49,8 @@ export async function shrinkStored(
         progress.update(`without ${pass}: ${size.operations} operations, ${size.faults} faults`, spent, 1),
     },
   ).finally(() => progress.end());
-  if (shrunk !== undefined) writeReproduction(join(run.path, reproductionFile), formatReproduction(shrunk.plan));
+  if (shrunk !== undefined)
+    writeReproduction(join(run.path, reproductionFile), formatReproduction(withVersions(shrunk.plan)));
   return shrunk;
 }
 

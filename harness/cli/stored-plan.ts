@@ -2,14 +2,17 @@
  * Reads and validates the plan of a stored run or a reproduction. The file may have been edited, and the targets that
  * it names may be gone. Errors name the file. Also runs reproductions.
  */
+
 import { join } from 'node:path';
 import { type JsonObject, type OpenedRun, planFile } from '../../histories/index.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Limits, Target, TargetFile } from '../../targets/target.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { changesSince, harnessVersions } from '../core/versions.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
 import { DEFAULTS, type PlanOptions, planOf, type TestPlan } from '../plan.ts';
+import { labelled } from '../report/layout.ts';
 import { parseReproduction } from '../reproduction/read.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
@@ -118,12 +121,17 @@ interface ReproductionRun {
   readonly plan: TestPlan;
   readonly file: string;
   readonly store: string;
+  /** The content of the file. */
+  readonly stored: JsonObject;
 }
 
 /**
  * Runs a reproduction and prints whether it still fails. The run is stored like any other, so that it can be inspected.
  */
-export async function replayReproduction({ plan, file, store }: ReproductionRun, session: Session): Promise<number> {
+export async function replayReproduction(
+  { plan, file, store, stored }: ReproductionRun,
+  session: Session,
+): Promise<number> {
   const replay = replayLineOf(file);
   const progress = new Progress(session);
   const result = await guardedRun({ plan, store, replay }, () =>
@@ -136,8 +144,27 @@ export async function replayReproduction({ plan, file, store }: ReproductionRun,
     }),
   ).finally(() => progress.end());
   printRunSummary(result, session);
-  session.printJson(result as unknown as Json);
+  const changed = changesBetween(stored, result);
+  printChanges(changed, session);
+  session.printJson({ ...result, ...(changed.length > 0 && { changed }) } as unknown as Json);
   return reproductionCode(result);
+}
+
+/** What has changed between a stored plan and the run that repeated it. */
+export function changesBetween(
+  stored: JsonObject,
+  { plan, madeWith = harnessVersions() }: TestResult,
+): readonly string[] {
+  const file = targetFileIn(stored, planFile);
+  const isEdited = file !== undefined && file.sha256 !== plan.targetFile?.sha256;
+  return [
+    ...(isEdited ? [`the target file ${file.path} has changed`] : []),
+    ...changesSince(stored.madeWith, madeWith),
+  ];
+}
+
+export function printChanges(changed: readonly string[], session: Session): void {
+  for (const [i, text] of changed.entries()) session.print(labelled(i === 0 ? 'Changed' : '', text, session));
 }
 
 /**

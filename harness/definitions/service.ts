@@ -175,12 +175,17 @@ export function commandsOf(name: string, commands: Commands): readonly (readonly
 
 const isList = (commands: Exclude<Commands, string>): commands is readonly string[] => Array.isArray(commands);
 
+/** The commands of all processes that run outside of containers. */
+export function localCommands({ name, local }: AnyDefinition): readonly CommandLine[] {
+  if (local === undefined) return [];
+  const all = [local.prepare ?? [], local.command, ...Object.values(local.nodes ?? {})];
+  return all.flatMap((some) => commandsOf(name, some).map(([, command]) => command));
+}
+
 /** Whether all processes of a node are Node.js programs, which the simulation can run. */
-export function isNodeService({ name, local }: AnyDefinition, folder: string): boolean {
-  if (local === undefined) return false;
-  const all = [local.command, ...Object.values(local.nodes ?? {}), local.prepare ?? []];
-  const commands = all.flatMap((some) => commandsOf(name, some).map(([, command]) => command));
-  return commands.every((command) => {
+export function isNodeService(definition: AnyDefinition, folder: string): boolean {
+  if (definition.local === undefined) return false;
+  return localCommands(definition).every((command) => {
     const [program, ...words] = wordsOf(command);
     return program === undefined || nodeCommandOf([programOf(program, folder), ...words]) !== undefined;
   });
@@ -302,7 +307,7 @@ function statusOf(
   if (typeof status !== 'function') return statusBy(definition, status);
   return async (inquiry, node) => {
     const context = nodeContext(clusterContext(definition, inquiry, options.settings), node);
-    const result = await callWithTimeout(userCall('status', options, inquiry), () => status(context));
+    const result = await callWithTimeout(userCall('status', options, inquiry), () => status(context, node));
     return 'value' in result ? result.value : undefined;
   };
 }
@@ -366,7 +371,7 @@ const mapped = <A, B>(all: { readonly [name: string]: A }, to: (value: A) => B):
 /**
  * The program of a local command: a name on the PATH, or a path. Relative paths begin at the folder of the target file.
  */
-const programOf = (word: string, folder: string): string => {
+export const programOf = (word: string, folder: string): string => {
   const withValues = fill(word, (name) => (name === FOLDER ? folder : `{{${name}}}`));
   return withValues.includes('/') && !isAbsolute(withValues) ? join(folder, withValues) : withValues;
 };

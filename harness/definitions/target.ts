@@ -16,12 +16,13 @@ import {
 import { lockSettings } from '../../targets/locks/settings.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
+import { commandHashes } from './code-hash.ts';
 import { runningNodeOf, sessionOf } from './contexts.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
 import { wordsOf } from './placeholders.ts';
 import { errorAt, type Source } from './problems.ts';
-import { commandsOf, isNodeService, missingProgram, serviceOf } from './service.ts';
+import { isNodeService, localCommands, missingProgram, serviceOf } from './service.ts';
 import { UserClient } from './user-client.ts';
 import type { UserCode } from './user-code.ts';
 
@@ -72,6 +73,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     open: (opening) => clientOf(definition, opening, origin),
     ...(code && { watchErrors: (listener, mode) => code.watch(listener, mode) }),
     ...(isData(definition) && { data: definition }),
+    ...(origin && { commandHashes: (chosen) => commandHashes(definition, folder, chosen) }),
     isNodeService: isNodeService(definition, folder),
   };
 }
@@ -171,14 +173,12 @@ function memberProblem(
 
 /** Why the definition cannot run in this environment, and what to do. Undefined if it can. */
 function environmentProblem(definition: AnyDefinition, env: string, { folder, source }: Origin): string | undefined {
-  const { local, docker, name } = definition;
+  const { local, docker } = definition;
   if (definition.start !== undefined) return undefined;
   if (env === 'local') {
     if (local === undefined)
       return `${source.file} has no local.command: choose --env docker, or add the command that starts a node`;
-    const all = [local.command, ...Object.values(local.nodes ?? {})];
-    const commands = all.flatMap((some) => commandsOf(name, some).map(([, command]) => command));
-    for (const command of [local.prepare ?? [], ...commands]) {
+    for (const command of localCommands(definition)) {
       const [program] = wordsOf(command);
       const missing = program === undefined ? undefined : missingProgram(program, folder);
       if (missing !== undefined) return errorAt(source, { path: ['local', 'command'], text: missing }).message;

@@ -60,6 +60,8 @@ export interface DeployRequest {
   readonly image?: string | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
+  /** Receives the version of each program that the service requires, or the id of each of its images. */
+  readonly onServer?: ((name: string, version: string) => void) | undefined;
   /** Receives the situations that nodes and clients report. Only the simulation reports them. */
   readonly reached?: ((situation: string) => void) | undefined;
   /** Stops the run in the code of a node. Only the simulation does so. */
@@ -68,6 +70,8 @@ export interface DeployRequest {
   readonly onThreadReuse?: (() => void) | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */
   readonly overrides?: MessageOverrides | undefined;
+  /** @deprecated Use `overrides`. */
+  readonly direction?: MessageOverrides | undefined;
 }
 
 /** Where a run stops under the inspector of Node.js: at the next event of the node, or of any node, from this time on. */
@@ -129,6 +133,8 @@ export interface Cluster {
   readonly faults: Partial<Faults>;
   /** Fault kinds that the environment offers, but not on this machine or for this target, each with the reason. */
   readonly unavailableFaults?: { readonly [kind in FaultKind]?: string } | undefined;
+  /** @deprecated Use `unavailableFaults`. */
+  readonly lacks?: Cluster['unavailableFaults'];
   /** Effects that network faults can have on a link. Left out if all effects are supported. */
   readonly effects?: ReadonlySet<LinkEffect>;
   /**

@@ -55,6 +55,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
       closingLine(result.checkers.exceptions, canvas),
       nemesisLines(result, canvas),
       clusterLine(result, canvas),
+      serversLine(result, canvas),
     ),
     reproductionLines(result, canvas),
     lines(
@@ -71,6 +72,11 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     ),
   ];
   return blocks.filter((block) => block !== undefined).join('\n\n');
+}
+
+function serversLine({ madeWith }: TestResult, canvas: Canvas): string | undefined {
+  const servers = Object.entries(madeWith?.servers ?? {}).map(([name, version]) => `${name} ${version}`);
+  return servers.length === 0 ? undefined : labelled('Servers', servers.join(', '), canvas);
 }
 
 /** A planted bug shows only in some runs. */

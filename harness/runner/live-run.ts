@@ -95,6 +95,7 @@ export class LiveRun {
       logFolder: logs.folder,
       image: plan.image,
       step: steps.step,
+      onServer: (name, version) => writer.addServer(name, version),
       log(node, line) {
         writer.log(node, line);
         logs.read(node, line);

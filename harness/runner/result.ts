@@ -1,5 +1,7 @@
 /** The result of a run, as results.json stores it and reports read it. */
+
 import type { Validity, Verdict } from '../../checkers/checker.ts';
+import type { MadeWith } from '../core/versions.ts';
 import type { Situations } from '../coverage.ts';
 import type { TestPlan } from '../plan.ts';
 import type { Mismatch } from '../reproduction/reproduction.ts';
@@ -56,6 +58,8 @@ export interface TestResult {
   readonly interrupted: boolean;
   /** If the plan has a reproduction: whether the run failed the same way, and which recorded events did not apply. */
   readonly reproduction?: { readonly failed: boolean; readonly misfits: readonly Mismatch[] };
+  /** The versions of the harness and of what it tested. Only stored runs have them. */
+  readonly madeWith?: MadeWith;
   readonly plan: TestPlan;
 }
 

@@ -3,6 +3,7 @@
  * store it writes nothing. The history is also in memory, so a full disk costs the stored record and never the verdict:
  * the first failure is reported, and the run continues.
  */
+
 import { join } from 'node:path';
 import { FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
@@ -18,6 +19,7 @@ import {
 import type { NodeId } from '../../targets/runtime.ts';
 import { StartFailure } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import type { MadeWith } from '../core/versions.ts';
 import type { ClusterObserver, DropReason } from '../environments/environment.ts';
 import type { TestPlan } from '../plan.ts';
 import type { TestResult } from './result.ts';
@@ -29,6 +31,7 @@ type Warn = (text: string) => void;
 export class RunWriter {
   readonly #directory: RunDirectory | undefined;
   readonly #warn: Warn;
+  #plan: StoredPlan;
   readonly #history: HistoryWriter | undefined;
   readonly #logs = new Map<string, NodeLog>();
   #states: AppendFile | undefined;
@@ -41,20 +44,22 @@ export class RunWriter {
   readonly #lastLines = new Map<string, readonly string[]>();
 
   /** Creates the run's folder and stores the plan, before anything runs. With `store: null` nothing is written. */
-  static create(plan: TestPlan, store: string | null, warn: Warn): RunWriter {
-    if (store === null) return new RunWriter(undefined, warn);
+  static create(plan: TestPlan, store: string | null, warn: Warn, madeWith?: MadeWith): RunWriter {
+    const stored = { ...plan, madeWith };
+    if (store === null) return new RunWriter(undefined, warn, stored);
     const { target, workload, seed } = plan;
     const directory = createRun(store, { target, workload, seed, startedAt: new Date() });
     try {
-      directory.writeJson('plan.json', plan as unknown as Json);
-      return new RunWriter(directory, warn);
+      directory.writeJson('plan.json', stored as unknown as Json);
+      return new RunWriter(directory, warn, stored);
     } catch (error) {
       removeRun(directory.store, directory.path);
       throw error;
     }
   }
 
-  private constructor(directory: RunDirectory | undefined, warn: Warn) {
+  private constructor(directory: RunDirectory | undefined, warn: Warn, plan: StoredPlan) {
+    this.#plan = plan;
     this.#directory = directory;
     this.#warn = warn;
     this.#history = directory?.history();
@@ -62,6 +67,18 @@ export class RunWriter {
 
   get path(): string | null {
     return this.#directory?.path ?? null;
+  }
+
+  get madeWith(): MadeWith | undefined {
+    return this.#plan.madeWith;
+  }
+
+  /** Stores the version of a tested server with the plan, so that a killed run has it, too. */
+  addServer(name: string, version: string): void {
+    const { madeWith } = this;
+    if (madeWith === undefined) return;
+    this.#plan = { ...this.#plan, madeWith: { ...madeWith, servers: { ...madeWith.servers, [name]: version } } };
+    this.#tryTo(() => this.#directory?.writeJson('plan.json', this.#plan as unknown as Json));
   }
 
   /** The folder for log files that the nodes write themselves. */
@@ -175,6 +192,8 @@ export class RunWriter {
     }
   }
 }
+
+type StoredPlan = TestPlan & { readonly madeWith: MadeWith | undefined };
 
 /** The target's name for the type of a message, such as `appendEntries`. */
 type MessageNameOf = (bytes: Uint8Array) => string | undefined;

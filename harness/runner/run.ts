@@ -7,6 +7,7 @@
 import { openRun } from '../../histories/store.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
 import { ensureLoaded } from '../definitions/loaded.ts';
+import { madeWith } from '../made-with.ts';
 import { replayLine, type TestPlan } from '../plan.ts';
 import { failsAs } from '../reproduction/failure.ts';
 import { resolve, type Test } from '../test.ts';
@@ -54,7 +55,9 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   if (options.target === undefined) await ensureLoaded(plan);
   const test = resolve(plan, options.target);
   const { warn = warnByNode } = options;
-  const writer = RunWriter.create(plan, options.store, warn);
+  // Searches make thousands of runs that are not stored, and would hash the same files for each.
+  const versions = options.store === null ? undefined : madeWith(plan, test.target);
+  const writer = RunWriter.create(plan, options.store, warn, versions);
   try {
     const { history, report, elapsedMs, mismatches, coverage, steps } = await recordRun(test, options, writer);
     options.onHistory?.(history);
@@ -79,6 +82,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       ...(plan.reproduction && {
         reproduction: { failed: failsAs(judged.checkers, plan.reproduction.failure), misfits: mismatches ?? [] },
       }),
+      ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
     };
     writer.finish(result, history);

@@ -41,7 +41,11 @@ export const brief = (history: readonly Op[]): string[] =>
 
 /** The result as JSON, without the fields that differ between two runs of one plan: folder and wall-clock times. */
 export const repeatable = (result: TestResult | undefined): string =>
-  JSON.stringify(result, (name, value) => (['run', 'wallMs', 'elapsedMs'].includes(name) ? undefined : value), 2);
+  JSON.stringify(
+    result,
+    (name, value) => (['run', 'madeWith', 'wallMs', 'elapsedMs'].includes(name) ? undefined : value),
+    2,
+  );
 
 /** Creates a temporary store for the duration of one test. */
 export async function withStore<T>(work: (store: string) => Promise<T>): Promise<T> {

@@ -147,7 +147,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^checkers\/linearizable\/fuzz\//,
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in
   // user code.
-  /^harness\/definitions\/(?:load|node-command|user-code|questions)\.ts$/,
+  /^harness\/definitions\/(?:load|imports|code-hash|node-command|user-code|questions)\.ts$/,
   // Examples find the programs of their service themselves, as users do.
   /^examples\//,
   // The fuzzer writes bad inputs as files and starts processes.
@@ -162,8 +162,6 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^harness\/report\/html\/index\.ts$/,
   // The local web server of `harness serve`, and the runs that it starts.
   /^harness\/serve\/(?:server|jobs|routes|run-place|runs|store-index|page-files)\.ts$/,
-  // Reads the version from package.json.
-  /^harness\/cli\/main\.ts$/,
 ];
 
 export function outsideAccess(sources: readonly Source[]): Violation[] {

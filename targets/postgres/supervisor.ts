@@ -14,10 +14,11 @@
  */
 export const SUPERVISOR = `# Parameter: the program postgres.
 cd '{{directory}}' || exit 1
-# Debian keeps the programs of each version in a folder of its own.
+# Debian keeps the programs of each version in a folder of its own. The PATH comes first, as for harness doctor.
 case $1 in
   */*) PATH=$(dirname "$1"):$PATH ;;
-  *) PATH=$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -n 1):$PATH ;;
+  *) found=$(command -v "$1") && PATH=$(dirname "$(readlink -f "$found")"):$PATH ||
+    PATH=$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -n 1):$PATH ;;
 esac
 export PGCONNECT_TIMEOUT=2
 own='postgresql://postgres@{{address}}/postgres'

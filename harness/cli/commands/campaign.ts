@@ -3,6 +3,7 @@
  * reached. A campaign that was interrupted or killed can be continued. Failures with the same cause are reported once,
  * with a small reproduction. `harness campaign merge` combines the shards of several machines.
  */
+
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import type { Campaign } from '../../campaign/campaign.ts';
@@ -11,6 +12,7 @@ import { CAMPAIGNS, Journal, targetFilesIn } from '../../campaign/journal.ts';
 import { CampaignProgress } from '../../campaign/report/progress.ts';
 import { totalsOf } from '../../campaign/totals.ts';
 import { UserError } from '../../core/errors.ts';
+import { changesSince, harnessVersions } from '../../core/versions.ts';
 import { loadTargetFile } from '../../definitions/loaded.ts';
 import { environmentNamed } from '../../names.ts';
 import { runPool } from '../../runner/run-pool.ts';
@@ -47,6 +49,7 @@ const campaignMerge: Command = {
     const [first] = damaged;
     if (shards.length === 0 && first !== undefined) throw new UserError(first);
     const merged = mergeShards(shards);
+    warnOfChanges(shards, session);
     const store = writableStoreOf(values);
     const limits = await limitsOf(values, session);
     const directory = writableDirectory(join(resolve(store), CAMPAIGNS, `${merged.campaign.name}-merged`));
@@ -109,6 +112,7 @@ export const campaign: Command = {
     const prepared = await prepareFabric(fabric ?? undefined);
     if ('code' in prepared) return prepared.code;
     const journal = fresh === undefined ? await resumeJournal(input, session.io.cwd) : startJournal(fresh, store);
+    warnOfChanges([journal], session);
     try {
       return await runCampaign(journal, { ...finishOptions, jobs });
     } finally {
@@ -116,6 +120,12 @@ export const campaign: Command = {
     }
   },
 };
+
+/** A journal has only the numbers of its runs. Another version may draw other runs from them. */
+function warnOfChanges(journals: readonly { readonly campaign: Campaign }[], session: Session): void {
+  const changes = new Set(journals.flatMap(({ campaign: { madeWith } }) => changesSince(madeWith, harnessVersions())));
+  if (changes.size > 0) session.warn(`the earlier runs of this campaign may not repeat: ${[...changes].join('; ')}`);
+}
 
 function newCampaign(input: Input, { io }: Session, startedAt: Date): Promise<Campaign> {
   return campaignFrom(input, io.cwd, defaultName(startedAt));

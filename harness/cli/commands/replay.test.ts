@@ -1,5 +1,5 @@
 /** `harness replay`: repeats a run and compares the histories. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.support.ts';
 
@@ -29,6 +29,14 @@ describe('harness replay', () => {
     expect(out).toMatch(/Replayed {6}the history is identical\nOriginal\s/);
   });
 
+  test('names the code of a service that has changed', async () => {
+    cpSync(new URL('../../../examples/booking', import.meta.url), sandbox.path(), { recursive: true });
+    await sandbox.run('test --target ./target.yaml --seed 1 --time-limit 0.2');
+    appendFileSync(sandbox.path('api.mjs'), '// changed');
+    const { out } = await sandbox.run('replay latest');
+    expect(out).toMatch(/\nChanged {7}the code of api.mjs or of its imports has changed\n$/);
+  });
+
   test('names the first line that differs', async () => {
     const { result } = await sandbox.json('test --time-limit 2 --seed 2');
     const file = `${result.run}/history.jsonl`;
@@ -38,7 +46,7 @@ describe('harness replay', () => {
     expect(again.result).toMatchObject({ identical: false, firstDifferentLine: 7 });
     const { out } = await sandbox.run(`replay ${result.run}`);
     expect(out.replaceAll(/\s+/g, ' ')).toContain(
-      'the history differs from line 7 on: the code of the target or of the harness has changed since',
+      'the history differs from line 7 on, although the recorded versions and hashes are the same',
     );
     rmSync(`${result.run}/results.json`);
     expect((await sandbox.run(`replay ${result.run}`)).out).toMatch(/that run was cut\s+short/);

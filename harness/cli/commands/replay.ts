@@ -18,7 +18,7 @@ import { storeOf, writableStoreOf } from '../output-file.ts';
 import { loadTargetOfPlan, loadTargetOfRun, replayLineWithConfig } from '../plan-flags.ts';
 import { Progress, runProgress } from '../progress.ts';
 import { printRunSummary } from '../session.ts';
-import { planIn, planOfRun, replayLineOf, replayReproduction } from '../stored-plan.ts';
+import { changesBetween, planIn, planOfRun, printChanges, replayLineOf, replayReproduction } from '../stored-plan.ts';
 
 export const replay: Command = {
   name: 'replay',
@@ -39,7 +39,10 @@ export const replay: Command = {
       const { own, remark } = await loadTargetOfPlan(reproduction, positional, session.io.cwd);
       if (remark !== undefined) session.warn(remark);
       const plan = await applicable(planIn(reproduction, positional, own), positional);
-      return replayReproduction({ plan, file: positional, store: writableStoreOf(values) }, session);
+      return replayReproduction(
+        { plan, file: positional, store: writableStoreOf(values), stored: reproduction },
+        session,
+      );
     }
     const original = openRun(positional, storeOf(values));
     const { own, remark } = await loadTargetOfRun(original, session.io.cwd);
@@ -69,10 +72,17 @@ export const replay: Command = {
     session.print('');
     const isRealTime = plan.env !== DEFAULTS.env;
     const cutShort = result.interrupted ? 'this replay' : wasCutShort(original.results) ? 'that run' : undefined;
-    session.print(comparison({ ...compared, original: original.path, cutShort, isRealTime }, session));
+    const changed = changesBetween(original.plan, result);
+    session.print(comparison({ ...compared, original: original.path, cutShort, isRealTime, changed }, session));
+    printChanges(changed, session);
     const difference = repeated && differenceIfReadable(original, repeated);
     if (difference !== undefined) session.print(`\n${differenceText(difference, session)}`);
-    session.printJson({ ...compared, original: original.path, ...result } as unknown as Json);
+    session.printJson({
+      ...compared,
+      original: original.path,
+      ...result,
+      ...(changed.length > 0 && { changed }),
+    } as unknown as Json);
     return exitCodeOf(result.valid);
   },
 };
@@ -113,6 +123,8 @@ interface Comparison {
   readonly isRealTime: boolean;
   /** The run that ended early, if one did. The histories then differ in length. */
   readonly cutShort: 'that run' | 'this replay' | undefined;
+  /** The versions and files that differ from those of the original. */
+  readonly changed?: readonly string[];
 }
 
 export function comparison(compared: Comparison, canvas: Canvas): string {
@@ -122,12 +134,14 @@ export function comparison(compared: Comparison, canvas: Canvas): string {
   ].join('\n');
 }
 
-function textOf({ identical, firstDifferentLine, cutShort, isRealTime }: Comparison, { style }: Canvas): string {
+function textOf(
+  { identical, firstDifferentLine, cutShort, isRealTime, changed = [] }: Comparison,
+  { style }: Canvas,
+): string {
   const { green, yellow } = style;
   if (isRealTime) return 'the same plan; outside the simulation the timing, and so the history, differs between runs';
-  const why =
-    cutShort === undefined ? 'the code of the target or of the harness has changed since' : `${cutShort} was cut short`;
-  return identical
-    ? green('the history is identical')
-    : yellow(`the history differs from line ${number(firstDifferentLine ?? 1)} on: ${why}`);
+  if (identical) return green('the history is identical');
+  const differs = `the history differs from line ${number(firstDifferentLine ?? 1)} on`;
+  if (cutShort !== undefined) return yellow(`${differs}: ${cutShort} was cut short`);
+  return yellow(changed.length > 0 ? differs : `${differs}, although the recorded versions and hashes are the same`);
 }

@@ -3,11 +3,12 @@
  * among those. It reads the import statements, so the image contains only necessary files, and changes only when one of
  * them changes.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { REBUILD, UserError } from '../../core/errors.ts';
+import { findPackage, IMPORT_STATEMENT, importedBy, importsOf } from '../../definitions/imports.ts';
 
 export interface NeededFile {
   /** Path in the image, in `dist` or `node_modules`. */
@@ -16,8 +17,6 @@ export interface NeededFile {
   readonly source: string;
 }
 
-/** The compiler writes import statements at the beginning of a line. */
-const IMPORT = /^(?:import|export)\b[^'"`]*?\bfrom\s*["']([^"']+)["']|^import\s*["']([^"']+)["']/gm;
 const UNNEEDED = /\.(?:map|md|d\.[cm]?ts|ts)$|(?:^|\/)(?:test|tests|docs|benchmark)\//;
 
 /**
@@ -35,7 +34,7 @@ export function closureOf(
   for (let file = open.pop(); file !== undefined; file = open.pop()) {
     if (modules.has(file)) continue;
     modules.add(file);
-    const imports = importsOf(join(root, file));
+    const imports = importsOf(join(root, file), IMPORT_STATEMENT);
     for (const path of imports.paths) open.push(join(dirname(file), path));
     for (const name of imports.packages) packages.add(name);
   }
@@ -50,16 +49,7 @@ export function closureOf(
  * first.
  */
 export function userFileClosure(file: string): readonly NeededFile[] {
-  const files = new Set<string>();
-  const packages = new Set<string>();
-  const open = [file];
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    if (files.has(next)) continue;
-    files.add(next);
-    const imports = importsOf(next);
-    open.push(...imports.paths.flatMap((path) => sourceOf(join(dirname(next), path)) ?? []));
-    for (const name of imports.packages) if (name !== OWN_PACKAGE) packages.add(name);
-  }
+  const { files, packages } = importedBy(file, IMPORT_STATEMENT);
   const folder = commonFolder([...files]);
   const own = [...files].map((source) => ({ path: join(USER_FOLDER, relative(folder, source)), source }));
   for (const [path, place] of packageLocations(dirname(file), packages))
@@ -67,36 +57,13 @@ export function userFileClosure(file: string): readonly NeededFile[] {
   return own;
 }
 
-/** Returns the relative paths and the names of the packages that a module imports. */
-function importsOf(file: string): { readonly paths: readonly string[]; readonly packages: readonly string[] } {
-  const imported = [...readFileSync(file, 'utf8').matchAll(IMPORT)].map(([, from, alone]) => from ?? alone ?? '');
-  const paths = imported.filter((name) => name.startsWith('.'));
-  const packages = imported.filter((name) => !name.startsWith('.') && !isBuiltin(name));
-  return { paths, packages: packages.map(packageOf) };
-}
-
 const USER_FOLDER = 'own';
-const OWN_PACKAGE = 'consistency-harness';
-const EXTENSIONS = ['', '.ts', '.mts', '.js', '.mjs', '.json', '/index.ts', '/index.js'];
-
-/** Import paths in TypeScript may have no extension, or the extension of the compiled file. */
-function sourceOf(path: string): string | undefined {
-  const bases = [path, path.replace(/\.(m?)js$/, '.$1ts')];
-  const candidates = bases.flatMap((base) => EXTENSIONS.map((extension) => `${base}${extension}`));
-  return candidates.find((candidate) => statSync(candidate, { throwIfNoEntry: false })?.isFile() === true);
-}
 
 function commonFolder(files: readonly string[]): string {
   let folder = dirname(files[0] ?? '');
   while (!files.every((file) => file.startsWith(`${folder}${sep}`))) folder = dirname(folder);
   return folder;
 }
-
-const packageOf = (imported: string): string =>
-  imported
-    .split('/')
-    .slice(0, imported.startsWith('@') ? 2 : 1)
-    .join('/');
 
 /**
  * The folders of packages and all their dependencies, by their paths in the image. If two versions of a package are
@@ -108,6 +75,7 @@ function packageLocations(root: string, packages: ReadonlySet<string>): Readonly
   const open = [...packages].map((name) => ({ name, by: { path: '', folder: root } }));
   for (const { name, by } of open) {
     const folder = findPackage(name, by.folder);
+    if (folder === undefined) throw new Error(`the package ${name} is not installed`);
     const shared = join('node_modules', name);
     const path = (places.get(shared) ?? folder) === folder ? shared : join(by.path, shared);
     if (places.has(path)) continue;
@@ -117,18 +85,6 @@ function packageLocations(root: string, packages: ReadonlySet<string>): Readonly
     for (const other of Object.keys(dependencies)) open.push({ name: other, by: { path, folder } });
   }
   return places;
-}
-
-/**
- * Searches like Node.js: in the importing package and in all folders above it, because npm and pnpm place dependencies
- * there.
- */
-function findPackage(name: string, importer: string): string {
-  for (let folder = realpathSync(importer); ; folder = dirname(folder)) {
-    const found = join(folder, 'node_modules', name);
-    if (existsSync(join(found, 'package.json'))) return realpathSync(found);
-    if (folder === dirname(folder)) throw new Error(`the package ${name} is not installed`);
-  }
 }
 
 function packageFiles(path: string, folder: string): readonly NeededFile[] {

@@ -195,7 +195,8 @@ export async function prepareImages({ docker }: Engine, request: DeployRequest, 
   const app = requested ?? program.container?.image;
   if (app === undefined) throw new UserError('this target has no container image: choose one with --image');
   for (const name of new Set([app, program.container?.upgradedImage ?? app])) {
-    await step(`image ${name}`, () => ensureImage(docker, name, 'choose another image with --image'));
+    const id = await step(`image ${name}`, () => ensureImage(docker, name, 'choose another image with --image'));
+    request.onServer?.(`image ${name}`, id.replace('sha256:', '').slice(0, 12));
   }
   return { node, app };
 }

@@ -151,6 +151,10 @@ export class RealCluster implements Cluster {
     return until;
   }
 
+  get lacks(): Cluster['unavailableFaults'] {
+    return this.unavailableFaults;
+  }
+
   report(): ClusterReport {
     const { machines, deployment } = this.#parts;
     const programs = [...machines.values()].filter((machine) => machine instanceof ProgramMachine);

@@ -27,10 +27,15 @@ const POLL_MS = 20;
 const INQUIRY_TIMEOUT_MS = 1_000;
 
 /** Throws if an executable of the service is missing or too old, before anything is started. */
-export async function requireBinaries(service: Service): Promise<void> {
+export async function requireBinaries(
+  service: Service,
+  onFound?: (name: string, version: string) => void,
+): Promise<void> {
   for (const binary of service.binaries) {
-    const problem = problemWith(binary, await findBinary(binary));
+    const found = await findBinary(binary);
+    const problem = problemWith(binary, found);
     if (problem !== undefined) throw new UserError(problem);
+    if (found.status === 'found') onFound?.(binary.name, found.version);
   }
 }
 

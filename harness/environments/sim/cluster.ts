@@ -34,7 +34,7 @@ export class SimCluster implements Cluster {
     const { program, random } = request;
     const scheduler = new Scheduler();
     const counts = new Counts();
-    const { observer, overrides } = request;
+    const { observer, overrides = request.direction } = request;
     const attemptOf = program.kind === 'program' ? program.attemptOf : undefined;
     const network = new SimNetwork(scheduler, counts, random, { attemptOf, observer, overrides });
     const monitor = program.kind === 'program' ? program.monitor?.() : undefined;

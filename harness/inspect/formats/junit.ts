@@ -33,7 +33,7 @@ export interface JUnitCase {
 }
 
 /** Throws a UserError if the optional package is missing. */
-export const loadJunitBuilder = (): Promise<typeof import('junit-report-builder')> =>
+export const loadJunitBuilder = (): Promise<{ readonly default: typeof import('junit-report-builder') }> =>
   withPackages('reports as JUnit XML', ['junit-report-builder'], () => import('junit-report-builder'));
 
 export async function junitXml(suites: readonly JUnitSuite[]): Promise<string> {

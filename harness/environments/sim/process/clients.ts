@@ -150,7 +150,10 @@ export class SimulatedClients {
     const pending = this.#pending.get(request);
     this.#pending.delete(request);
     if ('value' in result) pending?.resolve(result.value);
-    else pending?.reject(new ERRORS[result.kind](result.error));
+    else {
+      const Thrown: new (message: string) => Error = ERRORS[result.kind];
+      pending?.reject(new Thrown(result.error));
+    }
   }
 
   #clientLeadsNs(): { readonly [client: string]: number } | undefined {

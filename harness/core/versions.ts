@@ -1,0 +1,65 @@
+/**
+ * The versions that stored files record in their field `madeWith`, and the sentences that say what has changed since.
+ * They never decide whether a file can be read: the field `version` of each format does.
+ */
+
+/** The same as in package.json. */
+export const PACKAGE_VERSION = '0.2.0';
+
+/** Increase this number when a seed gives another run than before. simulation-version.test.ts notices that. */
+export const SIMULATION_VERSION = 1;
+
+export type Versions = { readonly [name: string]: string };
+
+export type MadeWith = {
+  readonly package: string;
+  readonly node: string;
+  /** Left out for runs outside of the simulation. */
+  readonly simulation?: number;
+  /** The versions of the tested servers by program, or the ids of their images by name. */
+  readonly servers?: Versions;
+  /** For each program of a user's target, a hash of its file and of all that it imports. */
+  readonly code?: Versions;
+};
+
+export const harnessVersions = (): MadeWith => ({
+  package: PACKAGE_VERSION,
+  node: process.versions.node,
+  simulation: SIMULATION_VERSION,
+});
+
+/**
+ * One clause for each difference. `stored` is the field of a file, which may have been edited. Versions of 0.1.0 did not
+ * write it. What only one side knows is not compared.
+ */
+export function changesSince(stored: unknown, now: MadeWith): readonly string[] {
+  if (stored === undefined) return [`the harness was 0.1.0, which recorded no versions, and is ${now.package} now`];
+  if (!isMadeWith(stored)) return ['the field madeWith is damaged, so the earlier versions are unknown'];
+  const [before, after] = [versionsByName(stored), versionsByName(now)];
+  return [
+    ...differingNames(stored.code, now.code).map((file) => `the code of ${file} or of its imports has changed`),
+    ...differingNames(before, after).map((name) => `${name} was ${before[name]} and is ${after[name]} now`),
+  ];
+}
+
+const versionsByName = ({ package: harness, node, simulation, servers }: MadeWith): Versions => ({
+  ...servers,
+  'the harness': harness,
+  ...(simulation !== undefined && { 'the simulation': `version ${simulation}` }),
+  'Node.js': node,
+});
+
+const differingNames = (before: Versions = {}, after: Versions = {}): readonly string[] =>
+  Object.keys(before).filter((name) => Object.hasOwn(after, name) && before[name] !== after[name]);
+
+/** Allows other fields, which later versions may add. */
+export function isMadeWith(value: unknown): value is MadeWith {
+  if (!isObject(value)) return false;
+  const { simulation = 0, servers = {}, code = {} } = value;
+  if (typeof simulation !== 'number' || !isObject(servers) || !isObject(code)) return false;
+  const texts = [value.package, value.node, ...Object.values(servers), ...Object.values(code)];
+  return texts.every((text) => typeof text === 'string');
+}
+
+const isObject = (value: unknown): value is { readonly [name: string]: unknown } =>
+  typeof value === 'object' && value !== null;
