@@ -12,7 +12,7 @@ import { exceptions } from './exceptions.ts';
 import { isolation } from './isolation/index.ts';
 import { type LinearizabilityResult, type LinearizableOptions, linearizable } from './linearizable/index.ts';
 import { callWithTimeout, coreFromFile } from './linearizable/platform.ts';
-import { liveness } from './liveness.ts';
+import { type LivenessOptions, liveness } from './liveness.ts';
 import type { AnyModel } from './models/index.ts';
 import type { Model } from './models/model.ts';
 import { type NemesisPromise, nemesisBites } from './nemesis.ts';
@@ -23,8 +23,8 @@ export interface CheckerContext {
   readonly model: AnyModel;
   /** Client threads. */
   readonly concurrency: number;
-  /** Time after which a client gives up a request. */
-  readonly opTimeoutSeconds: number;
+  /** Time after which a client gives up a request. Default: 5. */
+  readonly opTimeoutSeconds?: number;
   /** The nemeses of the plan. */
   readonly nemeses: readonly NemesisPromise[];
   readonly linearizable?: LinearizableOptions;
@@ -45,7 +45,10 @@ export const checkers = {
   stats: { summary: stats.summary, create: () => stats },
   availability: { summary: availability.summary, create: () => availability },
   exceptions: { summary: exceptions.summary, create: () => exceptions },
-  liveness: { summary: liveness({ concurrency: 1, opTimeoutSeconds: 5 }).summary, create: liveness },
+  liveness: {
+    summary: liveness({ concurrency: 1 }).summary,
+    create: (context: CheckerContext | LivenessOptions) => liveness(context),
+  },
   nemesis: { summary: nemesisBites([]).summary, create: (context) => nemesisBites(context.nemeses) },
 } as const satisfies Record<string, CheckerEntry>;
 

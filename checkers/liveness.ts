@@ -16,8 +16,8 @@ export interface LivenessOptions {
    * number added.
    */
   readonly concurrency: number;
-  /** Time after which a client gives up a request. */
-  readonly opTimeoutSeconds: number;
+  /** Time after which a client gives up a request. Default: 5. */
+  readonly opTimeoutSeconds?: number;
 }
 
 /**
@@ -26,7 +26,7 @@ export interface LivenessOptions {
  */
 const MOST_LATENESS = 0.1;
 
-export const liveness = ({ concurrency, opTimeoutSeconds }: LivenessOptions): Checker => ({
+export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'After all faults were healed, every client is served again.',
   async check(history) {

@@ -25,50 +25,59 @@ export {
   type ClientOptions,
   DidNotHappen,
   hostAndPort,
-  isService,
   type Monitor,
   type NodeStatus,
   type PlantedBug,
   type Program,
   type RunningNode,
   type RunOptions as TargetRunOptions,
-  type Target,
   type Violation,
 } from '../targets/target.ts';
-
-import type { Target } from '../targets/target.ts';
-import type { LoadOptions } from './definitions/load.ts';
-
 export { UserError } from './core/errors.ts';
 export type { Json } from './core/json.ts';
 export { freshSeed, type Random, randomOf } from './core/random.ts';
+export type { MadeWith } from './core/versions.ts';
 export type { LoadOptions } from './definitions/load.ts';
+export {
+  type AnyRunOptions as RunOptions,
+  isService,
+  judgeRun,
+  loadTarget,
+  nemesesOf,
+  type PlanOptions,
+  planOf,
+  replayLine,
+  runTest,
+  targets,
+} from './deprecated/library.ts';
+export type {
+  AnyTarget,
+  CodedTarget,
+  DeclaredTarget,
+  Deployment,
+  OwnOps,
+  OwnTarget,
+  OwnVocabularies,
+  OwnWorkload,
+  ServiceTarget,
+  Target,
+} from './deprecated/types.ts';
+export { workloads } from './deprecated/workloads.ts';
 export type { Cluster, ClusterReport, DeployRequest, Environment, RunClock } from './environments/environment.ts';
 export { type EnvironmentName, environments } from './environments/index.ts';
 export * as generators from './generators/index.ts';
 export { expectValid, NotValid, run, type TestOptions } from './library.ts';
-export { targets } from './names.ts';
-export { bugOf, DEFAULTS, type PlanOptions, planOf, replayLine, type TestPlan } from './plan.ts';
+export { bugOf, DEFAULTS, type TestPlan } from './plan.ts';
 export { type HuntedBug, huntBug, huntBugs, huntPlan } from './runner/hunt.ts';
 export {
   type JudgedHistory,
   type JudgedRun,
   type JudgeOptions,
   judgeHistory,
-  judgeRun,
 } from './runner/judge.ts';
 export type { NemesisCounts, OpCounts, TestResult } from './runner/result.ts';
-export { runTest } from './runner/run.ts';
-export type { RunOptions, RunProgress } from './runner/run-options.ts';
+export type { RunProgress } from './runner/run-options.ts';
 export { type RunOutcome, type RunPool, runPool } from './runner/run-pool.ts';
 export { type TriedClaim, tryClaims } from './runner/trial.ts';
 export type { WorkloadName } from './workloads/index.ts';
-export * as workloads from './workloads/ready.ts';
 export type { AnyWorkload, JudgingOptions, Workload, WorkloadOptions } from './workloads/workload.ts';
-
-/**
- * Loads a user's target from its file, for `planOf` and `runTest`. The option `harness` is the module that the file
- * receives when it imports `consistency-harness`: `() => import('consistency-harness')`.
- */
-export const loadTarget = async (options: LoadOptions): Promise<Target> =>
-  (await import('./definitions/load.ts')).loadTarget(options);

@@ -69,6 +69,10 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
 async function checkedDefinition(definition: AnyDefinition): Promise<Target> {
   const { checkedTarget } = await import('./definitions/load.ts');
   const file = `target ${String(definition.name)}`;
+  // Without a file, a plan could not tell this target from the built-in one.
+  if (isBuiltIn(definition.name)) {
+    throw new UserError(`${file}: name: ${definition.name} is the name of a built-in target: choose another name`);
+  }
   return checkedTarget({ file, value: definition, lineOf: () => undefined }, process.cwd());
 }
 

@@ -3,11 +3,13 @@
  * here and in names.ts. The runner works with these objects, so a user's target can bring its own workloads and
  * nemeses.
  */
+
 import { parseNemeses } from '../nemesis/index.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { Target } from '../targets/target.ts';
+import { targetOfStoredRun } from './definitions/target-files.ts';
 import type { Environment } from './environments/environment.ts';
-import { environmentNamed, nemesesOf, targetNamed, workloadOf } from './names.ts';
+import { environmentNamed, isBuiltIn, nemesesOf, targetNamed, workloadOf } from './names.ts';
 import type { TestPlan } from './plan.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 
@@ -32,6 +34,12 @@ export function resolve(plan: TestPlan, object?: Target): Test {
     nemeses: parseNemeses(plan.nemesis, nemesesOf(target)),
     environment: environmentNamed(plan.env),
   };
+}
+
+/** Uses a stand-in for a user's target. That is enough to judge a built-in workload, so the file may have been deleted. */
+export function resolveForJudging(plan: TestPlan): Test {
+  const { target: name, targetFile: file } = plan;
+  return resolve(plan, file === undefined && isBuiltIn(name) ? undefined : targetOfStoredRun({ ...plan, name, file }));
 }
 
 type TargetReference = Pick<TestPlan, 'target' | 'targetFile'>;

@@ -38,6 +38,8 @@ export interface CheckOptions {
   readonly explain?: boolean | undefined;
   /** Searches hard parts in parallel. Without it, they are searched one after the other in this thread. */
   readonly pool?: WorkerPool | undefined;
+  /** @deprecated Use `pool`. */
+  readonly farm?: WorkerPool | undefined;
   /** Called from time to time with the number of operations in the parts that are decided so far. */
   readonly onProgress?: ((decided: number) => void) | undefined;
 }
@@ -163,7 +165,8 @@ async function checkWith<V extends Vocabulary, S>(
     },
   };
   let undecided: readonly PartChecker<V, S>[] = [];
-  const { pool, maxRounds = ROUND_BUDGETS.length } = options;
+  const { maxRounds = ROUND_BUDGETS.length } = options;
+  const pool = 'farm' in options ? options.farm : options.pool;
   for (let round = 0; round < maxRounds; round++) {
     const budget = ROUND_BUDGETS[round] ?? Infinity;
     const usesPool = round === FIRST_POOL_ROUND && search !== undefined && undecided.length > 1 && pool?.accepts(model);

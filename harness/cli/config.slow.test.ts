@@ -1,7 +1,9 @@
 /** The configuration file: all formats, precedence of the command line, and errors in the file. */
+
 import { mkdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { expectRefusal, type Hunt, Sandbox } from './cli.support.ts';
+import { loadConfig } from './config.ts';
 import { elusiveBug } from './elusive.support.ts';
 import type { Judgement } from './judge-history.ts';
 
@@ -138,5 +140,30 @@ describe('refuses', () => {
     sandbox.write('harness.config.json', '{');
     expect((await sandbox.run('list targets')).code).toBe(0);
     expect((await sandbox.run('test --time-limit 1 --no-config')).code).toBe(0);
+  });
+});
+
+describe('$import and <<', () => {
+  test('later files replace options, and lists are joined', async () => {
+    sandbox.write('a.json', '{ "nodes": 7, "time-limit": 9, "claim": ["a"] }');
+    sandbox.write('b.mjs', 'export default { nodes: 3 };');
+    const file = sandbox.write('c.yaml', '$import: [a.json, b.mjs]\n<<: [{ timeLimit: 1 }]\nclaim: [c]');
+    const config = await loadConfig({ cwd: sandbox.path(), file, known: async () => ['nodes', 'time-limit', 'claim'] });
+    expect(Object.fromEntries(config?.values ?? [])).toEqual({ nodes: 3, 'time-limit': 1, claim: ['a', 'c'] });
+  });
+
+  test.each([
+    ['$import: none.yaml', 'a.yaml:2: $import: none.yaml does not exist'],
+    ['$import: a.yaml', 'a.yaml:2: $import: a.yaml imports this file'],
+    ['$import: [1]', 'a.yaml:2: $import: expected a path'],
+    ['$import: b.yaml', 'b.yaml:1: unknown option nodez'],
+    ['<<: 3', 'a.yaml:2: << merges fields'],
+    ['<<:', 'a.yaml:2: << merges fields'],
+    ['<<: *base', 'a.yaml:2: *base is unknown'],
+    ['rate: &a { <<: *a }', 'a.yaml:2: *a contains itself'],
+  ])('%s is refused', async (line, message) => {
+    sandbox.write('a.yaml', `seed: 1\n${line}\n`);
+    sandbox.write('b.yaml', 'nodez: 3');
+    expectRefusal(await sandbox.run('test --config a.yaml'), message);
   });
 });

@@ -3,12 +3,14 @@
  * in the working directory or above it in the project. Its keys are the names of flags (`time-limit` or `timeLimit`). A
  * typed flag overrides the file. A file with an error is refused, not ignored.
  */
+
 import { existsSync } from 'node:fs';
 import { dirname, extname, join, relative, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean, parseDecimal } from '../core/input.ts';
 import { errorAt, type Source } from '../definitions/problems.ts';
+import { importedPaths, mergedOption } from '../deprecated/files.ts';
 
 export interface Config {
   /** The path for messages, relative to the working directory. */
@@ -37,14 +39,46 @@ export async function loadConfig({ cwd, file: asked, known }: ConfigOptions): Pr
   const path = asked === undefined ? findConfig(cwd) : resolve(cwd, asked);
   if (path === undefined) return undefined;
   const file = asked ?? shortened(path, cwd);
+  const parts = await readParts({ file, path }, { cwd, importers: [] });
+  const directory = dirname(path);
+  const flags = await known(Object.assign({}, ...parts.map(({ options }) => options)), directory);
+  const values = new Map<string, unknown>();
+  for (const part of parts) {
+    for (const [flag, value] of valuesOf(part.options, part, flags))
+      values.set(flag, mergedOption(values.get(flag), value));
+  }
+  return { file, directory, values };
+}
+
+interface Part extends Source {
+  readonly options: object;
+}
+
+const MAX_FILES = 100;
+
+/** Returns the files that a file imports, and then the file itself. */
+async function readParts(
+  { file, path }: { readonly file: string; readonly path: string },
+  { cwd, importers }: { readonly cwd: string; readonly importers: readonly string[] },
+): Promise<readonly Part[]> {
   const text = await readInputText({ file, path, kind: 'configuration file' });
-  const { value, lineOf } = await sourceOf({ file, path, text });
-  const config = value ?? {};
+  const source = await sourceOf({ file, path, text });
+  const config = source.value ?? {};
   if (typeof config !== 'object' || Array.isArray(config)) {
     throw new UserError(`${file}: expected an object of options such as { "nodes": 3 }, got ${excerptOf(config)}`);
   }
-  const directory = dirname(path);
-  return { file, directory, values: valuesOf(config, { file, lineOf }, await known(config, directory)) };
+  const { $import, ...options }: { readonly $import?: unknown } = config;
+  const refusal = (why: string): UserError => errorAt(source, { path: ['$import'], text: why });
+  const chain = [...importers, path];
+  const parts: Part[] = [];
+  for (const name of importedPaths($import, source)) {
+    const next = resolve(dirname(path), name);
+    if (!existsSync(next)) throw refusal(`${name} does not exist: give its path from the folder of this file`);
+    if (chain.includes(next)) throw refusal(`${name} imports this file: remove one of the imports`);
+    parts.push(...(await readParts({ file: shortened(next, cwd), path: next }, { cwd, importers: chain })));
+    if (parts.length > MAX_FILES) throw refusal(`more than ${MAX_FILES} files are imported: import fewer`);
+  }
+  return [...parts, { ...source, options }];
 }
 
 /** Searches in this folder and the folders above it, up to the one with the project's package.json. */

@@ -20,14 +20,12 @@ import { withSharedValues } from '../../histories/values.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import { targetOfStoredRun } from '../definitions/target-files.ts';
-import { isBuiltIn } from '../names.ts';
 import { type Canvas, labelled, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
 import { problems, witnessLines } from '../report/witness.ts';
 import { count, duration } from '../report/wording.ts';
 import { type JudgedHistory, judgeHistory, judgeRun } from '../runner/judge.ts';
 import { notValid, type Verdicts } from '../runner/result.ts';
-import { resolve } from '../test.ts';
+import { resolve, resolveForJudging } from '../test.ts';
 import { workloads } from '../workloads/index.ts';
 import type { Session } from './command.ts';
 import { hasTransactions, type IsolationJudgement, judgeTransactions, levelsText } from './judge-transactions.ts';
@@ -173,12 +171,7 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, s
   const startedAt = performance.now();
   const own = await ownWorkloadOf(run, session);
   const plan = planOfRun(run, own);
-  const { target: name, targetFile } = plan;
-  // A stand-in is enough for judging, so the target file may have been deleted.
-  const test = resolve(
-    plan,
-    own ?? (isBuiltIn(name) ? undefined : targetOfStoredRun({ ...plan, name, file: targetFile })),
-  );
+  const test = own === undefined ? resolveForJudging(plan) : resolve(plan, own);
   const { history, warnings } = run.history();
   for (const warning of warnings) session.warn(warning);
   const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);

@@ -9,8 +9,8 @@ import { stringifyJson } from './json.ts';
 export class UserError extends Error {
   override readonly name = 'UserError';
 
-  constructor(message: string) {
-    super(asOneLine(message));
+  constructor(message = '', options?: ErrorOptions) {
+    super(asOneLine(message), options);
   }
 }
 

@@ -10,7 +10,6 @@ import type {
   Operations,
   Statuses,
 } from '../../targets/definition.ts';
-import { targets } from '../../targets/index.ts';
 import { didYouMean } from '../core/input.ts';
 import { NEEDED_OPERATIONS } from './http-client.ts';
 import {
@@ -31,9 +30,12 @@ export function firstProblem(definition: AnyDefinition): Problem | undefined {
   return first;
 }
 
+/** Not all built-in targets, because a new one must not break the target file of a user that has its name. */
+const RESERVED_NAMES = ['raft', 'locks', 'quorum', 'etcd', 'redis'];
+
 function* problems(definition: AnyDefinition): Generator<Problem> {
   const { name, start, operations, open } = definition;
-  if (Object.hasOwn(targets, name)) {
+  if (RESERVED_NAMES.includes(name)) {
     yield { path: ['name'], text: `${name} is the name of a built-in target: choose another name` };
   }
   if (start === undefined) yield* serviceProblems(definition);

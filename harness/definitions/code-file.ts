@@ -2,8 +2,10 @@
  * Loads a file in TypeScript or JavaScript, and returns its default export. If the file imports `consistency-harness`,
  * it gets the running harness, wherever that is installed. Other imports are resolved from the folder of the file.
  */
+
 import { pathToFileURL } from 'node:url';
 import { UserError } from '../core/errors.ts';
+import { OWN_PACKAGES } from './imports.ts';
 import type { FieldPath, Source } from './problems.ts';
 import { UserCode } from './user-code.ts';
 
@@ -35,13 +37,17 @@ export async function codeFile({ file, path, text, harness }: CodeOptions): Prom
 
 async function exportedBy(path: string, harness: object): Promise<unknown> {
   const { createJiti } = await import('jiti');
+  const entries = {
+    '': harness,
+    '/checkers': await import('../../checkers/index.ts'),
+    '/histories': await import('../../histories/index.ts'),
+  };
   // No cache of compiled files: it would be next to the file, or in a folder that nobody cleans up.
   const jiti = createJiti(pathToFileURL(path).href, {
     fsCache: false,
-    virtualModules: {
-      'consistency-harness': harness,
-      'consistency-harness/checkers': await import('../../checkers/index.ts'),
-    },
+    virtualModules: Object.fromEntries(
+      OWN_PACKAGES.flatMap((name) => Object.entries(entries).map(([entry, module]) => [`${name}${entry}`, module])),
+    ),
   });
   const exported = await jiti.import<{ readonly default?: unknown }>(path);
   // The option `default` of jiti returns all exports if there is no default export, so it cannot be used here.

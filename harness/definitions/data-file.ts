@@ -2,7 +2,21 @@
  * Parses files in YAML or JSON, which is a subset of YAML, and keeps the line of every field for error messages. Target
  * files, campaign files and the configuration use it. It does not check which fields a file may have.
  */
-import { type Document, isMap, isPair, isScalar, Lexer, LineCounter, Parser, parseDocument, type YAMLMap } from 'yaml';
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  Parser,
+  parseDocument,
+  visit,
+  type YAMLMap,
+} from 'yaml';
 import { UserError } from '../core/errors.ts';
 import type { FieldPath, Source } from './problems.ts';
 
@@ -13,7 +27,7 @@ interface DataFile extends Source {
 export function dataFile(file: string, text: string): DataFile {
   refuseDeepNesting(file, text);
   const counter = new LineCounter();
-  const document = parseDocument(text, { lineCounter: counter, prettyErrors: false });
+  const document = parseDocument(text, { lineCounter: counter, prettyErrors: false, merge: true });
   const [error] = document.errors;
   if (error !== undefined) {
     const { line } = counter.linePos(error.pos[0]);
@@ -47,10 +61,33 @@ function refuseDeepNesting(file: string, text: string): void {
 }
 
 function parsedValue(document: Document.Parsed, file: string, counter: LineCounter): unknown {
+  refuseBadReferences(document, (offset) => `${file}:${counter.linePos(offset).line}`);
   const unquoted = unquotedPlaceholder(document.contents);
   if (unquoted === undefined) return withAliases(document, file);
   const { line } = counter.linePos(unquoted);
   throw new UserError(`${file}:${line}: text that begins with {{ must be in quotes: "{{...}}"`);
+}
+
+/** The parser finds these mistakes only when it makes the value, and then without their line. */
+function refuseBadReferences(document: Document.Parsed, placeOf: (offset: number) => string): void {
+  const anchored = new Map<string, unknown>();
+  const resolved = (node: unknown): unknown => (isAlias(node) ? anchored.get(node.source) : node);
+  const refuse = (node: unknown, text: string): never => {
+    throw new UserError(`${placeOf(rangeOf(node) ?? 0)}: ${text}`);
+  };
+  visit(document, (_key, node, parents) => {
+    if (isAlias(node)) {
+      if (!anchored.has(node.source)) refuse(node, `*${node.source} is unknown: define &${node.source} above it`);
+      if (parents.some((parent) => parent === resolved(node)))
+        refuse(node, `*${node.source} contains itself: remove it`);
+    } else if (isNode(node) && node.anchor !== undefined) anchored.set(node.anchor, node);
+    else if (isPair(node) && isScalar(node.key) && typeof node.key.value === 'symbol') {
+      const merged = resolved(node.value);
+      const sources = isSeq(merged) ? merged.items.map(resolved) : [merged];
+      if (sources.some((one) => one !== undefined && !isMap(one)))
+        refuse(node.key, '<< merges fields: give it a map, such as *defaults');
+    }
+  });
 }
 
 /** Limits aliases, because a small file with aliases of aliases can expand to more data than fits into memory. */

@@ -3,11 +3,13 @@
  * UserError that begins with the file and the line. This module starts nothing and does not remember what it has
  * loaded.
  */
+
 import { createHash } from 'node:crypto';
 import { dirname, extname, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { withoutOpenService } from '../deprecated/files.ts';
 import { firstProblem } from './checks.ts';
 import { errorAt, type Source } from './problems.ts';
 import { checkShape } from './schema.ts';
@@ -41,7 +43,7 @@ export async function loadTarget({ file, cwd, harness }: LoadOptions): Promise<T
 export function checkedTarget(source: DefinitionSource, folder: string): Target {
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
-  const { definition } = checked;
+  const definition = withoutOpenService(checked.definition, source);
   const problem = firstProblem(definition);
   if (problem !== undefined) throw errorAt(source, problem);
   return targetOf(definition, { folder, source, code: source.code });

@@ -286,7 +286,7 @@ const traitor = strictFields({
   turn: code<TraitorDefinition['turn']>(),
 });
 
-const definitionSchema = strictFields({
+export const definitionSchema = strictFields({
   name,
   summary: nonEmptyText.optional(),
   workloads: z.array(workload, 'expected a list of workloads').min(1, 'expected at least one workload').optional(),
@@ -328,6 +328,7 @@ const definitionSchema = strictFields({
   }).optional(),
   operations: operationsSchema.optional(),
   open: code<Code<'open'>>().optional(),
+  openService: code<Code<'openService'>>().optional(),
   start: code<Code<'start'>>().optional(),
   monitor: code<Code<'monitor'>>().optional(),
   messageName: code<Code<'messageName'>>().optional(),
