@@ -2,7 +2,9 @@
  * Runs the command line within the test process and returns its output and exit code. Each sandbox is a temporary
  * folder, which contains the store and is the working directory.
  */
+import { once } from 'node:events';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
@@ -126,4 +128,13 @@ export function expectRefusal({ code, out, err }: CommandResult, ...parts: reado
   expect({ code, out }).toEqual({ code: 254, out: '' });
   expect(err).toMatch(/^[^\n]+\n$/);
   expect(err).not.toMatch(/^\s+at |Error:|\[object|undefined|NaN/m);
+}
+
+/** A port that no process uses now. */
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
 }

@@ -1,12 +1,11 @@
 /** The fields of a user's target file that other tests do not use, each with real processes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import { root } from '../built.support.ts';
-import { expectRefusal, Sandbox } from './cli.support.ts';
+import { expectRefusal, freePort, Sandbox } from './cli.support.ts';
 
 const sandbox = new Sandbox();
 beforeEach(() => cpSync(join(root, 'examples', 'http-kv'), sandbox.path('kv'), { recursive: true }));
@@ -179,12 +178,3 @@ describe('an existing cluster', () => {
     expect(existsSync(sandbox.path('store'))).toBe(false);
   });
 });
-
-async function freePort(): Promise<number> {
-  const listener = createServer();
-  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  const address = listener.address();
-  await new Promise((resolve) => listener.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('a server on TCP has no port');
-  return address.port;
-}

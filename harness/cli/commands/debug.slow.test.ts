@@ -1,10 +1,11 @@
 /** `harness debug`, with the debugger of Node.js attached: it stops in the code of a node, at the given time. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { build, root } from '../../built.support.ts';
-import { expectRefusal, Sandbox } from '../cli.support.ts';
+import { expectRefusal, freePort, Sandbox } from '../cli.support.ts';
 
 const sandbox = new Sandbox();
 const started: ChildProcess[] = [];
@@ -53,15 +54,6 @@ class Dialog {
   interrupt(): void {
     this.#child.kill('SIGINT');
   }
-}
-
-/** A port that no process uses now. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => server.once('listening', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
 async function stopAt(run: string, options: string): Promise<{ harness: Dialog; port: number; text: string }> {

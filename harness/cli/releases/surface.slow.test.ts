@@ -1,0 +1,17 @@
+/** Keeps surface.txt up to date. surface.test.ts compares that file with the releases. */
+import { expect, test } from 'vitest';
+import { build } from '../../built.support.ts';
+import { Sandbox } from '../cli.support.ts';
+import { formatSurface } from './surface.support.ts';
+import { surfaceOfToday } from './today.support.ts';
+
+const sandbox = new Sandbox();
+
+test('surface.txt lists what is public today; if not, run npm run surface', async () => {
+  await build();
+  const surface = await surfaceOfToday(sandbox.path());
+  expect([...surface.at('--json').members.keys()]).toEqual(
+    expect.arrayContaining([...surface.at('commands').members.keys()]),
+  );
+  await expect(formatSurface(surface)).toMatchFileSnapshot('surface.txt');
+});
