@@ -35,7 +35,7 @@ function buildIn(directory) {
   } else run('npm', ['ci'], directory);
 }
 
-function run(command, words, cwd) {
+export function run(command, words, cwd) {
   const { status } = spawnSync(command, words, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
   if (status !== 0) throw new Error(`${command} ${words.join(' ')} ended with exit code ${status}`);
 }

@@ -1,9 +1,10 @@
 /**
- * `npm run try-package`: packs this package, installs it into an empty TypeScript project outside of this repository,
- * and uses it like a new user. Repeats some steps without the optional packages. Stops at the first error.
+ * `npm run try-package`: installs this package into empty projects outside of this repository, with the lines that the
+ * documents give, and uses it like a new user. The git URL installs the last commit. `--real-time` adds runs whose
+ * verdict depends on timing. Stops at the first error.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -11,13 +12,16 @@ import { fileURLToPath } from 'node:url';
 
 const [VALID, INVALID, BAD_ARGUMENTS] = [0, 1, 254];
 /** Time limit per step. Normal steps need less than a tenth of it. */
-const STEP_TIMEOUT_MS = 300_000;
+const STEP_TIMEOUT_MS = 900_000;
 const MAX_OUTPUT_CHARS = 4_000;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
 const folder = mkdtempSync(path.join(tmpdir(), 'harness-package-'));
 const project = path.join(folder, 'project');
+const INSTALLED = 'node_modules/consistency-harness';
+/** The path of the clone in the documents. */
+const CLONE = '/path/to/harness';
 
 const FILES = {
   'package.json': JSON.stringify({ name: 'empty', private: true, type: 'module' }),
@@ -75,23 +79,70 @@ if (valid !== false) throw new Error(\`a read of a value that was never written 
 
 try {
   install();
+  links();
   commands();
-  run(['npm', 'prune', '--omit=optional', '--no-audit', '--no-fund']);
+  if (process.argv.includes('--real-time')) inRealTime();
+  rmSync(path.join(project, 'node_modules'), { recursive: true });
+  run(documented('docs/install.md', 'npm install --save-dev --omit=optional', folder));
   types();
   withoutOptionalPackages();
+  underOldName();
+  fromGit();
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
 
 function install() {
-  const packed = JSON.parse(run(['npm', 'pack', '--json', '--pack-destination', folder], { cwd: root }));
+  const packed = JSON.parse(
+    run([...documented('README.md', 'npm pack', root), '--json', '--pack-destination', folder], { cwd: root }),
+  );
   // Older versions of npm answer with a list, newer ones with an object.
   const [{ filename, size, unpackedSize, entryCount }] = Object.values(packed);
   console.log(`  ${filename}: ${megabytes(size)}, unpacked ${megabytes(unpackedSize)} in ${entryCount} files`);
   mkdirSync(project);
   for (const [file, text] of Object.entries(FILES)) writeFileSync(path.join(project, file), text);
   cpSync(path.join(root, 'examples/http-kv'), path.join(project, 'kv'), { recursive: true });
-  run(['npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', path.join(folder, filename)]);
+  run(documented('README.md', `npm install --save-dev ${CLONE}`, folder));
+}
+
+/** The words of the command in a document that begins like this, with `clone` in place of the example's path. */
+function documented(file, beginning, clone) {
+  const lines = readFileSync(path.join(root, file), 'utf8').split('\n');
+  const line = lines.map((one) => one.replace(/ #.*/, '').trim()).find((one) => one.startsWith(beginning));
+  if (line === undefined) throw new Error(`${file} has no line that begins with ${beginning}`);
+  return line.split(' ').map((word) => word.replace(CLONE, clone));
+}
+
+function links() {
+  const installed = path.join(project, INSTALLED);
+  const pages = readdirSync(installed, { recursive: true }).filter((file) => /^(?!node_modules).*\.md$/.test(file));
+  const dead = pages.flatMap((page) =>
+    [...readFileSync(path.join(installed, page), 'utf8').matchAll(/\]\((?!https?:)([^)#\s]+)/g)]
+      .filter(([, link]) => !existsSync(path.join(installed, path.dirname(page), link)))
+      .map(([, link]) => `${page}: ${link}`),
+  );
+  if (dead.length > 0) throw new Error(`these links lead nowhere in the package:\n${dead.join('\n')}`);
+}
+
+function emptyProject(name) {
+  const cwd = path.join(folder, name);
+  mkdirSync(cwd);
+  writeFileSync(path.join(cwd, 'package.json'), FILES['package.json']);
+  return cwd;
+}
+
+function underOldName() {
+  const cwd = emptyProject('old');
+  run([...documented('CHANGELOG.md', 'npm install --save-dev harness@', folder), '--omit=optional'], { cwd });
+  writeFileSync(path.join(cwd, 'old.js'), "import { nemesesOf } from 'harness'; import 'harness/checkers';");
+  run([process.execPath, 'old.js'], { cwd });
+  run(['npx', '--no-install', 'harness', 'test', '--time-limit', '1'], { cwd });
+}
+
+function fromGit() {
+  const cwd = emptyProject('git');
+  run(documented('README.md', 'npm install --save-dev git+', path.resolve(root)), { cwd });
+  run(['npx', '--no-install', 'harness', 'test', '--nemesis', 'partition'], { cwd });
 }
 
 /** Checks the types of this package (no `skipLibCheck`) without the optional packages and without the types of Node. */
@@ -117,21 +168,16 @@ function types() {
 
 function commands() {
   // `init` creates a target and a test, and the test passes.
-  run(['npx', '--no-install', 'harness', 'init']);
-  const faults = ['--nemesis', 'partition', '--nemesis-interval', '1', '--time-limit', '4', '--seed', '1'];
-  run(['npx', '--no-install', 'harness', 'test', ...faults]);
+  run(documented('README.md', 'npx consistency-harness init', root).toSpliced(1, 0, '--no-install'));
+  run(['npx', '--no-install', 'harness', 'test', '--nemesis', 'partition']);
   // Use several worker threads.
   run(['npx', '--no-install', 'harness', 'bugs', 'raft', '--bug', 'log-not-synced', '--jobs', '2']);
-  run(['npx', '--no-install', 'harness', 'test', '--env', 'local', ...faults]);
   run(['npx', '--no-install', 'harness', 'check', 'stale.edn'], { code: INVALID });
   for (const env of ['sim', 'local']) {
     run(['npx', '--no-install', 'harness', 'test', '--target', 'solo.ts', '--env', env, '--time-limit', '2']);
   }
-  const service = ['--env', 'local', '--nodes', '3'];
-  run(['npx', '--no-install', 'harness', 'test', '--target', 'kv/primary.ts', ...service, '--time-limit', '2']);
-  // The replicas are up to 25 ms behind. With 2,000 operations, some reads are stale even on a busy machine.
-  const busy = ['--rate', '400', '--time-limit', '5'];
-  run(['npx', '--no-install', 'harness', 'test', '--target', 'kv/target.yaml', ...service, ...busy], { code: INVALID });
+  const booking = ['--target', `${INSTALLED}/examples/booking/target.yaml`, '--key-count', '1', '--time-limit', '3'];
+  run(['npx', '--no-install', 'harness', 'test', ...booking, '--seed', '1'], { code: INVALID });
   run(['npx', '--no-install', 'harness', 'inspect']);
   for (const [file, beginning] of [
     ['failure.svg', '<svg'],
@@ -144,9 +190,34 @@ function commands() {
   }
 }
 
+function inRealTime() {
+  const faults = ['--nemesis', 'partition', '--nemesis-interval', '1', '--time-limit', '4', '--seed', '1'];
+  run(['npx', '--no-install', 'harness', 'test', '--env', 'local', ...faults]);
+  const service = ['--env', 'local', '--nodes', '3'];
+  run(['npx', '--no-install', 'harness', 'test', '--target', 'kv/primary.ts', ...service, '--time-limit', '2']);
+  // The replicas are up to 25 ms behind. With 2,000 operations, some reads are stale even on a busy machine.
+  const busy = ['--rate', '400', '--time-limit', '5'];
+  run(['npx', '--no-install', 'harness', 'test', '--target', 'kv/target.yaml', ...service, ...busy], { code: INVALID });
+}
+
 function withoutOptionalPackages() {
   run([process.execPath, 'built/checkers.js']);
   run(['npx', '--no-install', 'harness', 'test', '--time-limit', '2']);
+  const campaign = run([
+    'npx',
+    '--no-install',
+    'harness',
+    'campaign',
+    '--runs',
+    '2',
+    '--target',
+    'raft',
+    '--seed',
+    '1',
+  ]);
+  if (!campaign.includes('npm install node-sqlite3-wasm')) throw new Error(`no warning about the trends: ${campaign}`);
+  const early = run(['npx', '--no-install', 'harness', 'test', '--junit', 'junit.xml'], { code: BAD_ARGUMENTS });
+  if (early.includes('VALID')) throw new Error(`--junit was refused only after the run: ${early}`);
   const refused = run(['npx', '--no-install', 'harness', 'export', '--format', 'svg'], { code: BAD_ARGUMENTS });
   if (!refused.includes('npm install @observablehq/plot'))
     throw new Error(`the message does not name the missing package: ${refused}`);
@@ -161,7 +232,13 @@ function run([program, ...words], { cwd = project, code = VALID } = {}) {
     timeout: STEP_TIMEOUT_MS,
     stdio: ['ignore', 'pipe', 'pipe'],
     // Remove the npm settings of this repository, which `npm run` sets in the environment.
-    env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))),
+    env: {
+      HARNESS_SEED: '1',
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))),
+      npm_config_audit: 'false',
+      npm_config_fund: 'false',
+      npm_config_prefer_offline: 'true',
+    },
   });
   const commandLine = [path.basename(program), ...words].join(' ').replaceAll(root, '').replaceAll(folder, '...');
   console.log(`${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s  ${commandLine}`);

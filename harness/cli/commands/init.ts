@@ -56,7 +56,9 @@ function runnerOf(cwd: string): Runner {
   const has = (name: string): boolean => existsSync(join(cwd, 'node_modules', name, 'package.json'));
   const { name } = JSON.parse(readFileSync(file, 'utf8')) as { readonly name?: string };
   if (!has(PACKAGE) && name !== PACKAGE) {
-    throw new UserError(`${PACKAGE} is not installed in this project: npm install --save-dev ${PACKAGE}`);
+    throw new UserError(
+      `${PACKAGE} is not installed in this project: run npm pack in its clone, then npm install --save-dev with that file`,
+    );
   }
   return has('vitest') ? 'vitest' : 'node';
 }
