@@ -10,7 +10,7 @@ export default defineConfig({
   // Examples import the package by its name, which stands for the sources here.
   resolve: { alias: { 'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)) } },
   test: {
-    // `npm test` runs the quick tests, `npm run test:slow` the others. CI runs both.
+    // `npm test` runs the quick tests, `npm run test:slow` the others. The gate runs those in .ci/gate-suites.
     projects: [
       { extends: true, test: { name: 'quick', include: [`${others}/**/*.test.ts`], exclude: [slow] } },
       // These have no global state, so they can share workers, which saves half of their time.
@@ -20,6 +20,10 @@ export default defineConfig({
       },
       { extends: true, test: { name: 'slow', include: [`{${pure},${others}}/${slow}`] } },
     ],
+    // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
+    env: { HARNESS_SEED: process.env.HARNESS_SEED || '1' },
+    unstubEnvs: true,
+    setupFiles: './scripts/test-seed.mjs',
     globalSetup: './scripts/test-setup.mjs',
     // These limits end tests that hang. They are long, because the machine may be busy with other work.
     testTimeout: 600_000,

@@ -1,4 +1,4 @@
-# Every change: the two commands of the README on every Node that people use, and everything else once.
+# Every change: the two commands of the README on every Node that people use, and the gate once.
 name: ci
 on:
   push:
@@ -11,6 +11,9 @@ permissions:
 concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
+
+env:
+  HARNESS_SEED: '1'
 
 jobs:
   newcomer:
@@ -35,10 +38,9 @@ jobs:
       - run: npx harness test --nemesis partition
       - run: npm test
 
-  everything:
-    name: real processes, containers, browser
+  gate:
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

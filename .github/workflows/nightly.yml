@@ -1,4 +1,4 @@
-# Every night: a campaign in the simulation, in shards that are merged into one result, and one of real processes and of containers each.
+# Every night: the full run of CI with new seeds, a campaign in the simulation, in shards that are merged into one result, and one of real processes and of containers each.
 name: nightly
 on:
   schedule:
@@ -14,6 +14,22 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    name: full run, ${{ matrix.part }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [readme, package, suites, processes, containers, browser, simulation, versions, soak, fuzz]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: '20.19'
+          cache: npm
+      - run: sudo --preserve-env=PATH,GITHUB_STEP_SUMMARY .ci/run --all ${{ matrix.part }}
+
   hunt:
     name: ${{ matrix.env }} ${{ matrix.shard }}
     runs-on: ubuntu-latest

@@ -4,7 +4,6 @@
  */
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { freshSeed } from '../core/random.ts';
 import { targetNamed, workloadNames } from '../names.ts';
 import type { TestPlan } from '../plan.ts';
 import type { Candidate } from '../runner/comparison.ts';
@@ -13,6 +12,7 @@ import type { Values } from './config.ts';
 import type { Io } from './io.ts';
 import { parse } from './parser.ts';
 import { loadOwnTarget, PLAN_FLAGS, planFrom } from './plan-flags.ts';
+import { defaultSeed } from './shared-flags.ts';
 
 interface Requested {
   /** As it was typed. */
@@ -28,7 +28,7 @@ export async function candidatesOf(typed: readonly string[], shared: Values, io:
   const requested: Requested[] = [];
   for (const name of typed) requested.push(await requestedTarget(name, shared, io));
   const workload = commonWorkload(requested);
-  const seed = shared.wholeNumber('seed', { low: 0 }) ?? freshSeed();
+  const seed = shared.wholeNumber('seed', { low: 0 }) ?? defaultSeed();
   const plans = requested.map(({ values, target }) => planOrMistake(() => planFrom(values, target, workload)));
   return requested.map((one, i) => {
     const plan = plans[i] as TestPlan | UserError;

@@ -9,7 +9,6 @@ import { type JsonObject, type OpenedRun, planFile } from '../../histories/index
 import type { Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { freshSeed } from '../core/random.ts';
 import { findTarget, loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { ANY_FABRIC, type Environment } from '../environments/environment.ts';
@@ -22,6 +21,7 @@ import { workloads } from '../workloads/index.ts';
 import { kinds, settingText } from './catalogue.ts';
 import type { Command, Flag, Flags } from './command.ts';
 import type { Values } from './config.ts';
+import { defaultSeed } from './shared-flags.ts';
 import { targetFileIn } from './stored-plan.ts';
 
 /** One flag for each name of a setting, even if several targets have a setting of that name. */
@@ -225,7 +225,7 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
     limits: parseLimits(values.commaList('at-most')),
     latencyMs: values.number('latency'),
     level: values.text('level'),
-    seed: values.wholeNumber('seed', { low: 0 }) ?? freshSeed(),
+    seed: values.wholeNumber('seed', { low: 0 }) ?? defaultSeed(),
   });
   try {
     return planOf(optionsOf(own ?? targetNamed(values.text('target') ?? DEFAULTS.target)));

@@ -1,6 +1,6 @@
 /**
  * Tests the container settings of PostgreSQL and ZooKeeper with images that resemble the official ones, which cannot be
- * pulled everywhere. `.ci/run` also runs etcd and Redis in containers.
+ * pulled everywhere. `.ci/run --all` also runs etcd and Redis in containers.
  */
 import { join } from 'node:path';
 import { execa } from 'execa';

@@ -1,6 +1,6 @@
 /** `harness test`: the JSON result, the stored files, the options, and the verdicts. */
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { targetNamed } from '../../names.ts';
 import { settingsOf } from '../../settings.ts';
 import { Sandbox } from '../cli.support.ts';
@@ -63,7 +63,19 @@ describe('harness test', () => {
     expect(realpathSync(sandbox.path('store', 'latest'))).toBe(result.run);
   });
 
+  test('takes its seed from HARNESS_SEED, unless --seed is given', async () => {
+    vi.stubEnv('HARNESS_SEED', '77');
+    expect((await sandbox.json('test --time-limit 1')).result.seed).toBe(77);
+    expect((await sandbox.json('test --time-limit 1 --seed 2')).result.seed).toBe(2);
+    vi.stubEnv('HARNESS_SEED', 'today');
+    expect(await sandbox.run('test')).toMatchObject({
+      code: 254,
+      err: expect.stringContaining('HARNESS_SEED must be'),
+    });
+  });
+
   test('chooses a new seed and prints it', async () => {
+    vi.stubEnv('HARNESS_SEED', '');
     const { result: a } = await sandbox.json('test --time-limit 1');
     const { result: b } = await sandbox.json('test --time-limit 1');
     expect(a.seed).not.toBe(b.seed);

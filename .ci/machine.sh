@@ -1,0 +1,50 @@
+# Prepares a Debian machine for .ci/run: packages, FUSE, a Docker engine and images. Needs root.
+
+install_packages() {
+  apt-get update -qq &&
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >"$work/apt.log" 2>&1 ||
+    { tail -20 "$work/apt.log" && return 1; }
+}
+
+# Disk faults of services need FUSE, which not every container allows.
+has_fuse() {
+  [ -e /dev/fuse ] || mknod /dev/fuse c 10 229 || true
+  unshare --mount sh -ec 'exec 3<>/dev/fuse; mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 test /mnt'
+}
+
+# Uses a running Docker engine, or starts one, which .ci/run stops at its end.
+engine_answers() { curl -sf -m 2 --unix-socket /var/run/docker.sock http://engine/_ping >/dev/null; }
+start_engine() {
+  engine_answers && return
+  ! pgrep -x --runstates D,R,S dockerd >/dev/null || { echo 'dockerd is running, but does not answer' && return 1; }
+  mountpoint -q /sys/fs/cgroup || mount -t tmpfs cgroup /sys/fs/cgroup
+  # Without cgroup v2, mount cgroup v1 with one folder per controller.
+  if [ ! -e /sys/fs/cgroup/cgroup.controllers ]; then
+    for controller in $(awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups); do
+      mkdir -p "/sys/fs/cgroup/$controller"
+      mountpoint -q "/sys/fs/cgroup/$controller" ||
+        mount -t cgroup -o "$controller" cgroup "/sys/fs/cgroup/$controller" || rmdir "/sys/fs/cgroup/$controller"
+    done
+  fi
+  # A killed engine leaves this file behind, and a new one does not start if it exists.
+  rm -f /var/run/docker.pid
+  setsid nohup dockerd -H unix:///var/run/docker.sock >"$work/dockerd.log" 2>&1 </dev/null &
+  engine=$!
+  for _ in $(seq 300); do
+    engine_answers && return
+    sleep 0.1
+  done
+  tail -20 "$work/dockerd.log"
+  return 1
+}
+
+# All images are built from Debian packages, so that no registry is needed.
+server_images() {
+  xargs -P 2 -L 1 scripts/make-base-image.sh <<'END' &&
+harness/zookeeper:local zookeeper default-jre-headless
+harness/postgres:local postgresql
+harness/etcd:local etcd-server
+harness/redis:local redis-server
+END
+    docker build --quiet --tag http-kv --build-arg BASE_IMAGE=harness/base:local examples/http-kv
+}
