@@ -5,8 +5,8 @@ GATE_PARTS=(readme package suites processes containers browser)
 FULL_PARTS=(simulation versions soak fuzz)
 
 packages_of() {
-  local faults='nftables iproute2 faketime util-linux procps'
-  local servers='etcd-server redis-server postgresql zookeeper nats-server python3'
+  local faults='nftables iproute2 faketime util-linux procps python3'
+  local servers='etcd-server redis-server postgresql zookeeper nats-server'
   case $1$all in
     readme* | package* | suites | processes | soak*) echo "$faults" ;;
     suites--all) echo "$faults $servers chromium" ;;
@@ -52,6 +52,7 @@ part_browser() {
 
 part_processes() {
   step 'scripted runs with processes' vitest harness/cli/scripted.slow.test.ts -t local
+  step 'disks of processes' vitest harness/environments/local/disk/disk.slow.test.ts
   is_full || return 0
   for target in raft locks quorum; do
     step "$target: real processes" harness_test --env local --target "$target" \

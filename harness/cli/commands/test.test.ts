@@ -38,6 +38,7 @@ describe('harness test', () => {
       virtualMs: number,
       wallMs: number,
       interrupted: false,
+      madeWith: { package: expect.any(String), node: process.versions.node, simulation: number },
       plan: expect.objectContaining({ seed: 5, nodes: 5, concurrency: 10, bug: null, timeLimitSeconds: 5 }),
     });
     // About 100 operations per second for 5 seconds.
@@ -59,7 +60,10 @@ describe('harness test', () => {
     expect(readdirSync(result.run).sort()).toEqual(files);
     expect(readdirSync(`${result.run}/nodes`)).toEqual(['n1.log', 'n2.log', 'n3.log', 'n4.log', 'n5.log']);
     expect(JSON.parse(readFileSync(`${result.run}/results.json`, 'utf8'))).toEqual(result);
-    expect(JSON.parse(readFileSync(`${result.run}/plan.json`, 'utf8'))).toEqual(result.plan);
+    expect(JSON.parse(readFileSync(`${result.run}/plan.json`, 'utf8'))).toEqual({
+      ...result.plan,
+      madeWith: result.madeWith,
+    });
     expect(realpathSync(sandbox.path('store', 'latest'))).toBe(result.run);
   });
 

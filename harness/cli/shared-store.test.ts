@@ -1,0 +1,44 @@
+/** Forces the races between processes that share a store, which shared-store.slow.test.ts meets only by chance. */
+import { readFileSync, rmSync } from 'node:fs';
+import { expect, test, vi } from 'vitest';
+import { createRun, listRuns, openRun, removeRun } from '../../histories/index.ts';
+import { Sandbox } from './cli.support.ts';
+
+vi.mock('node:fs', async (original) => {
+  const fs = await original<typeof import('node:fs')>();
+  return { ...fs, readFileSync: vi.fn(fs.readFileSync), rmSync: vi.fn(fs.rmSync) };
+});
+
+const sandbox = new Sandbox();
+const begin = (seed: number) =>
+  createRun(sandbox.path(), { target: 'raft', workload: 'register', seed, startedAt: new Date(0) });
+
+function stored(seed: number): string {
+  const run = begin(seed);
+  run.writeJson('plan.json', { version: 1, seed });
+  run.linkLatest();
+  return run.path;
+}
+
+test('a run is removed while another one of the same name is being removed', () => {
+  const first = stored(1);
+  let second = '';
+  vi.mocked(rmSync).mockImplementationOnce((...given) => {
+    second = stored(1);
+    removeRun(sandbox.path(), second);
+    rmSync(...given);
+  });
+  removeRun(sandbox.path(), first);
+  expect([second, listRuns(sandbox.path())]).toEqual([first, []]);
+});
+
+test('the latest run is replaced by an empty one of the same name just before its plan is read', () => {
+  stored(1);
+  const latest = stored(2);
+  vi.mocked(readFileSync).mockImplementationOnce((...given) => {
+    removeRun(sandbox.path(), latest);
+    expect(begin(2).path).toBe(latest);
+    return readFileSync(...given);
+  });
+  expect(openRun('latest', sandbox.path()).plan.seed).toBe(1);
+});
