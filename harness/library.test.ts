@@ -105,6 +105,9 @@ describe('refuses', () => {
   test.each([
     ['an unknown nemesis', counter, { nemesis: 'meteor' }, /^unknown nemesis "meteor"/],
     ['an unknown bug', counter, { bug: 'gap' }, /^unknown bug of target lone-counters gap/],
+    ['a misspelt option', counter, { nemeses: 'kill' }, /unknown option nemeses \(did you mean nemesis\?\)/],
+    ['an option without its unit', counter, { 'time-limit': 1 }, /did you mean timeLimitSeconds/],
+    ['the name of a flag', counter, { testCount: 20 }, /did you mean seeds/],
     ['no seeds', counter, { seeds: 0 }, /^seeds must be a whole number above 0, got 0$/],
     [
       'a definition with a mistake',

@@ -3,10 +3,12 @@
  * Vitest, node:test and any other test runner, because a run that is not valid throws an error that explains the
  * violation.
  */
+
 import { openRun } from '../histories/index.ts';
 import type { AnyDefinition } from '../targets/definition.ts';
 import { isService, type Target } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
+import { didYouMean } from './core/input.ts';
 import { findTarget } from './definitions/loaded.ts';
 import { planLine, storyOf } from './inspect/story.ts';
 import { page } from './inspect/terminal/page.ts';
@@ -35,6 +37,7 @@ export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' 
  * if the options or the definition are wrong, or if the cluster does not start.
  */
 export async function run(target: AnyDefinition | string, options: TestOptions = {}): Promise<TestResult> {
+  refuseUnknownOptions(options);
   const { seeds = 1, seed = 1, bug, store = './store', signal, ...rest } = options;
   if (!Number.isSafeInteger(seeds) || seeds < 1)
     throw new UserError(`seeds must be a whole number above 0, got ${seeds}`);
@@ -63,6 +66,57 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
   }
   if (result === undefined) throw new UserError('the test was aborted before its first run');
   return result;
+}
+
+/** An object, so that the compiler finds a missing option. */
+const OPTIONS = Object.keys({
+  addresses: true,
+  bug: true,
+  concurrency: true,
+  env: true,
+  fabric: true,
+  failFast: true,
+  failoverSeconds: true,
+  image: true,
+  keyCount: true,
+  latencyMs: true,
+  level: true,
+  limits: true,
+  minOkRate: true,
+  nemesis: true,
+  nemesisIntervalSeconds: true,
+  nodes: true,
+  opsPerKey: true,
+  opTimeoutSeconds: true,
+  rate: true,
+  recoverySeconds: true,
+  rttMs: true,
+  seed: true,
+  seeds: true,
+  settings: true,
+  signal: true,
+  store: true,
+  timeLimitSeconds: true,
+  upgradeTo: true,
+  workload: true,
+  zones: true,
+} satisfies Record<keyof TestOptions, true>);
+
+/** Flags of the command line whose options have another word. */
+const RENAMED = new Map([
+  ['testCount', 'seeds'],
+  ['atMost', 'limits'],
+]);
+
+/** No compiler checks a test in JavaScript, and a run that ignores `nemeses` would be valid without any fault. */
+function refuseUnknownOptions(options: TestOptions): void {
+  // Programs spread DEFAULTS, whose `target` the first argument replaces. `planOf` understands `reproduction`.
+  const unknown = Object.keys(options).find((name) => ![...OPTIONS, 'target', 'reproduction'].includes(name));
+  if (unknown === undefined) return;
+  const name = unknown.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  const meant = RENAMED.get(name) ?? OPTIONS.find((option) => option.replace(/(?:Seconds|Ms)$/, '') === name);
+  const hint = meant === undefined ? didYouMean(unknown, OPTIONS) : ` (did you mean ${meant}?)`;
+  throw new UserError(`run(): unknown option ${unknown}${hint}; available: ${OPTIONS.join(', ')}`);
 }
 
 /** Applies the checks of target files to a definition that was passed as an object. */

@@ -80,6 +80,9 @@ export interface Flag {
 
 export type Flags = { readonly [name: string]: Flag };
 
+/** yargs answers these flags itself, and then runs no command. */
+export const BUILT_IN_FLAGS: readonly string[] = ['help', 'version', 'get-yargs-completions'];
+
 export const OUTPUT_FLAGS = {
   json: {
     group: 'Output:',

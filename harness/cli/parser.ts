@@ -11,7 +11,7 @@ import { didYouMean } from '../core/input.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { commandLine } from '../report/layout.ts';
-import type { Command, Flag, Flags, Input } from './command.ts';
+import { BUILT_IN_FLAGS, type Command, type Flag, type Flags, type Input } from './command.ts';
 import { type Config, isBlank, loadConfig, type Typed, Values } from './config.ts';
 import type { Io } from './io.ts';
 import { withOwnSettings, withSettingsOf } from './plan-flags.ts';
@@ -26,7 +26,6 @@ type Parsed =
 /** The completion script calls the program with this flag to get suggestions. */
 const COMPLETING = '--get-yargs-completions';
 const COMPLETION = 'completion';
-const BUILT_IN = ['help', 'version', 'get-yargs-completions'];
 
 export async function parse(
   words: readonly string[],
@@ -153,7 +152,7 @@ function configurable(flags: Flags): string[] {
 }
 
 function refuseUnknown(argv: Typed, known: readonly string[], where: string): void {
-  const all = [...known, ...BUILT_IN];
+  const all = [...known, ...BUILT_IN_FLAGS];
   const unknown = Object.keys(argv).find((key) => key !== '_' && key !== '$0' && !all.includes(key));
   if (unknown === undefined) return;
   const dashes = unknown.length === 1 ? '-' : '--';

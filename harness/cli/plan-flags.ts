@@ -20,6 +20,7 @@ import { knownSettings, type OwnedSetting } from '../settings.ts';
 import { workloads } from '../workloads/index.ts';
 import { kinds, settingText } from './catalogue.ts';
 import type { Command, Flag, Flags } from './command.ts';
+import { BUILT_IN_FLAGS } from './command.ts';
 import type { Values } from './config.ts';
 import { defaultSeed } from './shared-flags.ts';
 import { targetFileIn } from './stored-plan.ts';
@@ -318,7 +319,7 @@ function targetIn(words: readonly string[]): string | undefined {
 
 export function withSettingsOf(target: Target, command: Command): Command {
   const taken = Object.keys(target.settings).find(
-    (name) => name in command.flags && command.flags[name]?.isTargetSetting !== true,
+    (name) => BUILT_IN_FLAGS.includes(name) || (name in command.flags && command.flags[name]?.isTargetSetting !== true),
   );
   if (taken !== undefined) {
     throw new UserError(
