@@ -79,6 +79,8 @@ export class NodeProcesses implements ProcessControl {
 
   async pause(): Promise<string | undefined> {
     this.#signalKnown('SIGSTOP');
+    // The search takes milliseconds. The other victims of the same fault get their signal first.
+    await Promise.resolve();
     const running = await this.#signalUntilNone('SIGSTOP', ({ isStopped }) => !isStopped);
     return running.length === 0 ? undefined : `${namesOf(running)} could not be stopped`;
   }
@@ -241,11 +243,12 @@ function rowOf(pid: number): ProcessRow | undefined {
   }
 }
 
-/** The processes that inherited a variable that begins with this text: `HARNESS_NODE=run/n1`. */
+/** The processes that inherited this variable. `HARNESS_NODE=run/n1` is not n10, and `HARNESS_NODE=run/` is every node. */
 function markedBy(mark: string, pids: readonly number[]): ReadonlySet<number> {
-  if (isLinux) return new Set(pids.filter((pid) => environmentOf(pid).includes(`\0${mark}`)));
+  const between = (separator: string): string => `${separator}${mark}${mark.endsWith('/') ? '' : separator}`;
+  if (isLinux) return new Set(pids.filter((pid) => environmentOf(pid).includes(between('\0'))));
   const lines = ps(['-axEww', '-o', 'pid=,command=']).split('\n');
-  return new Set(lines.filter((line) => line.includes(` ${mark}`)).map((line) => Number.parseInt(line, 10)));
+  return new Set(lines.filter((line) => `${line} `.includes(between(' '))).map((line) => Number.parseInt(line, 10)));
 }
 
 /** The environment at the last exec of the process. Some programs overwrite it. */

@@ -81,6 +81,8 @@ async function withLinksCut<T>(
     { from: machine.id, to: id, cut: true },
     { from: id, to: machine.id, cut: true },
   ]);
+  // A node that ran on while its links are being cut would get no new requests, and have time to sync the old ones.
+  await machine.freeze();
   await fabric.setLinks(layer, links);
   try {
     return await kill();

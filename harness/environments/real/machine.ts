@@ -135,6 +135,11 @@ export abstract class Machine {
     return left === undefined;
   }
 
+  /** Stops all processes just before a kill. It is no pause: nothing is counted, and the kill checks its own effect. */
+  async freeze(): Promise<void> {
+    if (this.isUp && !this.#isPaused && !this.#isStarting) await this.processControl.pause();
+  }
+
   /** Damages a file of the node, which was killed. Resolves with a description of the change. */
   async corrupt(damage: FileDamage, seed: number): Promise<string | undefined> {
     const { damageFile } = this.#options;
