@@ -23,6 +23,8 @@ export interface GeneratorContext {
   /** The process that a thread runs now. */
   process(thread: Thread): number | 'nemesis';
   readonly random: Random;
+  /** The operation is sent in addition to the load, so it does not count for the rate. */
+  readonly isExtra?: boolean | undefined;
 }
 
 /** An operation to invoke on a thread, not before a time. */

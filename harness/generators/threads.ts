@@ -140,6 +140,10 @@ class RestrictedContext implements GeneratorContext {
     this.#includes = includes;
   }
 
+  get isExtra(): boolean | undefined {
+    return this.#outer.isExtra;
+  }
+
   get threads(): readonly Thread[] {
     this.#threads ??= this.#outer.threads.filter(this.#includes);
     return this.#threads;

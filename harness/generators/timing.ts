@@ -65,7 +65,10 @@ class Spaced<O> implements Generator<O> {
     if (next.scheduled === 'pending') return { ...next, rest: this.with(this.earliest, next.rest) };
     const time = Math.max(next.scheduled.time, this.earliest ?? 0);
     const earliest = time + Math.floor(this.gap(context.random));
-    return { scheduled: { ...next.scheduled, time }, rest: this.with(earliest, next.rest) };
+    return {
+      scheduled: { ...next.scheduled, time },
+      rest: this.with(context.isExtra ? this.earliest : earliest, next.rest),
+    };
   }
 
   update(context: GeneratorContext, event: GeneratorEvent<O>): Generator<O> {

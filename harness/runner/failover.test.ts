@@ -6,8 +6,8 @@ import { randomOf } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { unfold } from '../generators/basic.ts';
-import { eachThread } from '../generators/threads.ts';
-import { delay, limit } from '../generators/timing.ts';
+import { clients, eachThread } from '../generators/threads.ts';
+import { delay, limit, timeLimit } from '../generators/timing.ts';
 import { Failover } from './failover.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { brief, clientOf, idleCluster, sleep } from './runner.support.ts';
@@ -128,4 +128,15 @@ test('a visitor reads once, with a client of its own', async () => {
   expect(recorder.invocations).toBe(6);
   await interpreter.visit('n3');
   expect(recorder.invocations).toBe(6);
+});
+
+test.each([
+  ['n3', 50],
+  ['database', 0],
+])('visits of %s do not use up a load without reads', async (node, visits) => {
+  const { run, interpreter, cluster, recorder } = await setUp({ latencyMs: () => 1, reads: [] });
+  void sleep(cluster, 31).then(() => Promise.all(Array.from({ length: 50 }, () => interpreter.visit(node))));
+  await run(timeLimit(msToNs(995), clients(load(1_000))));
+  const values = recorder.history.filter(({ type }) => type === 'invoke').map(({ value }) => value);
+  expect(values).toEqual(Array.from({ length: 100 + visits }, (_, value) => value));
 });

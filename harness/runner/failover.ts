@@ -120,9 +120,12 @@ export class Failover {
     return process;
   }
 
-  /** Returns the number of a process that visits this node once; undefined if clients do not contact it. */
-  visitor(node: NodeId): number | undefined {
-    if (!this.#options.nodes.includes(node)) return undefined;
+  isContact(node: NodeId): boolean {
+    return this.#options.nodes.includes(node);
+  }
+
+  /** Returns the number of a process that visits this contact once. */
+  visitor(node: NodeId): number {
     const process = Math.min(...this.#latest.map((_, thread) => this.#unused(thread, node)));
     this.#latest[process % this.#options.concurrency] = process;
     return process;

@@ -120,12 +120,12 @@ export class Interpreter {
    */
   async visit(node: NodeId): Promise<void> {
     const { clock, failover, reads } = this.#options;
-    if (failover === undefined || reads === undefined || !this.#mayLeave) return;
+    if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return;
     try {
       this.#workers.time = clock.now();
       const invocation = this.#drawRead(reads);
       const process = failover.visitor(node);
-      if (invocation === undefined || process === undefined) return;
+      if (invocation === undefined) return;
       await this.#send({ process, invocation, invokedAtNs: this.#workers.time, thread: undefined });
     } catch (error) {
       this.#fail(error);
@@ -134,7 +134,7 @@ export class Interpreter {
 
   /**
    * Draws operations from the load until one is a read. A read does not change the generator, so visits leave the load
-   * as it is. If the load has no reads, the last operation is taken from it.
+   * as it is. If the load has no reads, the last operation is taken from it, without delaying the next one.
    */
   #drawRead(reads: readonly string[]): Invocation | undefined {
     const { threads, random, time } = this.#workers;
@@ -142,6 +142,7 @@ export class Interpreter {
       time,
       threads,
       free: threads,
+      isExtra: true,
       random,
       process: (thread: Thread) => this.#workers.process(thread),
     };
