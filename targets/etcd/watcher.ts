@@ -60,6 +60,12 @@ export class EtcdWatcher {
     });
     socket.on('message', (bytes) => {
       const answer = at(parseJson(String(bytes)), 'result');
+      if (answer === undefined) {
+        // A server that shuts down sends an error in place of a result.
+        failure ||= `the watch ended with ${String(bytes)}`;
+        socket.terminate();
+        return;
+      }
       isAnswered = true;
       if (at(answer, 'canceled') === true) {
         compacted = Number(at(answer, 'compact_revision') ?? 0);

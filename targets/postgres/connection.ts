@@ -19,6 +19,9 @@ export async function connect({ host, port }: Endpoint, options: ConnectionOptio
     port,
     user: 'postgres',
     database: 'postgres',
+    // Otherwise `pg` takes these from PGSSLMODE and PGOPTIONS of the user's shell. An empty text counts as missing.
+    ssl: false,
+    options: ' ',
     connectionTimeoutMillis: Math.ceil(options.connectTimeoutMs),
     query_timeout: Math.ceil(options.queryTimeoutMs),
   });
