@@ -1,11 +1,12 @@
 /**
  * Groups the errors that clients received, to show what failed and how often. Errors are normal under faults. A client
  * that crashed makes the run `unknown`, because then the test itself is broken. This includes errors outside of
- * operations that nothing caught.
+ * operations that nothing caught. An answer that the client did not understand makes it `unknown`, too.
  */
+import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
-import type { Checker, Evidence } from './checker.ts';
+import type { Checker, Evidence, Verdict } from './checker.ts';
 import { nemesisValue } from './nemesis.ts';
 
 export const exceptions: Checker = {
@@ -27,7 +28,7 @@ export const exceptions: Checker = {
     }
     const crashes = groups.filter(({ example }) => isCrash(example));
     const [crash] = crashes;
-    if (crash === undefined) return { valid: true, evidence };
+    if (crash === undefined) return { ...verdictOnAnswers(groups), evidence };
     const count = crashes.reduce((sum, group) => sum + group.count, 0);
     const times = count === 1 ? 'once' : `${count} times`;
     return {
@@ -37,6 +38,17 @@ export const exceptions: Checker = {
     };
   },
 };
+
+/** The answers that were not understood may be those that prove a violation, such as the reads of lost data. */
+function verdictOnAnswers(groups: readonly Group[]): Verdict {
+  const unexplained = groups.filter(({ example }) => example.startsWith(UNEXPLAINED));
+  const [first] = unexplained;
+  if (first === undefined) return { valid: true };
+  const count = unexplained.reduce((sum, group) => sum + group.count, 0);
+  const answers = count === 1 ? '1 answer was' : `${count} answers were`;
+  const because = `${answers} not understood, and not checked. A ${first.f} was${first.example.slice(UNEXPLAINED.length)}.`;
+  return { valid: 'unknown', because };
+}
 
 type Group = {
   readonly f: string;

@@ -415,11 +415,10 @@ export interface HttpRequest {
   readonly body?: BodyTemplate | undefined;
   /** Statuses that mean that the operation happened. The default is `2xx`. */
   readonly ok?: Statuses | undefined;
-  /**
-   * Statuses that mean that the operation certainly did not happen. After any other status, the outcome of a write is
-   * unknown.
-   */
+  /** Statuses that mean that the operation certainly did not happen. */
   readonly fail?: Statuses | undefined;
+  /** Statuses after which the outcome is unknown. 5xx, 408 and 429 need not be listed. */
+  readonly unknown?: Statuses | undefined;
   /** The name of the port. The default is the first port. */
   readonly port?: string | undefined;
 }
@@ -427,7 +426,10 @@ export interface HttpRequest {
 export interface ReadRequest extends HttpRequest {
   /** Where the value is in the answer, such as `body.value`. The default is the whole body. */
   readonly value?: string | undefined;
-  /** Statuses that mean that the key does not exist: the read returns null. */
+  /**
+   * Statuses that mean that the key does not exist: the read returns null. The word `empty` stands for a successful
+   * answer whose value is missing or an empty text.
+   */
   readonly absent?: Statuses | undefined;
 }
 

@@ -4,8 +4,11 @@
  * outcome is unknown.
  */
 
+import { isUtf8 } from 'node:buffer';
 import http from 'node:http';
 import https from 'node:https';
+import { brotliDecompressSync, unzipSync } from 'node:zlib';
+import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { parseJson } from '../harness/core/input.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import { DidNotHappen, type ExchangeAnswer, type ExchangeRequest } from './target.ts';
@@ -37,7 +40,9 @@ export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
       response.on('error', fail);
       response.on('end', () => {
         clearTimeout(timer);
-        resolve(answerOf(response.statusCode ?? 0, chunks));
+        const answer = answerOf(response.statusCode ?? 0, chunks, response.headers['content-encoding']);
+        if (answer instanceof Error) reject(answer);
+        else resolve(answer);
       });
     });
     sent.end(text);
@@ -58,10 +63,36 @@ export function contentOf({ headers, body }: ExchangeRequest) {
   };
 }
 
-export function answerOf(status: number, chunks: readonly Uint8Array[]): ExchangeAnswer {
-  const text = Buffer.concat(chunks).toString();
+/** `encoding` is the header Content-Encoding. A request without Accept-Encoding allows any (RFC 9110, section 12.5.3). */
+export function answerOf(status: number, chunks: readonly Uint8Array[], encoding = ''): ExchangeAnswer | Error {
+  const text = decoded(Buffer.concat(chunks), encoding)?.toString();
+  if (text === undefined) {
+    const advice = 'send the header accept-encoding: identity';
+    return new Error(`${UNEXPLAINED} answered ${status}, but its body cannot be decoded as ${encoding}: ${advice}`);
+  }
   // Many answers are empty, and the error of the parser would cost more than all the rest.
   return { status, text, body: text === '' ? undefined : parsedJson(text) };
+}
+
+const MAX_DECODED = { maxOutputLength: 64 * 2 ** 20 };
+
+function decoded(body: Buffer, encoding: string): Buffer | undefined {
+  let bytes = body;
+  try {
+    for (const coding of encoding
+      .toLowerCase()
+      .match(/[^\s,]+/g)
+      ?.reverse() ?? []) {
+      if (bytes.length === 0) break;
+      if (coding === 'br') bytes = brotliDecompressSync(bytes, MAX_DECODED);
+      else if (['gzip', 'x-gzip', 'deflate'].includes(coding)) bytes = unzipSync(bytes, MAX_DECODED);
+      // Some servers name a character set here, and send plain text.
+      else if (coding !== 'identity' && !isUtf8(bytes)) return undefined;
+    }
+    return bytes;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the nested value at this path, or undefined: `at(answer, 'kvs', 0, 'value')`. */

@@ -23,7 +23,7 @@ status:
   primary: primary
 
 # The HTTP request for each operation of the workload, and the meaning of status codes: absent (the key has no value), fail (the
-# operation did not happen), refused (the cas found another value). After any other error status the outcome is unknown.
+# operation did not happen), refused (the cas found another value). After another 5xx status the outcome is unknown.
 operations:
   read:
     request: GET /kv/{{key}}

@@ -76,3 +76,6 @@ function jsonOf(value: unknown): string {
     return Array.isArray(value) ? 'a list that JSON cannot express' : 'an object that JSON cannot express';
   }
 }
+
+/** Begins the error of an operation whose answer was definite, but not understood. Such a run cannot be valid. */
+export const UNEXPLAINED = 'unexplained:';

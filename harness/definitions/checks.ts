@@ -204,7 +204,7 @@ function bodyTexts(path: FieldPath, body: BodyTemplate | undefined): readonly Te
 /** Statuses that are listed under two meanings, such as `ok` and `fail`. */
 function* ambiguousStatuses(path: FieldPath, operation: HttpRequest): Generator<Problem> {
   const meanings = new Map<string | number, string>();
-  for (const meaning of ['ok', 'absent', 'refused', 'fail']) {
+  for (const meaning of ['ok', 'absent', 'refused', 'fail', 'unknown']) {
     const statuses: Statuses | undefined = Object.entries(operation).find(([name]) => name === meaning)?.[1];
     for (const pattern of patternsOf(statuses)) {
       const other = meanings.get(pattern);

@@ -102,10 +102,25 @@ describe('answers to reads', () => {
     [200, '{"data":{"value":7}}', 'body.data.value', 7],
     [200, '{"data":[{"value":"x"}]}', 'body.data.0.value', 'x'],
     [404, 'nothing', undefined, null],
-    [200, '{"data":{}}', 'body.data.value', 'fail: answered 200: {"data":{}}, in which there is no value'],
-    [200, '{"value":7}', undefined, 'fail: answered 200: {"value":7}, in which there is no value'],
+    [
+      200,
+      '{"data":{}}',
+      'body.data.value',
+      'fail: unexplained: answered 200: {"data":{}}, but it has no value: say where that is with operations.read.value, or add empty to operations.read.absent if the key has none',
+    ],
+    [
+      200,
+      '{"value":7}',
+      undefined,
+      'fail: unexplained: answered 200: {"value":7}, but it has no value: say where that is with operations.read.value',
+    ],
     [500, 'oh\nno', undefined, 'fail: answered 500: oh'],
-    [307, '', undefined, 'fail: answered 307'],
+    [
+      307,
+      '',
+      undefined,
+      'fail: unexplained: answered 307, but the target file does not list this status: add it to absent or fail of operations.read',
+    ],
   ])('status %d with body %j and value at %s', async (status, text, value, expected) => {
     answer = [status, text];
     const operations = { ...OPERATIONS, read: { ...OPERATIONS.read, ...(value === undefined ? {} : { value }) } };
@@ -123,10 +138,11 @@ describe('answers to changes', () => {
     [write(7), 409, 'fail: answered 409'],
     [write(7), 503, 'fail: answered 503'],
     [write(7), 500, 'info: answered 500'],
-    [write(7), 307, 'info: answered 307'],
+    [write(7), 307, expect.stringMatching(/^info: unexplained: answered 307, .* operations.write$/)],
     [cas(1, 2), 200, { key: 1, from: 1, to: 2, applied: true }],
     [cas(1, 2), 412, { key: 1, from: 1, to: 2, applied: false }],
-    [cas(1, 2), 404, 'info: answered 404'],
+    [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404, .* operations.cas$/)],
+    [cas(1, 2), 429, 'info: answered 429'],
   ])('%j with status %d', async (invocation, status, expected) => {
     answer = [status, ''];
     expect(await invoke(invocation)).toEqual(expected);
@@ -135,11 +151,18 @@ describe('answers to changes', () => {
   test.each([
     ['{"swapped":true}', { key: 1, from: 1, to: 2, applied: true }],
     ['{"swapped":false}', { key: 1, from: 1, to: 2, applied: false }],
-    ['{}', 'info: answered 200: {}, where body.swapped is neither true nor false'],
+    ['{}', expect.stringMatching(/^info: unexplained: answered 200: {}, but body.swapped is neither/)],
   ])('a cas with its result in the body %s', async (text, expected) => {
     answer = [200, text];
     const operations = { ...OPERATIONS, cas: { request: 'POST /', applied: 'body.swapped' } };
     expect(await invoke(cas(1, 2), operations)).toEqual(expected);
+  });
+
+  test('a status can be listed as unknown', async () => {
+    answer = [202, ''];
+    expect(await invoke(write(7), { ...OPERATIONS, write: { ...OPERATIONS.write, unknown: 202 } })).toBe(
+      'info: answered 202',
+    );
   });
 
   test('a single status has precedence over its class', async () => {

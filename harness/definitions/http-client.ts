@@ -1,8 +1,10 @@
 /**
  * The client of definitions with `operations`: it sends one HTTP request for each operation, and derives the outcome
  * from the status of the answer. If the status is not listed, the outcome of a change is unknown. A read without a
- * usable answer always counts as failed, because it has changed nothing.
+ * usable answer always counts as failed, because it has changed nothing. An answer that is neither listed nor an outage
+ * is marked as unexplained.
  */
+
 import type { Invocation, Output } from '../../histories/op.ts';
 import { isRegisterValue, type RegisterOps, type RegisterValue } from '../../histories/vocabularies.ts';
 import type {
@@ -16,10 +18,11 @@ import type {
 import { type ExchangeAnswer, exchange } from '../../targets/exchange.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { type Addresses, type Client, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
+import { UNEXPLAINED } from '../core/errors.ts';
 import { exactNumber } from '../core/input.ts';
 import type { Json } from '../core/json.ts';
 import { fill, type OperationValue, operationValues, portNamed, singlePlaceholder } from './placeholders.ts';
-import { meaningOf, valueAt } from './questions.ts';
+import { meaningOf, patternsOf, valueAt } from './questions.ts';
 
 /** The operations that each workload needs. Only these workloads work with a client that consists of HTTP requests. */
 export const NEEDED_OPERATIONS: { readonly [workload: string]: readonly (keyof Operations)[] | undefined } = {
@@ -60,8 +63,9 @@ export class HttpClient implements Client<RegisterOps> {
       case 'read':
         return { ...invocation.value, value: await this.#read(operations.read, values) };
       case 'write': {
-        const { remove = operations.write, write } = operations;
-        await this.#change(invocation.value.value === null ? remove : write, values);
+        const { remove, write } = operations;
+        if (invocation.value.value === null && remove !== undefined) await this.#change('remove', remove, values);
+        else await this.#change('write', write, values);
         return invocation.value;
       }
       case 'cas': {
@@ -77,32 +81,34 @@ export class HttpClient implements Client<RegisterOps> {
   async #read(request: ReadRequest, values: Values): Promise<RegisterValue> {
     try {
       const answer = await this.#send(request, values);
-      const { ok = '2xx', absent, fail } = request;
-      const meaning = meaningOf(answer.status, { absent, fail, ok });
+      const { ok = '2xx', absent, fail, unknown } = request;
+      const meaning = meaningOf(answer.status, { absent, fail, ok, unknown });
       if (meaning === 'absent') return null;
-      if (meaning !== 'ok') throw new Error(describe(answer));
-      return registerValue(valueAt(answer, request.value ?? 'body'), answer);
+      throwUnlessOk(answer, meaning, 'absent or fail of operations.read');
+      const value = valueAt(answer, request.value ?? 'body');
+      if ((value === undefined || value === '') && patternsOf(absent).includes('empty')) return null;
+      return registerValue(value, answer);
     } catch (error) {
       throw new DidNotHappen(error instanceof Error ? error.message : String(error));
     }
   }
 
-  async #change(request: HttpRequest, values: Values): Promise<void> {
+  async #change(name: keyof Operations, request: HttpRequest, values: Values): Promise<void> {
     const answer = await this.#send(request, values);
-    const { ok = '2xx', fail } = request;
-    throwUnlessOk(answer, meaningOf(answer.status, { fail, ok }));
+    const { ok = '2xx', fail, unknown } = request;
+    throwUnlessOk(answer, meaningOf(answer.status, { fail, ok, unknown }), `ok, fail or unknown of operations.${name}`);
   }
 
   async #cas(request: CasRequest, values: Values): Promise<boolean> {
     const answer = await this.#send(request, values);
-    const { ok = '2xx', refused, fail, applied } = request;
-    const meaning = meaningOf(answer.status, { refused, fail, ok });
+    const { ok = '2xx', refused, fail, unknown, applied } = request;
+    const meaning = meaningOf(answer.status, { refused, fail, ok, unknown });
     if (meaning === 'refused') return false;
-    throwUnlessOk(answer, meaning);
+    throwUnlessOk(answer, meaning, 'refused, fail or unknown of operations.cas');
     if (applied === undefined) return true;
     const isApplied = valueAt(answer, applied);
     if (typeof isApplied === 'boolean') return isApplied;
-    throw new Error(`${describe(answer)}, where ${applied} is neither true nor false`);
+    throw unexplained(answer, `${applied} is neither true nor false: correct operations.cas.applied`);
   }
 
   #send({ request, headers = {}, body, port }: HttpRequest, values: Values): Promise<ExchangeAnswer> {
@@ -122,10 +128,18 @@ export class HttpClient implements Client<RegisterOps> {
 }
 
 /** Throws DidNotHappen if the operation certainly failed, and another error if its outcome is unknown. */
-function throwUnlessOk(answer: ExchangeAnswer, meaning: 'ok' | 'fail' | undefined): void {
+function throwUnlessOk(answer: ExchangeAnswer, meaning: 'ok' | 'fail' | 'unknown' | undefined, fields: string): void {
+  if (meaning === 'ok') return;
   if (meaning === 'fail') throw new DidNotHappen(describe(answer));
-  if (meaning !== 'ok') throw new Error(describe(answer));
+  if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
+  throw unexplained(answer, `the target file does not list this status: add it to ${fields}`);
 }
+
+/** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
+const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;
+
+const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
+  new Error(`${UNEXPLAINED} ${describe(answer)}, but ${problem}`);
 
 /**
  * Fills placeholders into a JSON body. A text that is only a placeholder becomes the value itself: `"{{value}}"`
@@ -156,7 +170,8 @@ function registerValue(value: Json | undefined, answer: ExchangeAnswer): Registe
     if (isRegisterValue(read)) return read;
   }
   if (isRegisterValue(value)) return value;
-  throw new Error(`${describe(answer)}, in which there is no value`);
+  const orAbsent = value === undefined ? ', or add empty to operations.read.absent if the key has none' : '';
+  throw unexplained(answer, `it has no value: say where that is with operations.read.value${orAbsent}`);
 }
 
 const MAX_SHOWN = 80;

@@ -87,7 +87,7 @@ describe('a YAML file is refused if it has', () => {
     [
       'an unknown field of an operation',
       changed(/absent: 404/, 'missing: 404'),
-      ':22: unknown field missing; available: request, headers, body, ok, fail, port, value, absent',
+      ':22: unknown field missing; available: request, headers, body, ok, fail, unknown, port, value, absent',
     ],
     ['no name', changed(/^name: .*\n/m, ''), ': name: expected text, got nothing'],
     [

@@ -127,11 +127,16 @@ const request = {
   body: z.json('expected text, or a structure to send as JSON').optional(),
   ok: statuses.optional(),
   fail: statuses.optional(),
+  unknown: statuses.optional(),
   port: text.optional(),
 };
 
+const ABSENT = 'expected a status such as 404, a class such as 4xx, the word empty, or a list of them';
+const absence = z.union([status, z.literal('empty')], { error: ABSENT });
+const absent = z.union([absence, z.array(absence).min(1, ABSENT)], { error: ABSENT });
+
 const operationsSchema = strictFields({
-  read: strictFields({ ...request, value: inBody.optional(), absent: statuses.optional() }),
+  read: strictFields({ ...request, value: inBody.optional(), absent: absent.optional() }),
   write: strictFields(request),
   remove: strictFields(request).optional(),
   cas: strictFields({ ...request, refused: statuses.optional(), applied: inBody.optional() }).optional(),

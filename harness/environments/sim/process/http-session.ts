@@ -130,13 +130,15 @@ class AnswerReader {
   /** How long the connection may be used after this answer. */
   maxIdleMs = 0;
   readonly #parser = new HTTPParser(HTTPParser.RESPONSE);
-  #outcome: ExchangeAnswer | undefined;
+  #outcome: ExchangeAnswer | Error | undefined;
 
   constructor(hasBody: boolean) {
     const chunks: Buffer[] = [];
     let status = 0;
+    let encoding: string | undefined;
     this.#parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, headers, shouldKeepAlive }) => {
       status = statusCode;
+      encoding = headerOf(headers, 'content-encoding');
       this.maxIdleMs = shouldKeepAlive ? maxIdleMsOf(headers) : 0;
       // 1 tells the parser that no body follows, whatever the headers say.
       return hasBody && status !== 204 && status !== 304 ? 0 : 1;
@@ -144,7 +146,7 @@ class AnswerReader {
     this.#parser[HTTPParser.kOnBody] = (chunk) => void chunks.push(chunk);
     this.#parser[HTTPParser.kOnMessageComplete] = () => {
       // A status such as 103 only announces the answer.
-      if (status >= 200) this.#outcome ??= answerOf(status, chunks);
+      if (status >= 200) this.#outcome ??= answerOf(status, chunks, encoding);
     };
   }
 
@@ -154,15 +156,18 @@ class AnswerReader {
   }
 
   /** An answer without a length ends with its connection. */
-  end(): ExchangeAnswer | undefined {
+  end(): ExchangeAnswer | Error | undefined {
     this.#parser.finish();
     return this.#outcome;
   }
 }
 
 /** In `headers`, names and values alternate. */
+const headerOf = (headers: readonly string[], name: string): string | undefined =>
+  headers.find((_value, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === name);
+
 function maxIdleMsOf(headers: readonly string[]): number {
-  const hint = headers.find((_value, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === 'keep-alive');
+  const hint = headerOf(headers, 'keep-alive');
   const seconds = /^timeout=(\d+)/.exec(hint ?? '')?.[1];
   return seconds === undefined ? MAX_IDLE_MS : Math.min(MAX_IDLE_MS, Number(seconds) * 1000 - IDLE_MARGIN_MS);
 }

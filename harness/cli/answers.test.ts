@@ -1,0 +1,46 @@
+/** Whole runs of a correct and a forgetful server, with target files that explain their answers or do not. */
+import { expect, test } from 'vitest';
+import { fileOf } from '../environments/sim/process/services.support.ts';
+import { expectRefusal, Sandbox } from './cli.support.ts';
+
+const sandbox = new Sandbox();
+
+function targetWith(fields: object, read = {}) {
+  const local = { command: ['node', fileOf('services/answers.mjs')] };
+  const operations = {
+    read: { request: 'GET /{{key}}', ...read },
+    write: { request: 'PUT /{{key}}', body: '{{value}}' },
+  };
+  sandbox.write(
+    'target.json',
+    JSON.stringify({ name: 'answers', nodes: [1, 1], ports: 8080, local, operations, ...fields }),
+  );
+  return 'test --target ./target.json --seed 1 --time-limit 1 --recovery 1';
+}
+
+test.each([
+  [
+    'field',
+    true,
+    { value: 'body.value' },
+    'unknown',
+    /A read was answered 200: {}, .* add empty to operations.read.absent/,
+  ],
+  ['field', true, { value: 'body.value', absent: 'empty' }, false, /^$/],
+  ['field', false, { value: 'body.value', absent: 'empty' }, true, /^$/],
+  ['status', true, {}, 'unknown', /A read was answered 404, .* add it to absent/],
+  ['body', false, { absent: [404, 'empty'] }, true, /^$/],
+  ['gzip', true, {}, false, /^$/],
+  ['gzip', false, {}, true, /^$/],
+  ['brotli', false, {}, true, /^$/],
+  ['other', false, {}, 'unknown', /cannot be decoded as compress/],
+])('form %s, forgets %s, read %j: valid is %s', async (FORM, FORGETS, read, valid, because) => {
+  const { result } = await sandbox.json(targetWith({ environment: { FORM, FORGETS } }, read));
+  expect(result.valid).toBe(valid);
+  expect({ because: '', ...result.checkers.exceptions }.because).toMatch(because);
+});
+
+test.each(['version', 'help'])('a setting named %s does not end the command without a test', async (name) => {
+  const line = targetWith({ settings: { [name]: ['old', 'new'] } });
+  expectRefusal(await sandbox.run(`${line} --${name} new`), `--${name} is already a flag`);
+});
