@@ -122,7 +122,7 @@ part_simulation() {
     --workload greatest-leader --nemesis partition,pause,kill,clock,packet --test-count 50
   # The slow tests search those of the other targets.
   step 'planted bugs of the lock service' harness bugs locks --seed "$seed"
-  # Always seeds 1 to 10, which show each expected violation. The slow suites try the other claims with the new seed.
+  # Always seeds 1 to 10, because others may miss an expected violation.
   step 'claims' harness verdicts --seeds 10 --fail-fast
   step 'campaign' harness campaign --runs 100 --store "$work/store"
 }

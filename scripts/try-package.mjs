@@ -174,7 +174,20 @@ function commands() {
   run(['npx', '--no-install', 'harness', 'bugs', 'raft', '--bug', 'log-not-synced', '--jobs', '2']);
   run(['npx', '--no-install', 'harness', 'check', 'stale.edn'], { code: INVALID });
   for (const env of ['sim', 'local']) {
-    run(['npx', '--no-install', 'harness', 'test', '--target', 'solo.ts', '--env', env, '--time-limit', '2']);
+    run([
+      'npx',
+      '--no-install',
+      'harness',
+      'test',
+      '--target',
+      'solo.ts',
+      '--nodes',
+      '2',
+      '--env',
+      env,
+      '--time-limit',
+      '2',
+    ]);
   }
   const booking = ['--target', `${INSTALLED}/examples/booking/target.yaml`, '--key-count', '1', '--time-limit', '3'];
   run(['npx', '--no-install', 'harness', 'test', ...booking, '--seed', '1'], { code: INVALID });

@@ -1,4 +1,4 @@
-/** Tests each claim about a simulated target with one run. `harness verdicts` tries many seeds. */
+/** Shows each expected violation of a simulated target at its stored seed. `harness verdicts` also tries the claims that hold. */
 import { expect, test } from 'vitest';
 import { targets } from '../names.ts';
 import { runTest } from './run.ts';
@@ -19,14 +19,14 @@ const SEEDS: Record<string, number> = {
   'epaxos epaxos-majority-decides-fast': 7,
 };
 
-const claims = Object.values(targets)
+const violated = Object.values(targets)
   .filter(({ kind }) => kind === 'program')
-  .flatMap(({ name, claims }) => claims.map((claim) => [name, claim.name, claim] as const));
+  .flatMap(({ name: target, claims }) =>
+    claims.flatMap((claim) => (claim.expect.verdict === 'holds' ? [] : { target, claim, ...claim.expect })),
+  );
 
-test.each(claims)('%s: %s', async (target, name, claim) => {
-  const expected = claim.expect;
-  const seed = expected.verdict === 'holds' ? Number(process.env.HARNESS_SEED) : (SEEDS[`${target} ${name}`] ?? 1);
-  const { valid, checkers, replay } = await runTest(claimPlan(target, claim, seed), { store: null });
-  if (expected.verdict === 'holds') expect(valid, replay).toBe(true);
-  else expect(checkers[expected.checker]?.valid, replay).toBe(false);
+test.each(violated)('$target: $claim.name', async ({ target, claim, checker }) => {
+  const plan = claimPlan(target, claim, SEEDS[`${target} ${claim.name}`] ?? 1);
+  const { checkers, replay } = await runTest(plan, { store: null, judging: { only: checker } });
+  expect(checkers[checker]?.valid, replay).toBe(false);
 });
