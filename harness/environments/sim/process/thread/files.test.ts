@@ -90,6 +90,7 @@ const calls: { readonly [name: string]: readonly Call[] } = {
     ['rename', 'full', 'full/inner/deeper'],
     ['rename', 'full', 'empty'],
     ['writeFile', 'empty/inner/file', 'x'],
+    ['rename', 'empty/inner/file', 'empty'],
     ['rename', 'empty/inner/file', 'empty/file'],
   ],
   links: [
