@@ -15,6 +15,9 @@ const formats: readonly [file: string, text: string][] = [
   ['harness.config.yml', 'nodes: 3\ntimeLimit: 1\nseed: "7"\n'],
   ['harness.config.js', 'export default { nodes: 3, timeLimit: 1, seed: 7 };'],
   ['harness.config.mjs', 'export default { nodes: 3, timeLimit: 1, seed: 7 };'],
+  ['harness.config.mjs', 'export const nodes = 3, timeLimit = 1, seed = 7;'],
+  ['harness.config.ts', 'export const nodes: number = 3, timeLimit = 1, seed = 7;'],
+  ['harness.config.ts', 'module.exports = { nodes: 3, timeLimit: 1, seed: 7 };'],
   ['harness.config.cjs', 'module.exports = { nodes: 3, timeLimit: 1, seed: 7 };'],
   ['harness.config.ts', 'const nodes: number = 3;\nexport default { nodes, timeLimit: 1, seed: 7 } satisfies object;'],
 ];

@@ -99,7 +99,9 @@ async function sourceOf(of: { file: string; path: string; text: string }): Promi
     return dataFile(file, text);
   }
   const { codeFile } = await import('../definitions/code-file.ts');
-  return codeFile({ file, path, text, harness: await import('../index.ts') });
+  const source = await codeFile({ file, path, text, harness: await import('../index.ts') });
+  // Without a default export, each named export is an option.
+  return Object.hasOwn(source.exported, 'default') ? source : { ...source, value: source.exported };
 }
 
 function valuesOf(config: object, source: Source, known: readonly string[]): ReadonlyMap<string, unknown> {

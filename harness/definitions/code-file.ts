@@ -10,7 +10,9 @@ import type { FieldPath, Source } from './problems.ts';
 import { UserCode } from './user-code.ts';
 
 interface CodeFile extends Source {
+  /** The default export. */
   readonly value: unknown;
+  readonly exported: object;
   /** Runs the functions of the file. */
   readonly code: UserCode;
 }
@@ -27,15 +29,15 @@ interface CodeOptions {
 
 export async function codeFile({ file, path, text, harness }: CodeOptions): Promise<CodeFile> {
   const code = new UserCode({ file, path, lineOf: (name) => lineIn(text, [name]) });
-  const value = await code
+  const loaded = await code
     .call('top level', () => exportedBy(path, harness))
     .catch((error: unknown) => {
       throw new UserError(`${locationOf(error, file, path)}: ${reasonOf(error)}`);
     });
-  return { file, value, code, lineOf: (path) => lineIn(text, path) };
+  return { file, ...loaded, code, lineOf: (path) => lineIn(text, path) };
 }
 
-async function exportedBy(path: string, harness: object): Promise<unknown> {
+async function exportedBy(path: string, harness: object): Promise<Pick<CodeFile, 'value' | 'exported'>> {
   const { createJiti } = await import('jiti');
   const entries = {
     '': harness,
@@ -51,7 +53,7 @@ async function exportedBy(path: string, harness: object): Promise<unknown> {
   });
   const exported = await jiti.import<{ readonly default?: unknown }>(path);
   // The option `default` of jiti returns all exports if there is no default export, so it cannot be used here.
-  return Object.hasOwn(exported, 'default') ? exported.default : undefined;
+  return { value: Object.hasOwn(exported, 'default') ? await exported.default : undefined, exported };
 }
 
 /** `my.ts:3`: the line that threw or could not be parsed. Only the file if the line is unknown. */
