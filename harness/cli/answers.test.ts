@@ -28,7 +28,7 @@ test.each([
   ],
   ['field', true, { value: 'body.value', absent: 'empty' }, false, /^$/],
   ['field', false, { value: 'body.value', absent: 'empty' }, true, /^$/],
-  ['status', true, {}, 'unknown', /A read was answered 404, .* add it to absent/],
+  ['status', true, {}, 'unknown', /A read was answered 404, .* add it to operations.read.absent if/],
   ['body', false, { absent: [404, 'empty'] }, true, /^$/],
   ['gzip', true, {}, false, /^$/],
   ['gzip', false, {}, true, /^$/],
@@ -43,4 +43,18 @@ test.each([
 test.each(['version', 'help'])('a setting named %s does not end the command without a test', async (name) => {
   const line = targetWith({ settings: { [name]: ['old', 'new'] } });
   expectRefusal(await sandbox.run(`${line} --${name} new`), `--${name} is already a flag`);
+});
+
+test.each([
+  ['has a typing mistake', 'context.adress.port', 'unknown'],
+  ['finds its node down', "Promise.reject(new Error('refused'))", true],
+])('a function status that %s', async (_name, result, valid) => {
+  const line = targetWith({ environment: { FORM: 'gzip' } }).replace('.json', '.ts');
+  sandbox.write(
+    'target.ts',
+    `import fields from './target.json';\nexport default { ...fields, status: (context) => ${result} };`,
+  );
+  const { checkers } = (await sandbox.json(line.replace('--time-limit 1', '--time-limit 8 --rate 5'))).result;
+  const because = expect.stringContaining('target.ts:2: the function status has never returned');
+  expect(checkers.exceptions).toMatchObject(valid === true ? { valid } : { valid, because });
 });

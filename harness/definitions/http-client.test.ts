@@ -119,7 +119,7 @@ describe('answers to reads', () => {
       307,
       '',
       undefined,
-      'fail: unexplained: answered 307, but the target file does not list this status: add it to absent or fail of operations.read',
+      'fail: unexplained: answered 307, but the target file does not list this status: add it to operations.read.absent if the key has no value, or to fail if the node does not serve reads',
     ],
   ])('status %d with body %j and value at %s', async (status, text, value, expected) => {
     answer = [status, text];
@@ -138,10 +138,10 @@ describe('answers to changes', () => {
     [write(7), 409, 'fail: answered 409'],
     [write(7), 503, 'fail: answered 503'],
     [write(7), 500, 'info: answered 500'],
-    [write(7), 307, expect.stringMatching(/^info: unexplained: answered 307, .* operations.write$/)],
+    [write(7), 307, expect.stringMatching(/^info: unexplained: answered 307, .* operations.write.ok if/)],
     [cas(1, 2), 200, { key: 1, from: 1, to: 2, applied: true }],
     [cas(1, 2), 412, { key: 1, from: 1, to: 2, applied: false }],
-    [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404, .* operations.cas$/)],
+    [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404, .* operations.cas.refused if/)],
     [cas(1, 2), 429, 'info: answered 429'],
   ])('%j with status %d', async (invocation, status, expected) => {
     answer = [status, ''];

@@ -84,7 +84,7 @@ export class HttpClient implements Client<RegisterOps> {
       const { ok = '2xx', absent, fail, unknown } = request;
       const meaning = meaningOf(answer.status, { absent, fail, ok, unknown });
       if (meaning === 'absent') return null;
-      throwUnlessOk(answer, meaning, 'absent or fail of operations.read');
+      throwUnlessOk(answer, meaning, `operations.read.absent if the key has no value${orNotServing(answer)}`);
       const value = valueAt(answer, request.value ?? 'body');
       if ((value === undefined || value === '') && patternsOf(absent).includes('empty')) return null;
       return registerValue(value, answer);
@@ -96,7 +96,11 @@ export class HttpClient implements Client<RegisterOps> {
   async #change(name: keyof Operations, request: HttpRequest, values: Values): Promise<void> {
     const answer = await this.#send(request, values);
     const { ok = '2xx', fail, unknown } = request;
-    throwUnlessOk(answer, meaningOf(answer.status, { fail, ok, unknown }), `ok, fail or unknown of operations.${name}`);
+    throwUnlessOk(
+      answer,
+      meaningOf(answer.status, { fail, ok, unknown }),
+      `operations.${name}.ok if the change was made, or else to unknown`,
+    );
   }
 
   async #cas(request: CasRequest, values: Values): Promise<boolean> {
@@ -104,7 +108,7 @@ export class HttpClient implements Client<RegisterOps> {
     const { ok = '2xx', refused, fail, unknown, applied } = request;
     const meaning = meaningOf(answer.status, { refused, fail, ok, unknown });
     if (meaning === 'refused') return false;
-    throwUnlessOk(answer, meaning, 'refused, fail or unknown of operations.cas');
+    throwUnlessOk(answer, meaning, 'operations.cas.refused if the value was another one, or else to unknown');
     if (applied === undefined) return true;
     const isApplied = valueAt(answer, applied);
     if (typeof isApplied === 'boolean') return isApplied;
@@ -134,6 +138,10 @@ function throwUnlessOk(answer: ExchangeAnswer, meaning: 'ok' | 'fail' | 'unknown
   if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
   throw unexplained(answer, `the target file does not list this status: add it to ${fields}`);
 }
+
+/** Reads under `fail` are not checked, so that advice for Not Found or Gone would hide lost data again. */
+const orNotServing = ({ status }: ExchangeAnswer): string =>
+  status === 404 || status === 410 ? '' : ', or to fail if the node does not serve reads';
 
 /** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
 const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;

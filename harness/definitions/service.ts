@@ -2,8 +2,10 @@
  * Turns the definition of a real system into a service: the processes of each node, locally and in containers, the
  * check whether the cluster is ready, the set-up, and the status of nodes. It starts nothing; environments do that.
  */
+
 import { isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDefect } from '../../targets/client.ts';
 import type {
   AnyDefinition,
   CommandLine,
@@ -299,16 +301,30 @@ async function setUp(definition: AnyDefinition, options: ServiceOptions, inquiry
 
 type StatusOf = NonNullable<Service['status']>;
 
+/** For each node. The first calls may fail on the answer of a cluster that has no leader yet. */
+const MAX_DEFECTS = 10;
+
 function statusOf(
   definition: AnyDefinition,
   options: ServiceOptions,
   status: NonNullable<Deployment['status']>,
 ): StatusOf {
   if (typeof status !== 'function') return statusBy(definition, status);
+  const { code } = options;
+  let [hasReturned, defects] = [false, 0];
   return async (inquiry, node) => {
     const context = nodeContext(clusterContext(definition, inquiry, options.settings), node);
     const result = await callWithTimeout(userCall('status', options, inquiry), () => status(context, node));
-    return 'value' in result ? result.value : undefined;
+    if ('value' in result) {
+      hasReturned = true;
+      return result.value;
+    }
+    // Otherwise a typing mistake would silently turn faults of the leader into faults of any node.
+    if (!hasReturned && code?.isWatched && isDefect(result.error) && ++defects === MAX_DEFECTS * inquiry.nodes.length) {
+      const text = `the function status has never returned, and throws: ${textOf(result.error)}`;
+      code.report({ kind: 'uncaught', where: code.whereOf(result.error, 'status'), text });
+    }
+    return undefined;
   };
 }
 
@@ -327,7 +343,7 @@ const userCall = (name: UserCall['name'], { code }: ServiceOptions, { timeoutMs 
 async function callWithTimeout<T>(
   { name, code, timeoutMs }: UserCall,
   work: () => T | Promise<T>,
-): Promise<{ readonly value: T } | { readonly failed: string }> {
+): Promise<{ readonly value: T } | { readonly failed: string; readonly error?: unknown }> {
   const timer = new AbortController();
   const failed = `the function ${name} did not return within ${timeoutMs} ms`;
   const timeout = sleep(timeoutMs, { failed }, { signal: timer.signal });
@@ -335,7 +351,7 @@ async function callWithTimeout<T>(
   try {
     return await Promise.race([result(), timeout]);
   } catch (error) {
-    return { failed: `${code?.whereOf(error, name) ?? name}: ${textOf(error)}` };
+    return { failed: `${code?.whereOf(error, name) ?? name}: ${textOf(error)}`, error };
   } finally {
     timer.abort();
     timeout.catch(() => undefined);
