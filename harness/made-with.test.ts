@@ -65,3 +65,8 @@ test.each([
 ])('changes since %j', (stored, changes) => {
   expect(changesSince(stored, NOW)).toEqual(changes);
 });
+
+test('a program with another name is a change', () => {
+  const changes = changesSince({ ...NOW, code: { 'a.js': '1' } }, { ...NOW, code: { 'b.js': '2' } });
+  expect(changes).toEqual(['a.js is no longer used', 'b.js is new']);
+});

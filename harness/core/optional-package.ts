@@ -21,6 +21,8 @@ export async function withPackages<T>(
     if (missing === undefined || !packages.includes(missing)) throw error;
     const names = packages.join(' ');
     const what = packages.length === 1 ? `the package ${names}` : `the packages ${packages.join(', ')}`;
-    throw new UserError(`${purpose} need ${what}: npm install ${names}`);
+    throw new UserError(
+      `${purpose} need ${what}: npm install ${names} --save-dev (add --omit=optional to get no others)`,
+    );
   }
 }

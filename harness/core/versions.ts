@@ -30,7 +30,7 @@ export const harnessVersions = (): MadeWith => ({
 
 /**
  * One clause for each difference. `stored` is the field of a file, which may have been edited. Versions of 0.1.0 did not
- * write it. What only one side knows is not compared.
+ * write it. A version that only one side knows is not compared.
  */
 export function changesSince(stored: unknown, now: MadeWith): readonly string[] {
   if (stored === undefined) return [`the harness was 0.1.0, which recorded no versions, and is ${now.package} now`];
@@ -38,6 +38,8 @@ export function changesSince(stored: unknown, now: MadeWith): readonly string[] 
   const [before, after] = [versionsByName(stored), versionsByName(now)];
   return [
     ...differingNames(stored.code, now.code).map((file) => `the code of ${file} or of its imports has changed`),
+    ...namesOnlyIn(stored.code, now.code).map((file) => `${file} is no longer used`),
+    ...namesOnlyIn(now.code, stored.code).map((file) => `${file} is new`),
     ...differingNames(before, after).map((name) => `${name} was ${before[name]} and is ${after[name]} now`),
   ];
 }
@@ -51,6 +53,9 @@ const versionsByName = ({ package: harness, node, simulation, servers }: MadeWit
 
 const differingNames = (before: Versions = {}, after: Versions = {}): readonly string[] =>
   Object.keys(before).filter((name) => Object.hasOwn(after, name) && before[name] !== after[name]);
+
+const namesOnlyIn = (one: Versions = {}, other: Versions = {}): readonly string[] =>
+  Object.keys(one).filter((name) => !Object.hasOwn(other, name));
 
 /** Allows other fields, which later versions may add. */
 export function isMadeWith(value: unknown): value is MadeWith {

@@ -36,8 +36,7 @@ export const replay: Command = {
   async run({ positional = '', values }, session) {
     const reproduction = openReproduction(positional);
     if (reproduction !== undefined) {
-      const { own, remark } = await loadTargetOfPlan(reproduction, positional, session.io.cwd);
-      if (remark !== undefined) session.warn(remark);
+      const { own } = await loadTargetOfPlan(reproduction, positional, session.io.cwd);
       const plan = await applicable(planIn(reproduction, positional, own), positional);
       return replayReproduction(
         { plan, file: positional, store: writableStoreOf(values), stored: reproduction },

@@ -38,7 +38,8 @@ export const formats = {
     summary: 'a plot',
     ending: '.png',
     async write(run, plot) {
-      const { pngOf } = await import('./png.ts');
+      const { loadPngPackages, pngOf } = await import('./png.ts');
+      await loadPngPackages();
       return pngOf(await plotted(run, plot));
     },
   },

@@ -9,8 +9,10 @@ import { FONT } from './index.ts';
 /** For screens with two pixels per CSS pixel. */
 const ZOOM = 2;
 
+export const loadPngPackages = (): ReturnType<typeof load> => withPackages('PNG pictures', PACKAGES, load);
+
 export async function pngOf(svg: string): Promise<Uint8Array> {
-  const { initWasm, Resvg, wasm, fonts } = await withPackages('PNG pictures', PACKAGES, load);
+  const { initWasm, Resvg, wasm, fonts } = await loadPngPackages();
   await initOnce(() => initWasm(wasm));
   const drawing = new Resvg(svg, {
     font: { fontBuffers: fonts, defaultFontFamily: FONT, loadSystemFonts: false },
@@ -25,7 +27,8 @@ export async function pngOf(svg: string): Promise<Uint8Array> {
   }
 }
 
-const PACKAGES = ['@resvg/resvg-wasm', '@fontsource/dejavu-sans'];
+/** Includes those of the SVG, so that one message names all that is missing. */
+const PACKAGES = ['@resvg/resvg-wasm', '@fontsource/dejavu-sans', '@observablehq/plot', 'linkedom'];
 
 async function load() {
   const { initWasm, Resvg } = await import('@resvg/resvg-wasm');
