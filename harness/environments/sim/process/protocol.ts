@@ -54,6 +54,8 @@ export type ProcessEvent =
   | readonly ['files', changes: readonly TimedFileChange[]]
   /** A sync has ended. `code` is the error, such as EIO. */
   | readonly ['synced', request: number, code?: string | undefined]
+  /** The answer to the effect `work`. */
+  | readonly ['worked', request: number]
   /** The answer to a blocking request. */
   | readonly ['unblocked', code?: string | undefined]
   /** For the thread of the clients: calls a function of the target for the client with this name. */
@@ -84,6 +86,8 @@ export type ProcessEffect =
   | readonly ['watchFiles']
   /** Syncs a file, and asks for the event `synced`. */
   | readonly ['sync', request: number, inode: number]
+  /** Asks for the event `worked` after the time that such work takes in the thread pool of Node.js. */
+  | readonly ['work', request: number, kind: WorkKind, client: string]
   /** Text that the process printed. */
   | readonly ['print', text: string]
   | readonly ['result', request: number, result: CallResult]
@@ -97,6 +101,9 @@ export type ProcessEffect =
   | readonly ['clean']
   /** The process has ended by itself. `error` is the stack of the error that ended it. */
   | readonly ['exit', code: number, error?: string | undefined];
+
+/** `slow` is work that takes long on purpose, such as the hash of a password. */
+export type WorkKind = 'quick' | 'slow';
 
 /** A request for which the process stops until it is answered with `unblocked`. */
 export type BlockingRequest =

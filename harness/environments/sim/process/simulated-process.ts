@@ -19,6 +19,7 @@ import type {
   StartOptions,
   TimedFileChange,
   TurnResult,
+  WorkKind,
 } from './protocol.ts';
 import type { ConnectionListener, TcpConnection, TcpStack } from './tcp.ts';
 import type { RunThreads } from './thread-pool.ts';
@@ -27,6 +28,9 @@ import type { UdpStack } from './udp.ts';
 /** The time that a turn takes on the simulated processor. It lets events arrive between two turns. */
 const MIN_TURN_NS = 10 * NS_PER_US;
 const MAX_TURN_NS = 50 * NS_PER_US;
+
+/** The time of one step in the thread pool is log-uniform between these limits. */
+const WORK_NS = { quick: [20 * NS_PER_US, 2 * NS_PER_MS], slow: [NS_PER_MS, 30 * NS_PER_MS] } as const;
 
 /** An answer to something that the process has sent cannot arrive earlier. */
 const MAX_TURNS_AT_ONCE = 5;
@@ -306,6 +310,9 @@ export class SimulatedProcess implements FileObserver {
         this.#main.sync(this.#host.files.file(inode), (error) => this.deliver(['synced', request, codeOf(error)]));
         return;
       }
+      case 'work':
+        this.#work(effect[1], effect[2], effect[3]);
+        return;
       case 'print':
         for (const line of effect[1].trimEnd().split('\n')) this.#main.runtime.log(line);
         return;
@@ -326,6 +333,12 @@ export class SimulatedProcess implements FileObserver {
 
   #deliverTo(incarnation: Incarnation, event: ProcessEvent): void {
     incarnation.handle(() => this.deliver(event));
+  }
+
+  #work(request: number, kind: WorkKind, client: string): void {
+    const [minNs, maxNs] = WORK_NS[kind];
+    const delayNs = Math.round(minNs * (maxNs / minNs) ** this.#random.float());
+    this.#environment.hostOf(client).incarnation.handleAfter(delayNs, () => this.deliver(['worked', request]));
   }
 
   #setAlarm(timeNs: number, client: string): void {

@@ -38,7 +38,7 @@ export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
 function install(kernel: ProcessKernel, start: (options: StartOptions) => unknown): void {
   const { isReusable } = workerData as ThreadData;
   const real = { ...fs, promises: { ...fs.promises } };
-  const setSeed = installRandom();
+  const setSeed = installRandom(kernel.pending);
   installClocks(kernel);
   const fetchClock = installTimers(kernel);
   installNativeWork(kernel);
@@ -56,16 +56,16 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     kernel.startedNs = kernel.now.monotonicNs;
     Object.assign(process.env, environment);
     replace(process, { pid: processId, ppid: 1 });
-    actAsMainThread();
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');
     const sharedBy = { index: processIds.indexOf(processId), count: processIds.length };
-    const filesOptions = { real, image: files, sharedBy, directory };
+    const filesOptions = { real, image: files, sharedBy, directory, umask: actAsMainThread() };
     if (restartFiles === undefined) {
       restartFiles = installFiles(kernel, filesOptions);
       if (isReusable) prepareReuse({ kernel, network, fetchClock });
     } else restartFiles(filesOptions);
     setSeed(seed);
+    kernel.pending.restart(seed, environment.UV_THREADPOOL_SIZE);
     syncBuiltinESMExports();
     void start(options);
   });
@@ -85,8 +85,8 @@ function printToLog(kernel: ProcessKernel): void {
   }
 }
 
-/** What `process` cannot do in a worker thread, or would do to the real process. */
-function actAsMainThread(): void {
+/** What `process` cannot do in a worker thread, or would do to the real process. Returns a getter of the umask. */
+function actAsMainThread(): () => number {
   let mask = 0o022;
   replace(process, {
     execArgv: [],
@@ -100,6 +100,7 @@ function actAsMainThread(): void {
       Object.assign(process.env, { ...parseEnv(fs.readFileSync(file, 'utf8')), ...process.env });
     },
   });
+  return () => mask;
 }
 
 /** The ways in which a process ends by itself. */

@@ -3,25 +3,21 @@ import { EventEmitter } from 'node:events';
 import type fs from 'node:fs';
 import readline from 'node:readline';
 import { Readable } from 'node:stream';
-
-/** The functions of `node:fs` that a handle uses. */
-export type FileFunctions = typeof fs;
-
-interface HandleOptions {
-  readonly files: FileFunctions;
-  /** Ends an asynchronous call in the next turn. */
-  endLater<T>(work: () => T): Promise<Awaited<T>>;
-}
+import { optionsOf, readParameters } from './file-arguments.ts';
+import type { FileSteps } from './file-steps.ts';
 
 export class FileHandle extends EventEmitter {
-  readonly #files: FileFunctions;
-  readonly #endLater: HandleOptions['endLater'];
+  readonly #files: typeof fs;
+  readonly #steps: FileSteps;
+  /** Calls that have not ended. `close` waits for them. */
+  readonly #running = new Set<Promise<unknown>>();
+  #closing: Promise<void> | undefined;
   #fd: number;
 
-  constructor({ files, endLater }: HandleOptions, fd: number) {
+  constructor(files: typeof fs, steps: FileSteps, fd: number) {
     super();
     this.#files = files;
-    this.#endLater = endLater;
+    this.#steps = steps;
     this.#fd = fd;
   }
 
@@ -29,73 +25,70 @@ export class FileHandle extends EventEmitter {
     return this.#fd;
   }
 
-  async close(): Promise<void> {
-    if (this.#fd < 0) return;
-    const fd = this.#fd;
-    this.#fd = -1;
-    await this.#endLater(() => this.#files.closeSync(fd));
-    this.emit('close');
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
   }
 
   async read(...values: unknown[]): Promise<{ bytesRead: number; buffer: NodeJS.ArrayBufferView }> {
     const [buffer, ...rest] = readParameters(values);
-    const read = () => Reflect.apply(this.#files.readSync, undefined, [this.#open('read'), buffer, ...rest]) as number;
-    return { bytesRead: await this.#endLater(read), buffer };
+    return { bytesRead: await this.#call<number>('read', buffer, ...rest), buffer };
   }
 
   async write(data: string | NodeJS.ArrayBufferView, ...rest: unknown[]) {
-    const write = () => Reflect.apply(this.#files.writeSync, undefined, [this.#open('write'), data, ...rest]) as number;
-    return { bytesWritten: await this.#endLater(write), buffer: data };
+    return { bytesWritten: await this.#call('write', data, ...rest), buffer: data };
   }
 
   async readv(buffers: readonly NodeJS.ArrayBufferView[], position?: number) {
-    const read = () => this.#files.readvSync(this.#open('read'), buffers, position);
-    return { bytesRead: await this.#endLater(read), buffers };
+    return { bytesRead: await this.#call('readv', buffers, position), buffers };
   }
 
   async writev(buffers: readonly NodeJS.ArrayBufferView[], position?: number) {
-    const write = () => this.#files.writevSync(this.#open('write'), buffers, position);
-    return { bytesWritten: await this.#endLater(write), buffers };
+    return { bytesWritten: await this.#call('writev', buffers, position), buffers };
   }
 
-  async readFile(options?: fs.ObjectEncodingOptions) {
-    return this.#endLater(() => this.#files.readFileSync(this.#open('read'), options));
+  readFile(options?: unknown): Promise<string | Buffer> {
+    return this.#use('readFile', (fd) => this.#steps.readFile(fd, options));
   }
 
-  async writeFile(data: string | NodeJS.ArrayBufferView, options?: fs.WriteFileOptions): Promise<void> {
-    await this.#files.promises.writeFile(this.#open('write') as unknown as string, data, options);
+  /** As in Node.js, the option `flush` does nothing for a file that is open already. */
+  writeFile(data: unknown, options?: unknown): Promise<void> {
+    const settings = { ...optionsOf(options), flush: false };
+    return this.#use('writeFile', (fd) =>
+      this.#files.promises.writeFile(fd as never, data as never, settings as never),
+    );
   }
 
-  appendFile(data: string | NodeJS.ArrayBufferView, options?: fs.WriteFileOptions): Promise<void> {
+  appendFile(data: unknown, options?: unknown): Promise<void> {
     return this.writeFile(data, options);
   }
 
-  async stat(options?: fs.StatOptions) {
-    return this.#endLater(() => this.#files.fstatSync(this.#open('fstat'), options));
+  stat(options?: fs.StatOptions): Promise<fs.Stats> {
+    return this.#call('fstat', options);
   }
 
-  async truncate(length?: number): Promise<void> {
-    await this.#endLater(() => this.#files.ftruncateSync(this.#open('ftruncate'), length));
+  truncate(length?: number): Promise<void> {
+    return this.#call('ftruncate', length);
   }
 
-  async chmod(mode: fs.Mode): Promise<void> {
-    await this.#endLater(() => this.#files.fchmodSync(this.#open('fchmod'), mode));
+  chmod(mode: fs.Mode): Promise<void> {
+    return this.#call('fchmod', mode);
   }
 
-  async chown(user: number, group: number): Promise<void> {
-    await this.#endLater(() => this.#files.fchownSync(this.#open('fchown'), user, group));
+  chown(user: number, group: number): Promise<void> {
+    return this.#call('fchown', user, group);
   }
 
-  async utimes(accessed: fs.TimeLike, modified: fs.TimeLike): Promise<void> {
-    await this.#endLater(() => this.#files.futimesSync(this.#open('futime'), accessed, modified));
+  utimes(accessed: fs.TimeLike, modified: fs.TimeLike): Promise<void> {
+    return this.#call('futimes', accessed, modified);
   }
 
-  async sync(): Promise<void> {
-    await this.#sync('fsync');
+  sync(): Promise<void> {
+    return this.#call('fsync');
   }
 
-  async datasync(): Promise<void> {
-    await this.#sync('fdatasync');
+  datasync(): Promise<void> {
+    return this.#call('fdatasync');
   }
 
   createReadStream(options?: object): fs.ReadStream {
@@ -123,11 +116,26 @@ export class FileHandle extends EventEmitter {
     return this.#fd;
   }
 
-  #sync(call: 'fsync' | 'fdatasync'): Promise<void> {
-    const fd = this.#open(call);
-    return new Promise((resolve, reject) => {
-      this.#files[call](fd, (error) => (error ? reject(error) : resolve()));
-    });
+  #call<T>(name: string, ...values: unknown[]): Promise<T> {
+    return this.#use(name, (fd) => this.#steps.call<T>(name, fd, ...values));
+  }
+
+  async #use<T>(syscall: string, use: (fd: number) => Promise<T>): Promise<T> {
+    const running = use(this.#open(syscall));
+    this.#running.add(running);
+    try {
+      return await running;
+    } finally {
+      this.#running.delete(running);
+    }
+  }
+
+  async #close(): Promise<void> {
+    while (this.#running.size > 0) await Promise.allSettled(this.#running);
+    const fd = this.#fd;
+    this.#fd = -1;
+    await this.#steps.call('close', fd);
+    this.emit('close');
   }
 
   #streamOptions(syscall: string, options?: object): object {
@@ -136,12 +144,4 @@ export class FileHandle extends EventEmitter {
     };
     return { ...options, fd: this.#open(syscall), fs: { ...this.#files, close } };
   }
-}
-
-/** `read` accepts a buffer and numbers, a buffer and options, or only options. */
-export function readParameters(values: readonly unknown[]): [buffer: NodeJS.ArrayBufferView, ...rest: unknown[]] {
-  const [first, ...rest] = values;
-  if (ArrayBuffer.isView(first)) return [first as NodeJS.ArrayBufferView, ...rest];
-  const { buffer = Buffer.alloc(16_384), ...options } = (first ?? {}) as { buffer?: NodeJS.ArrayBufferView };
-  return [buffer, options];
 }

@@ -61,9 +61,13 @@ export function replaceOperations(core: Core, tree: FileTree, kernel: Kernel): v
     mkdirp: (file, mode) => names.mkdirRecursive(file, mode),
     rmdir: (file, isRecursive) => names.rmdir(file, isRecursive),
     rm(file, isForced, isRecursive) {
-      // Node.js has an error of its own for this case.
-      if (!isRecursive && names.find(file, 'rm')?.node.isDirectory()) rm(file, isForced, false);
-      else names.rm(file, isForced);
+      try {
+        // Node.js has an error of its own for this case.
+        if (!isRecursive && names.find(file, 'lstat')?.node.isDirectory()) rm(file, isForced, false);
+        else names.rm(file);
+      } catch (error) {
+        if (!isForced || (error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      }
     },
   };
   for (const call of ['chmod', 'chown', 'utimes'] as const) {
@@ -171,10 +175,10 @@ class NameOperations {
     this.#remove(link);
   }
 
-  rm(file: string, isForced = false): void {
+  rm(file: string): void {
     const link = this.find(file, 'lstat');
-    if (link !== undefined) this.#remove(link);
-    else if (!isForced) throw systemError('ENOENT', 'lstat', file);
+    if (link === undefined) throw systemError('ENOENT', 'lstat', file);
+    this.#remove(link);
   }
 
   /** Removes files before their directory, as Linux does. Unchanged real files disappear with their directory. */

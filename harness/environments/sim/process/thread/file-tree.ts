@@ -18,7 +18,7 @@ type InodeClass = new (ino: number, mode?: number, user?: number, group?: number
 type LinkClass = new (core: Core, parent: Link | undefined, name: string) => Link;
 
 const { S_IFREG, S_IFDIR, S_IFLNK } = fs.constants;
-const UMASK = 0o022;
+const MAX_NAME_BYTES = 255;
 const USUAL_MODES = { file: S_IFREG | 0o644, directory: S_IFDIR | 0o755, symlink: S_IFLNK | 0o755 } as const;
 
 /** The events of memfs, which its watchers listen to. Their types are in a `const enum` that is not exported. */
@@ -38,6 +38,7 @@ export interface FilesOptions {
   readonly sharedBy?: SharedBy | undefined;
   /** The working directory of the process. It has no real files. */
   readonly directory: string;
+  readonly umask: () => number;
 }
 
 interface SharedInode {
@@ -57,6 +58,7 @@ export class FileTree {
   readonly core: Core;
   readonly #kernel: Kernel;
   readonly #real: typeof fs;
+  readonly #umask: () => number;
   readonly #Inode: InodeClass;
   readonly #Link: LinkClass;
   /** Real files and directories that are not on the simulated host, because nothing in them has changed. */
@@ -70,10 +72,11 @@ export class FileTree {
   /** The changes come from other processes, so the simulation knows them. */
   #isReceiving = false;
 
-  constructor(core: Core, kernel: Kernel, { real, image, sharedBy = { index: 0, count: 1 } }: FilesOptions) {
+  constructor(core: Core, kernel: Kernel, { real, image, umask, sharedBy = { index: 0, count: 1 } }: FilesOptions) {
     this.core = core;
     this.#kernel = kernel;
     this.#real = real;
+    this.#umask = umask;
     const first = image.reduce((last, { inode }) => Math.max(last, inode), 1) + 1;
     this.#inodeStep = sharedBy.count;
     this.#nextInode = first + ((sharedBy.index + sharedBy.count - (first % sharedBy.count)) % sharedBy.count);
@@ -107,13 +110,14 @@ export class FileTree {
 
   /** Returns the unchanged real file that a path leads to. Undefined if the file is simulated, or does not exist. */
   findUnchanged(file: string, followsLast: boolean): string | undefined {
+    if (file.split('/').some(isTooLong)) return undefined;
     const found = this.core.walk(file, followsLast, false, false);
     return found.ok && found.value ? this.#unchanged.get(found.value.node)?.path : undefined;
   }
 
   create(parent: Link, name: string, mode: number, target = ''): Link {
     this.save(parent);
-    const inode = new this.#Inode(this.#takeNumber(), mode & ~UMASK);
+    const inode = new this.#Inode(this.#takeNumber(), target === '' ? mode & ~this.#umask() : USUAL_MODES.symlink);
     if (target !== '') inode.symlink = target;
     this.#create(inode);
     const link = this.#addName(parent, name, inode);
@@ -335,6 +339,7 @@ export class FileTree {
   }
 
   #findReal(parent: Link, name: string): Link | undefined {
+    if (isTooLong(name)) throw systemError('ENAMETOOLONG', 'open', path.join(parent.getPath(), name));
     const directory = this.#realDirectories.get(parent.node);
     if (directory === undefined || directory.hidden.has(name)) return undefined;
     const file = path.join(directory.path, name);
@@ -383,6 +388,10 @@ export function systemError(code: string, syscall: string, file?: string, target
   const error = new Error(`${code}: ${text}, ${syscall}${names}`);
   const details = { errno, code, syscall, ...(file !== undefined && { path: file }), ...(target && { dest: target }) };
   return Object.assign(error, details);
+}
+
+function isTooLong(name: string): boolean {
+  return Buffer.byteLength(name) > MAX_NAME_BYTES;
 }
 
 function setTimes(inode: Inode, time: Date): void {

@@ -1,11 +1,13 @@
 /** Runs the files of simulated processes without threads, for tests that compare them with the real `node:fs`. */
 import fs, { type Dirent, type Stats } from 'node:fs';
 import path from 'node:path';
+import { type Random, randomOf } from '../../../../core/random.ts';
 import { type FileObserver, HostFiles } from '../file-system.ts';
 import type { BlockingRequest, ProcessEffect, ProcessEvent, TimedFileChange } from '../protocol.ts';
 import type { SharedBy } from './file-tree.ts';
 import { createFiles } from './files.ts';
 import type { EventValues } from './kernel.ts';
+import { PendingCalls } from './pending-calls.ts';
 
 export const real = { ...fs, promises: { ...fs.promises } } as typeof fs;
 
@@ -20,11 +22,21 @@ class TestKernel implements FileObserver {
   references = 0;
   now = { wallMs: 0, monotonicNs: 0, isDiskFull: false };
   syncError: string | undefined;
+  readonly pending: PendingCalls;
+  readonly #random: Random;
   #synced: Synced = () => undefined;
+  #worked = (_request: number): void => undefined;
   #seeFiles: SeeFiles = () => undefined;
 
-  constructor(host: HostFiles) {
+  constructor(host: HostFiles, seed: number) {
     this.host = host;
+    this.#random = randomOf(seed);
+    this.pending = new PendingCalls(this);
+    this.pending.restart(seed, undefined);
+  }
+
+  currentClient(): string {
+    return '';
   }
 
   filesChanged(change: TimedFileChange): void {
@@ -39,6 +51,7 @@ class TestKernel implements FileObserver {
     this.effects.push(effect[0] === 'file' ? effect[1][0] : effect[0]);
     if (effect[0] === 'file') this.host.applyFrom(this, [this.now.wallMs, effect[1]]);
     if (effect[0] === 'print') this.printed.push(effect[1]);
+    if (effect[0] === 'work') this.#endWork(effect[1]);
     if (effect[0] === 'sync') {
       const [, request, inode] = effect;
       setImmediate(() => this.#synced(request, this.#sync(inode)));
@@ -47,11 +60,17 @@ class TestKernel implements FileObserver {
 
   on<N extends ProcessEvent[0]>(name: N, handle: (...values: EventValues<N>) => void): void {
     if (name === 'synced') this.#synced = handle as unknown as Synced;
+    if (name === 'worked') this.#worked = handle as unknown as (request: number) => void;
     if (name === 'files') this.#seeFiles = handle as unknown as SeeFiles;
   }
 
   block(request: BlockingRequest): string | undefined {
     return request[0] === 'sync' ? this.#sync(request[1]) : undefined;
+  }
+
+  /** Work takes a drawn number of turns. */
+  #endWork(request: number): void {
+    setImmediate(() => (this.#random.chance(0.5) ? this.#worked(request) : this.#endWork(request)));
   }
 
   #sync(inode: number): string | undefined {
@@ -61,10 +80,14 @@ class TestKernel implements FileObserver {
   }
 }
 
-export function startProcess(host = new HostFiles(), directory = '/data', sharedBy?: SharedBy) {
-  const kernel = new TestKernel(host);
+export function startProcess(host = new HostFiles(), directory = '/data', sharedBy?: SharedBy, seed = 1) {
+  const kernel = new TestKernel(host, seed);
   if (sharedBy !== undefined) host.observe(kernel);
-  return { kernel, host, fs: createFiles(kernel, { real, image: host.image(), directory, sharedBy }) };
+  return {
+    kernel,
+    host,
+    fs: createFiles(kernel, { real, image: host.image(), directory, sharedBy, umask: () => 0o022 }),
+  };
 }
 
 export type Files = typeof fs;

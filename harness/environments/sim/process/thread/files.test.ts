@@ -250,19 +250,6 @@ testOnLinux('streams and file handles behave like real ones', async () => {
   expect(simulated).toEqual(await use(real as Files, directory));
 });
 
-test('callbacks and promises come in order', async () => {
-  const { fs: files } = startProcess();
-  const order: string[] = [];
-  files.writeFile('a', 'x', () => order.push('write'));
-  files.readFile('a', 'utf8', (_error, content) => order.push(content));
-  await new Promise<void>((resolve) => files.unlink('a', () => resolve()));
-  expect(order).toEqual(['write', 'x']);
-  const written = files.promises.writeFile('b', 'y');
-  expect(await files.promises.readFile('b', 'utf8')).toBe('y');
-  await written;
-  expect(() => (files.readFile as AnyFunction)('a')).toThrow(/callback|"cb"/);
-});
-
 describe('real files', () => {
   const directory = fs.mkdtempSync(path.join(parent, 'real-'));
   const file = (name: string) => path.join(directory, name);
@@ -381,6 +368,8 @@ test('watchers report simulated changes', async () => {
   const watcher = files.watch('/data', (type, name) => changes.push([type, name]));
   files.writeFileSync('a', 'x');
   files.renameSync('a', 'b');
+  expect(changes).toEqual([]);
+  await new Promise(setImmediate);
   watcher.close();
   expect(changes).toEqual([
     ['rename', 'a'],

@@ -3,45 +3,46 @@
  * its simulated host. Below it the process sees the real files of the machine, such as its own code, and never changes
  * them.
  */
+import { AsyncResource } from 'node:async_hooks';
+import { on } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { Volume } from 'memfs';
 import { REAL_DIRECTORY } from '../file-system.ts';
 import type { FileImage, TimedFileChange } from '../protocol.ts';
-import { FileHandle, readParameters } from './file-handle.ts';
+import { Dir, direntOf, type ListOptions, listTree } from './directories.ts';
+import { bytesOf, type Call, type Calls, flagBits, isForReading, nameOf, optionsOf } from './file-arguments.ts';
+import { defineAsynchronousForms } from './file-forms.ts';
+import { FileHandle } from './file-handle.ts';
 import { replaceOperations } from './file-operations.ts';
+import { FileSteps } from './file-steps.ts';
 import { type FilesOptions, FileTree, systemError } from './file-tree.ts';
 import type { Kernel } from './kernel.ts';
-import { PendingCalls } from './pending-calls.ts';
-import { replace } from './replace.ts';
+import type { PendingCalls } from './pending-calls.ts';
+import { internalModule, replace } from './replace.ts';
 import { NotSimulated } from './unsupported.ts';
 
-type Call = (...values: unknown[]) => unknown;
-type Calls = { [name: string]: Call };
-type Callback = (...values: unknown[]) => void;
-
-/** The kernel of a thread. A process does not end while `references` is positive. */
 interface FileKernel extends Kernel {
-  references: number;
+  readonly pending: PendingCalls;
   /** Runs the callback in the next turn. */
   setImmediate(callback: () => void): void;
 }
 
-const { O_WRONLY, O_RDWR, O_CREAT, O_TRUNC, W_OK } = fs.constants;
+const { O_DSYNC = 0, O_SYNC, W_OK } = fs.constants;
+/** The flags of `open` that are simulated, or change nothing for ordinary files. */
+const KNOWN_FLAGS = ['WRONLY', 'RDWR', 'CREAT', 'EXCL', 'TRUNC', 'APPEND', 'DIRECTORY', 'NOFOLLOW', 'SYNC', 'DSYNC']
+  .concat('NOCTTY', 'NOATIME', 'NONBLOCK')
+  .reduce((bits, name) => bits | Number(Reflect.get(fs.constants, `O_${name}`) ?? 0), 0);
 
 /** Functions that use the real file if it has not changed, and whether they follow a symlink at the end of its path. */
 const LOOKS = { readdir: true, readlink: false, stat: true, lstat: false };
 /** Functions that use only simulated files. memfs copies real files first. */
 const SIMULATED = [
   ...['chmod', 'chown', 'copyFile', 'lchmod', 'lchown', 'link', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir'],
-  ...['opendir', 'statfs', 'symlink', 'truncate', 'unlink', 'utimes'],
+  ...['cp', 'glob', 'statfs', 'symlink', 'truncate', 'unlink', 'utimes'],
 ];
 /** Functions of an open file that change a real file, although it was opened for reading. */
 const CHANGES_OF_OPEN = ['fchmod', 'fchown', 'futimes'];
-/** Functions of memfs that use only its own functions, in all forms. */
-const WHOLE = ['cp', 'glob', 'watch', 'watchFile', 'unwatchFile'];
 const HARMLESS = /^(?:[A-Z]|_|create(?:Read|Write)Stream$)/;
 
 /** A process that has not used a file keeps so many changes by others before it loads memfs. */
@@ -68,6 +69,10 @@ export function installFiles(kernel: FileKernel, options: FilesOptions): (next: 
   const changed = Object.entries(functions).filter(([name, value]) => value !== Reflect.get(options.real, name));
   replace(fs, Object.fromEntries(changed));
   replace(fs.promises, files.promises);
+  // Some versions of Node.js read modules through the thread pool, and others at once. A run is the same in all.
+  require('node:fs/promises');
+  const readFile = async (...values: unknown[]) => functions.readFileSync?.(...values);
+  replace(internalModule('fs/promises'), { exports: { ...fs.promises, readFile } });
   replace(process, { cwd: () => files.workingDirectory, chdir: (to: string) => files.changeDirectory(to) });
   return (next) => files.restart(next);
 }
@@ -80,7 +85,10 @@ class Files {
   #options: FilesOptions;
   readonly #real: Calls;
   readonly #sync: Calls = {};
-  readonly #pending: PendingCalls;
+  /** The system calls of asynchronous functions. Those that wait for the disk return a promise. */
+  readonly #calls: Calls = {};
+  /** Files that were opened with O_SYNC or O_DSYNC. */
+  readonly #synchronous = new Set<unknown>();
   readonly #syncs = new Map<number, (code?: string) => void>();
   /** Whether an earlier process has changed files outside of its directory. */
   #hasOtherChanges: boolean;
@@ -93,7 +101,6 @@ class Files {
     this.#kernel = kernel;
     this.#options = options;
     this.workingDirectory = options.directory;
-    this.#pending = new PendingCalls(kernel);
     this.#real = options.real as unknown as Calls;
     this.#hasOtherChanges = hasOtherChanges(options.image, options.directory);
     kernel.on('synced', (request, code) => this.#syncs.get(request)?.(code));
@@ -106,13 +113,19 @@ class Files {
     });
     this.#definePaths();
     this.#defineOpenFiles();
+    this.#defineDirectories();
     this.#defineContents();
-    this.functions = { ...this.#real, ...this.#sync };
+    for (const [name, call] of Object.entries(this.#sync)) this.#calls[name.slice(0, -'Sync'.length)] = call;
+    this.#defineSyncs();
+    const existing = Object.entries(this.#sync).filter(([name]) => name in this.#real);
+    this.functions = { ...this.#real, ...Object.fromEntries(existing) };
     this.promises = { ...(options.real.promises as unknown as Calls) };
     Object.assign(this.functions, { promises: this.promises });
-    this.#deriveForms();
-    this.#defineSpecialForms();
+    const { functions, promises } = this;
+    const steps = new FileSteps(this.#calls, kernel.pending);
+    defineAsynchronousForms(Object.keys(this.#calls), steps, { real: options.real, functions, promises });
     this.#defineStreams();
+    this.#defineWatchers();
     this.#refuseOthers();
   }
 
@@ -125,6 +138,7 @@ class Files {
     this.#simulated = undefined;
     this.#unseen = [];
     this.#syncs.clear();
+    this.#synchronous.clear();
   }
 
   changeDirectory(to: string): void {
@@ -155,8 +169,9 @@ class Files {
   }
 
   #simulate(name: string, values: readonly unknown[]): unknown {
-    this.#pending.simulatedCalls++;
-    return Reflect.apply(Reflect.get(this.#disk.volume, name) as Call, this.#disk.volume, values);
+    const result = Reflect.apply(Reflect.get(this.#disk.volume, name) as Call, this.#disk.volume, values);
+    const isStats = /^[lf]?statSync$/.test(name) && typeof (result as fs.Stats | undefined)?.size === 'number';
+    return isStats ? Object.setPrototypeOf(result, fs.Stats.prototype) : result;
   }
 
   #callReal(name: string, values: readonly unknown[]): unknown {
@@ -209,11 +224,18 @@ class Files {
       const name = nameOf(file);
       const full = name === undefined ? '' : path.resolve(this.workingDirectory, name);
       if (STANDARD_STREAMS.includes(full)) return STANDARD_STREAMS.indexOf(full);
-      const isReading = isForReading(flags);
+      // The real function throws the right error for unknown flags.
+      const bits = flagBits(flags) ?? Number(this.#callReal('openSync', ['/dev/null', flags]));
+      const isReading = isForReading(bits);
       if (KERNEL_FILES.test(full) && !isReading) throw systemError('EACCES', 'open', name);
       const real = isReading || DEVICES.test(full) ? this.#realPath(file) : undefined;
       if (name === undefined || real !== undefined) return this.#callReal('openSync', [real ?? file, flags, mode]);
-      return this.#simulate('openSync', [file, flags ?? 'r', mode ?? 0o666]);
+      const unknown = bits & ~KNOWN_FLAGS;
+      if (unknown !== 0) this.#refuse(`fs.open with ${flagName(unknown)}`);
+      const fd = this.#simulate('openSync', [file, bits, mode ?? 0o666]);
+      if ((bits & (O_SYNC | O_DSYNC)) === 0) this.#synchronous.delete(fd);
+      else this.#synchronous.add(fd);
+      return fd;
     };
     const onOpenFile = (name: string, onReal: Call): void => {
       sync[name] = (fd, ...rest) => {
@@ -230,7 +252,7 @@ class Files {
     onOpenFile('readvSync', unlessStandard('readvSync', 0));
     onOpenFile('writevSync', (fd, buffers, position) => {
       if (!isStandard(fd)) return this.#callReal('writevSync', [fd, buffers, position]);
-      return this.#print(Buffer.concat((buffers as ArrayBufferView[]).map(bytesOf)));
+      return this.#print(Buffer.concat((buffers as ArrayBufferView[]).map((buffer) => bytesOf(buffer))));
     });
     onOpenFile('writeSync', (fd, data, offset, length, position) => {
       if (!isStandard(fd)) return this.#callReal('writeSync', [fd, data, offset, length, position]);
@@ -238,133 +260,80 @@ class Files {
       const start = typeof offset === 'number' ? offset : 0;
       return this.#print(bytesOf(data).subarray(start, typeof length === 'number' ? start + length : undefined));
     });
+  }
+
+  /** Each call that waits for the disk has a form that blocks the process, and one for the thread pool. */
+  #defineSyncs(): void {
+    const syncNow = (fd: unknown, syscall: string): void => {
+      const inode = this.#inodeOf(fd, syscall);
+      const code = inode === undefined ? undefined : this.#kernel.block(['sync', inode]);
+      if (code !== undefined) throw systemError(code, syscall);
+    };
     for (const name of ['fsync', 'fdatasync']) {
-      sync[`${name}Sync`] = (fd) => {
-        const inode = this.#inodeOf(fd, name);
-        const code = inode === undefined ? undefined : this.#kernel.block(['sync', inode]);
-        if (code !== undefined) throw systemError(code, name);
+      this.#sync[`${name}Sync`] = (fd) => syncNow(fd, name);
+      this.#calls[name] = (fd) => this.#syncLater(fd, name);
+    }
+    for (const name of ['write', 'writev']) {
+      const write = this.#calls[name] as Call;
+      this.#sync[`${name}Sync`] = (fd, ...rest) => {
+        const count = write(fd, ...rest);
+        if (this.#synchronous.has(fd)) syncNow(fd, 'write');
+        return count;
+      };
+      this.#calls[name] = (fd, ...rest) => {
+        const count = write(fd, ...rest);
+        return this.#synchronous.has(fd) ? this.#syncLater(fd, 'write').then(() => count) : count;
       };
     }
+  }
+
+  #defineDirectories(): void {
+    const sync = this.#sync;
+    const list = sync.readdirSync as Call;
+    sync.readdirSync = (directory, options) => {
+      const settings = optionsOf<ListOptions>(options);
+      if (settings.recursive) return listTree(this.#calls, [directory, settings]);
+      const entries = list(directory, options) as fs.Dirent[];
+      return settings.withFileTypes ? entries.map((entry) => direntOf(entry, nameOf(directory) ?? '')) : entries;
+    };
+    sync.opendirSync = (directory, options) => {
+      (this.#simulate('opendirSync', [directory]) as fs.Dir).closeSync();
+      const entries = () =>
+        sync.readdirSync?.(directory, { ...optionsOf<ListOptions>(options), withFileTypes: true }) as fs.Dirent[];
+      return new Dir(nameOf(directory) ?? '', entries, (work) => this.#kernel.pending.endLater(work));
+    };
   }
 
   #defineContents(): void {
     const sync = this.#sync;
-    const read = this.#look('readFileSync', true);
+    const withFile = (file: unknown, how: readonly unknown[], use: (fd: number) => unknown): unknown => {
+      const fd = typeof file === 'number' ? file : (sync.openSync?.(file, ...how) as number);
+      try {
+        return use(fd);
+      } finally {
+        if (fd !== file) sync.closeSync?.(fd);
+      }
+    };
     sync.readFileSync = (file, options) => {
-      if (typeof file !== 'number') return read(file, options);
-      if (isStandard(file)) return this.#callReal('readFileSync', ['/dev/null', options]);
-      return file >= FIRST_SIMULATED
-        ? this.#simulate('readFileSync', [file, options])
-        : this.#callReal('readFileSync', [file, options]);
+      const { flag, encoding } = optionsOf(options);
+      return withFile(file, [flag], (fd) =>
+        fd >= FIRST_SIMULATED
+          ? this.#simulate('readFileSync', [fd, { encoding }])
+          : this.#callReal('readFileSync', [isStandard(fd) ? '/dev/null' : fd, { encoding }]),
+      );
     };
-    for (const [name, flag] of Object.entries({ writeFile: 'w', appendFile: 'a' })) {
+    for (const [name, defaultFlag] of Object.entries({ writeFile: 'w', appendFile: 'a' })) {
       sync[`${name}Sync`] = (file, data, options) => {
-        const inode = this.#writeFile(file, data, options, flag);
-        const code = inode === undefined ? undefined : this.#kernel.block(['sync', inode]);
-        if (code !== undefined) throw systemError(code, 'fsync');
+        // The real function throws the right error for other types.
+        if (typeof data !== 'string' && !ArrayBuffer.isView(data)) this.#callReal('writeFileSync', ['/dev/null', data]);
+        const { encoding, mode, flag = defaultFlag, flush } = optionsOf(options);
+        const bytes = bytesOf(data as string | ArrayBufferView, encoding);
+        withFile(file, [flag, mode], (fd) => {
+          for (let written = 0; written < bytes.length; )
+            written += sync.writeSync?.(fd, bytes, written, bytes.length - written) as number;
+          if (flush) sync.fsyncSync?.(fd);
+        });
       };
-    }
-  }
-
-  /** Returns the inode if the file must be synced before the call ends. */
-  #writeFile(file: unknown, data: unknown, options: unknown, defaultFlag: string): number | undefined {
-    // The real function throws the right error for other types.
-    if (typeof data !== 'string' && !ArrayBuffer.isView(data)) this.#callReal('writeFileSync', ['/dev/null', data]);
-    const settings =
-      typeof options === 'string' ? { encoding: options } : ((options ?? {}) as fs.WriteFileOptions & object);
-    const { encoding, mode, flag = defaultFlag, flush = false } = settings as WriteOptions;
-    const bytes = ArrayBuffer.isView(data) ? bytesOf(data) : Buffer.from(String(data), encoding ?? 'utf8');
-    const fd = typeof file === 'number' ? file : (this.#sync.openSync?.(file, flag, mode) as number);
-    try {
-      for (let written = 0; written < bytes.length; ) {
-        written += this.#sync.writeSync?.(fd, bytes, written, bytes.length - written) as number;
-      }
-      return flush ? this.#inodeOf(fd, 'fsync') : undefined;
-    } finally {
-      if (fd !== file) this.#sync.closeSync?.(fd);
-    }
-  }
-
-  #withCallback(call: Call): Call {
-    return (...values) => {
-      const done = values.pop();
-      // The real function throws the right error if there is no callback.
-      if (typeof done !== 'function') this.#real.access?.('/', done);
-      this.#pending.report(done as Callback, () => call(...values));
-    };
-  }
-
-  /** Derives the forms with callbacks and promises. They do their work at once, and report it in the next turn. */
-  #deriveForms(): void {
-    const { functions, promises } = this;
-    for (const [syncName, call] of Object.entries(this.#sync)) {
-      const name = syncName.slice(0, -'Sync'.length);
-      if (!(name in this.#real)) continue;
-      functions[name] = this.#withCallback(call);
-      if (name in promises) promises[name] = (...values) => this.#pending.endLater(() => call(...values));
-    }
-    const realpath = functions.realpath as Call;
-    functions.realpath = Object.assign(realpath, { native: realpath });
-  }
-
-  #defineSpecialForms(): void {
-    const { functions, promises } = this;
-    const exists = this.#sync.existsSync as Call;
-    functions.exists = promisable(
-      (file, done) =>
-        this.#pending.report(
-          (_error, isThere) => (done as Callback)(isThere),
-          () => exists(file),
-        ),
-      (file) => this.#pending.endLater(() => exists(file)),
-    );
-    for (const [name, count] of Object.entries({ read: 'bytesRead', write: 'bytesWritten' })) {
-      for (const [form, buffer] of Object.entries({ [name]: 'buffer', [`${name}v`]: 'buffers' })) {
-        const call = this.#sync[`${form}Sync`] as Call;
-        const parameters = (values: unknown[]) => (form === 'read' ? readParameters(values) : values);
-        functions[form] = promisable(
-          (fd, ...values) => {
-            const done = values.pop() as Callback;
-            const [data, ...rest] = parameters(values);
-            this.#pending.report(done, () => call(fd, data, ...rest), data);
-          },
-          (fd, ...values) => {
-            const [data, ...rest] = parameters(values);
-            return this.#pending.endLater(() => ({ [count]: call(fd, data, ...rest), [buffer]: data }));
-          },
-        );
-      }
-    }
-    for (const name of ['fsync', 'fdatasync']) {
-      functions[name] = this.#withCallback((fd) => this.#syncLater(this.#inodeOf(fd, name), name));
-    }
-    for (const [name, flag] of Object.entries({ writeFile: 'w', appendFile: 'a' })) {
-      const write = async (file: unknown, data: unknown, options?: unknown) => {
-        const target = file instanceof FileHandle ? file.fd : file;
-        const content = isIterable(data) ? await collect(data) : data;
-        const inode = await this.#pending.endLater(() => this.#writeFile(target, content, options, flag));
-        await this.#syncLater(inode, 'fsync');
-      };
-      promises[name] = write as Call;
-      functions[name] = this.#withCallback((file, data, options) => {
-        const inode = this.#writeFile(file, data, options, flag);
-        return inode === undefined ? undefined : this.#syncLater(inode, 'fsync');
-      });
-    }
-    const close = functions.close as Call;
-    functions.close = (fd, done = () => undefined) => close(fd, done);
-    const readFile = this.#sync.readFileSync as Call;
-    promises.readFile = (file, options) =>
-      this.#pending.endLater(() => readFile(file instanceof FileHandle ? file.fd : file, options));
-    const open = this.#sync.openSync as Call;
-    const forHandles = {
-      files: functions as unknown as typeof fs,
-      endLater: <T>(work: () => T) => this.#pending.endLater(work),
-    };
-    promises.open = (...values) => this.#pending.endLater(() => new FileHandle(forHandles, open(...values) as number));
-    if ('openAsBlob' in functions) {
-      functions.openAsBlob = async (file, options) =>
-        new Blob([readFile(file) as Buffer], options as { type?: string });
     }
   }
 
@@ -382,36 +351,48 @@ class Files {
     }
   }
 
+  /** memfs reports a change within the call that makes it. Node.js does so in a later turn. */
+  #defineWatchers(): void {
+    const { functions, promises } = this;
+    for (const name of ['watchFile', 'unwatchFile']) functions[name] = (...values) => this.#simulate(name, values);
+    functions.watch = (...values) => {
+      this.#kernel.emit('watchFiles');
+      const watcher = this.#simulate('watch', values) as fs.FSWatcher;
+      const emit = AsyncResource.bind(watcher.emit.bind(watcher));
+      watcher.once('close', () => watcher.removeAllListeners('change'));
+      watcher.emit = (event, ...details) => {
+        if (event !== 'change') return emit(event, ...details);
+        this.#kernel.setImmediate(() => emit(event, ...details));
+        return true;
+      };
+      return watcher;
+    };
+    promises.watch = async function* (file, options) {
+      const { signal, ...settings } = optionsOf(options);
+      const watcher = functions.watch?.(file, settings) as fs.FSWatcher;
+      try {
+        for await (const [eventType, filename] of on(watcher, 'change', { signal })) yield { eventType, filename };
+      } finally {
+        watcher.close();
+      }
+    };
+  }
+
+  #refuse(call: string): never {
+    this.#kernel.emit('unsupported', call);
+    throw new NotSimulated(call);
+  }
+
   /** Functions that a later version of Node.js has added must not change real files. */
   #refuseOthers(): void {
     const { functions, promises } = this;
-    for (const name of WHOLE) {
-      const announce = () => {
-        if (name === 'watch') this.#kernel.emit('watchFiles');
-      };
-      for (const form of [name, `${name}Sync`]) {
-        if (!(form in this.#real)) continue;
-        functions[form] = (...values) => {
-          announce();
-          return this.#simulate(form, values);
-        };
-      }
-      const call: Call = (...values) => {
-        announce();
-        return Reflect.apply(Reflect.get(this.#disk.volume.promises, name), undefined, values);
-      };
-      if (name in promises) promises[name] = call;
-    }
     for (const [prefix, owner, originals] of [
       ['fs', functions, this.#real],
       ['fs.promises', promises, this.#options.real.promises as unknown as Calls],
     ] as const) {
       for (const [name, value] of Object.entries(owner)) {
         if (typeof value !== 'function' || value !== originals[name] || HARMLESS.test(name)) continue;
-        owner[name] = () => {
-          this.#kernel.emit('unsupported', `${prefix}.${name}`);
-          throw new NotSimulated(`${prefix}.${name}`);
-        };
+        owner[name] = () => this.#refuse(`${prefix}.${name}`);
       }
     }
   }
@@ -432,15 +413,14 @@ class Files {
     return node.ino;
   }
 
-  async #syncLater(inode: number | undefined, syscall: string): Promise<void> {
+  async #syncLater(fd: unknown, syscall: string): Promise<void> {
+    const inode = this.#inodeOf(fd, syscall);
     if (inode === undefined) return;
     const request = ++this.#lastSync;
-    this.#kernel.references++;
     const code = await new Promise<string | undefined>((resolve) => {
       this.#syncs.set(request, resolve);
       this.#kernel.emit('sync', request, inode);
     });
-    this.#kernel.references--;
     this.#syncs.delete(request);
     if (code !== undefined) throw systemError(code, syscall);
   }
@@ -457,13 +437,6 @@ function loadMemfs(): typeof import('memfs') {
   }
 }
 
-interface WriteOptions {
-  readonly encoding?: BufferEncoding | null;
-  readonly mode?: fs.Mode;
-  readonly flag?: string;
-  readonly flush?: boolean;
-}
-
 function hasOtherChanges(image: FileImage, directory: string): boolean {
   const entries = new Map(image.map((entry) => [entry.inode, entry]));
   let [entry] = image;
@@ -476,45 +449,15 @@ function hasOtherChanges(image: FileImage, directory: string): boolean {
   return false;
 }
 
-function nameOf(file: unknown): string | undefined {
-  if (typeof file === 'string') return file;
-  if (file instanceof URL) return fileURLToPath(file);
-  return file instanceof Uint8Array ? Buffer.from(file).toString() : undefined;
-}
-
 function isWithin(directory: string, file: string): boolean {
   return file === directory || file.startsWith(`${directory}/`);
 }
 
-function isForReading(flags: unknown): boolean {
-  if (typeof flags === 'number') return (flags & (O_WRONLY | O_RDWR | O_CREAT | O_TRUNC)) === 0;
-  return flags === undefined || flags === null || flags === 'r' || flags === 'rs' || flags === 'sr';
+function flagName(bits: number): string {
+  const known = Object.entries(fs.constants).find(([name, value]) => name.startsWith('O_') && value === bits);
+  return known?.[0] ?? `the flag 0x${bits.toString(16)}`;
 }
 
 function isStandard(fd: unknown): boolean {
   return fd === 0 || fd === 1 || fd === 2;
-}
-
-function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer {
-  return Buffer.from(buffer, byteOffset, byteLength);
-}
-
-function promisable(call: Call, promise: Call): Call {
-  return Object.assign(call, { [promisify.custom]: promise });
-}
-
-type Chunks = AsyncIterable<string | ArrayBufferView>;
-
-/** `writeFile` of `node:fs/promises` also accepts streams and other iterables. */
-function isIterable(data: unknown): data is Chunks {
-  if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return false;
-  return Symbol.asyncIterator in data || Symbol.iterator in data;
-}
-
-async function collect(data: Chunks): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of data) {
-    chunks.push(typeof chunk === 'string' ? Buffer.from(chunk) : bytesOf(chunk));
-  }
-  return Buffer.concat(chunks);
 }

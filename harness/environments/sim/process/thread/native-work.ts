@@ -1,34 +1,42 @@
 /**
  * Work that Node.js gives to other threads (compression, digests, key derivation) would end in a different order in
- * each run. Here it ends in the order in which it began, and within the turn that began it.
+ * each run. Here its result is computed at once, and reported when the simulated thread pool says so.
  *
  * The garbage collector also works at different times in each run, so code must not be able to observe it.
  */
 import crypto from 'node:crypto';
 import { promisify } from 'node:util';
-import { MessagePort } from 'node:worker_threads';
+import workerThreads, { MessageChannel, MessagePort } from 'node:worker_threads';
 import zlib from 'node:zlib';
+import type { WorkKind } from '../protocol.ts';
+import type { PendingCalls } from './pending-calls.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 
 export function installNativeWork(kernel: ProcessKernel): void {
-  useSynchronousZlib();
-  useSynchronousCrypto();
-  queueSubtleCrypto(kernel);
+  simulateZlib(kernel.pending);
+  simulateCrypto(kernel.pending);
+  simulateSubtleCrypto(kernel);
   deliverMessagesInTurn(kernel);
+  dispatchMessagesLater(kernel);
   hideGarbageCollection();
-  compileAtOnce();
+  simulateCompiler(kernel.pending);
 }
+
+/** Functions of `node:crypto` and `crypto.subtle` that take milliseconds. */
+const SLOW = /^(?:scrypt|pbkdf2|argon2|generateKeyPair|generatePrime|checkPrime|deriveBits|deriveKey)$/;
+const kindOf = (name: string): WorkKind => (SLOW.test(name) ? 'slow' : 'quick');
 
 /** The native object of a compression stream. `write` works in another thread, and `writeSync` in this one. */
 interface ZlibHandle {
   init(...parameters: unknown[]): unknown;
   write(...parameters: unknown[]): void;
   writeSync(...parameters: unknown[]): void;
+  onerror(...details: unknown[]): void;
   onWritten?: (() => void) | undefined;
 }
 
-function useSynchronousZlib(): void {
+function simulateZlib(pending: PendingCalls): void {
   const streams = [zlib.createDeflate(), zlib.createBrotliCompress(), zlib.createBrotliDecompress()];
   // Exists since Node.js 22.15.
   if ('createZstdCompress' in zlib) streams.push((zlib.createZstdCompress as () => zlib.Deflate)());
@@ -43,8 +51,14 @@ function useSynchronousZlib(): void {
         return init.apply(this, parameters);
       },
       write(this: ZlibHandle, ...parameters: unknown[]) {
+        const { onerror, onWritten } = this;
+        let end = () => onWritten?.call(this);
+        this.onerror = (...details) => {
+          end = () => onerror.apply(this, details);
+        };
         this.writeSync(...parameters);
-        process.nextTick(() => this.onWritten?.call(this));
+        this.onerror = onerror;
+        pending.callLater(end, []);
       },
     });
     stream.close();
@@ -53,22 +67,35 @@ function useSynchronousZlib(): void {
 
 type AnyFunction = (...parameters: unknown[]) => unknown;
 
-function useSynchronousCrypto(): void {
+function simulateCrypto(pending: PendingCalls): void {
   const functions = crypto as unknown as { readonly [name: string]: AnyFunction | undefined };
+  const withCallback = (name: string, compute: AnyFunction, parameters: readonly unknown[]): void => {
+    let values: readonly unknown[];
+    try {
+      const result = compute(...parameters.slice(0, -1)) as { publicKey: unknown; privateKey: unknown };
+      values = name === 'generateKeyPair' ? [null, result.publicKey, result.privateKey] : [null, result];
+    } catch (error) {
+      // Node.js throws errors of the arguments at once.
+      if (error instanceof TypeError || error instanceof RangeError) throw error;
+      values = [error];
+    }
+    pending.callLater(parameters.at(-1), values, kindOf(name));
+  };
   // The functions for random numbers are replaced already.
   for (const name of Object.keys(crypto).filter((one) => !one.startsWith('random'))) {
     const synchronous = functions[`${name}Sync`];
     if (synchronous === undefined) continue;
-    const isPair = name === 'generateKeyPair';
+    const real = functions[name];
     replace(crypto, {
-      [name]: (...parameters: unknown[]) => {
-        const done = parameters.pop() as AnyFunction;
-        const result = synchronous(...parameters) as { publicKey: unknown; privateKey: unknown };
-        process.nextTick(done, null, ...(isPair ? [result.publicKey, result.privateKey] : [result]));
-      },
+      // Without a callback, the real function throws the right error.
+      [name]: (...parameters: unknown[]) =>
+        typeof parameters.at(-1) === 'function' ? withCallback(name, synchronous, parameters) : real?.(...parameters),
     });
     Object.assign(functions[name] ?? {}, {
-      [promisify.custom]: async (...values: unknown[]) => synchronous(...values),
+      [promisify.custom]: async (...values: unknown[]) => {
+        const result = synchronous(...values);
+        return pending.endLater(() => result, kindOf(name));
+      },
     });
   }
   // These have one name for both forms.
@@ -76,28 +103,28 @@ function useSynchronousCrypto(): void {
     const real = functions[name];
     if (real === undefined) continue;
     replace(crypto, {
-      [name]: (...parameters: unknown[]) => {
-        const done = typeof parameters.at(-1) === 'function' ? (parameters.pop() as AnyFunction) : undefined;
-        const result = real(...parameters);
-        if (done === undefined) return result;
-        return process.nextTick(done, null, result);
-      },
+      [name]: (...parameters: unknown[]) =>
+        typeof parameters.at(-1) === 'function' ? withCallback(name, real, parameters) : real(...parameters),
     });
   }
 }
 
-/** The functions of `crypto.subtle` have no synchronous form, so each waits for the one before. */
-function queueSubtleCrypto(kernel: ProcessKernel): void {
+/** The functions of `crypto.subtle` have no synchronous form, so the turn waits for their real work. */
+function simulateSubtleCrypto(kernel: ProcessKernel): void {
   const prototype = Object.getPrototypeOf(crypto.webcrypto.subtle) as { readonly [name: string]: unknown };
   let last: Promise<unknown> = Promise.resolve();
   for (const name of Object.getOwnPropertyNames(prototype)) {
     const real = prototype[name];
     if (name === 'constructor' || typeof real !== 'function') continue;
+    const usesPool = !['importKey', 'exportKey', 'getPublicKey'].includes(name);
     replace(prototype, {
       [name](this: unknown, ...parameters: unknown[]) {
-        const result = last.then(() => Reflect.apply(real, this, parameters) as unknown);
-        last = result.catch(() => undefined);
-        return kernel.finishInTurn(result);
+        // Called at once, because the caller may change its buffers afterwards.
+        const work = Reflect.apply(real, this, parameters) as Promise<unknown>;
+        last = kernel.finishInTurn(Promise.allSettled([last, work]).then(() => undefined));
+        const result = last.then(() => work);
+        result.catch(() => undefined);
+        return usesPool ? kernel.pending.endLater(() => result, kindOf(name)) : result;
       },
     });
   }
@@ -114,6 +141,24 @@ function deliverMessagesInTurn(kernel: ProcessKernel): void {
       },
     });
   }
+}
+
+/** Other events can come between a message of a `MessageChannel` and its listeners. */
+function dispatchMessagesLater(kernel: ProcessKernel): void {
+  const dispatch = Symbol.for('nodejs.internal.kHybridDispatch');
+  const real = Reflect.get(MessagePort.prototype, dispatch) as AnyFunction;
+  class LaterChannel extends MessageChannel {
+    static override readonly name = 'MessageChannel';
+
+    constructor() {
+      super();
+      for (const port of [this.port1, this.port2]) {
+        const value = (...event: unknown[]) => kernel.setImmediate(() => Reflect.apply(real, port, event));
+        Object.defineProperty(port, dispatch, { value });
+      }
+    }
+  }
+  for (const owner of [globalThis, workerThreads]) replace(owner, { MessageChannel: LaterChannel });
 }
 
 function hideGarbageCollection(): void {
@@ -143,14 +188,19 @@ interface WebAssemblyNamespace {
 }
 
 /** V8 compiles WebAssembly in other threads, except with these constructors. */
-function compileAtOnce(): void {
+function simulateCompiler(pending: PendingCalls): void {
   const { WebAssembly } = globalThis as unknown as { readonly WebAssembly: WebAssemblyNamespace };
   const { Module, Instance } = WebAssembly;
+  const compile = async (bytes: object): Promise<object> => {
+    const module = new Module(bytes);
+    // Node.js compiles its own modules once in a thread. A delay would make runs in used threads differ.
+    return new Error().stack?.includes('node:internal/deps/') ? module : pending.endLater(() => module);
+  };
   replace(WebAssembly, {
-    compile: async (bytes: Uint8Array) => new Module(bytes),
+    compile,
     async instantiate(source: object, imports?: object) {
       if (source instanceof Module) return new Instance(source, imports);
-      const module = new Module(source);
+      const module = await compile(source);
       return { module, instance: new Instance(module, imports) };
     },
   });

@@ -1,64 +1,100 @@
-/** Decides when asynchronous calls of `node:fs` end. They do their work at once, and report it later. */
-import { AsyncResource } from 'node:async_hooks';
+/**
+ * The thread pool of Node.js in virtual time: file calls, digests, compression. Each piece of work ends after a delay
+ * that the simulation draws, so other requests run in between, and pieces overtake each other.
+ */
+import { type Random, randomOf } from '../../../../core/random.ts';
+import type { WorkKind } from '../protocol.ts';
+import type { Kernel } from './kernel.ts';
 
-type Callback = (...values: unknown[]) => void;
+type Callback = (...values: never[]) => void;
 
-interface TurnKernel {
-  /** Runs the callback in the next turn. */
-  setImmediate(callback: () => void): void;
+interface PoolKernel extends Kernel {
+  /** A process does not end while this is positive. */
+  references: number;
+  currentClient(): string;
 }
 
+interface Pool {
+  freeThreads: number;
+  readonly queue: (() => void)[];
+}
+
+const DEFAULT_THREADS = 4;
+
 export class PendingCalls {
-  /** The number of calls that have used the disk of the simulated host. */
-  simulatedCalls = 0;
-  readonly #kernel: TurnKernel;
+  readonly #kernel: PoolKernel;
+  /** By client, because each stands for a process of its own. */
+  readonly #pools = new Map<string, Pool>();
+  /** Work that has a thread, and has not taken effect yet. */
+  readonly #undone = new Set<() => unknown>();
+  readonly #ends = new Map<number, () => void>();
+  #random: Random = randomOf(0);
+  #threads = DEFAULT_THREADS;
+  #lastRequest = 0;
 
-  constructor(kernel: TurnKernel) {
+  constructor(kernel: PoolKernel) {
     this.#kernel = kernel;
+    kernel.on('worked', (request) => {
+      for (const perform of this.#random.shuffle([...this.#undone])) if (this.#random.chance(0.5)) perform();
+      this.#ends.get(request)?.();
+      this.#ends.delete(request);
+    });
+  }
+
+  /** Forgets the work of the process before. `threads` is the variable UV_THREADPOOL_SIZE. */
+  restart(seed: number, threads: string | undefined): void {
+    this.#random = randomOf(seed).fork('thread pool');
+    this.#threads = threads === undefined ? DEFAULT_THREADS : Math.max(1, Number.parseInt(threads, 10) || 1);
+    this.#pools.clear();
+    this.#undone.clear();
+    this.#ends.clear();
   }
 
   /**
-   * Ends an asynchronous call in the next turn. Other events can happen before the caller continues, so that the
-   * simulation finds a service that reads a file and writes it again while another request does the same. Calls for real
-   * files end at once, because versions of Node.js read modules in different ways.
+   * Does the work at some moment between this call and its end: at once, when other work ends, or last. So a read that
+   * ends after a write can still have the old content. If the work returns a promise, it keeps its thread until then.
    */
-  async endLater<T>(work: () => T): Promise<Awaited<T>> {
-    const callsBefore = this.simulatedCalls;
-    const result = (async () => work())();
-    const isSimulated = this.simulatedCalls > callsBefore;
-    try {
-      return await result;
-    } finally {
-      if (isSimulated) await new Promise<void>((resolve) => this.#kernel.setImmediate(resolve));
-    }
-  }
-
-  /**
-   * Calls a function, and passes its result or its error to the callback. Node.js throws errors of the types of
-   * parameters at once.
-   */
-  report(done: Callback, call: () => unknown, ...more: readonly unknown[]): void {
-    const callsBefore = this.simulatedCalls;
-    const finish = (...values: unknown[]): void => {
-      if (this.simulatedCalls === callsBefore) process.nextTick(done, ...values);
-      else this.#kernel.setImmediate(AsyncResource.bind(() => done(...values)));
+  async endLater<T>(work: () => T, kind: WorkKind = 'quick'): Promise<Awaited<T>> {
+    const client = this.#kernel.currentClient();
+    const pool = this.#pools.get(client) ?? { freeThreads: this.#threads, queue: [] };
+    this.#pools.set(client, pool);
+    this.#kernel.references++;
+    if (pool.freeThreads > 0) pool.freeThreads--;
+    else await new Promise<void>((resolve) => pool.queue.push(resolve));
+    let outcome: Promise<T> | undefined;
+    const perform = (): Promise<T> => {
+      this.#undone.delete(perform);
+      outcome ??= (async () => work())();
+      // The caller gets the error later. Until then it is no unhandled rejection.
+      outcome.catch(() => undefined);
+      return outcome;
     };
-    let result: unknown;
+    this.#undone.add(perform);
+    if (this.#random.chance(0.25)) void perform();
     try {
-      result = call();
-    } catch (error) {
-      if (error instanceof TypeError || error instanceof RangeError) throw error;
-      finish(error);
-      return;
+      await new Promise<void>((resolve) => {
+        this.#ends.set(++this.#lastRequest, resolve);
+        this.#kernel.emit('work', this.#lastRequest, kind, client);
+      });
+      return await perform();
+    } finally {
+      this.#kernel.references--;
+      const next = pool.queue.shift();
+      if (next === undefined) pool.freeThreads++;
+      else next();
     }
-    if (result instanceof Promise) {
-      // Not within the promise, where an error of the callback would become an unhandled rejection.
-      result.then(
-        () => process.nextTick(done, null),
-        (error: unknown) => process.nextTick(done, error),
-      );
-      return;
-    }
-    finish(null, ...(result === undefined ? [] : [result]), ...more);
   }
+
+  /** Passes values that are known already to a callback, when the work that would have made them ends. */
+  callLater(done: unknown, values: readonly unknown[], kind: WorkKind = 'quick'): void {
+    void this.endLater(() => undefined, kind).then(() => process.nextTick(done as Callback, ...values));
+  }
+}
+
+/** Passes the outcome to a callback. Not within the promise, where an error of the callback would be a rejection. */
+export function report(done: unknown, outcome: Promise<unknown>, ...more: readonly unknown[]): void {
+  outcome.then(
+    (result) => process.nextTick(done as Callback, null, ...(result === undefined ? [] : [result]), ...more),
+    (error: unknown) => process.nextTick(done as Callback, error),
+  );
 }

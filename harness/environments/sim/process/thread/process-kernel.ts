@@ -17,6 +17,7 @@ import type {
   TurnResult,
 } from '../protocol.ts';
 import type { EventValues, Kernel } from './kernel.ts';
+import { PendingCalls } from './pending-calls.ts';
 
 type Handler = (...values: never[]) => void;
 
@@ -40,6 +41,8 @@ export class ProcessKernel implements Kernel {
   clockReads = 0;
   /** The simulation has ended the process, and ignores what it still does. */
   isEnded = false;
+  /** The thread pool. */
+  readonly pending: PendingCalls;
   readonly #data: ThreadData;
   readonly #handlers = new Map<string, Handler>();
   #effects: ProcessEffect[] = [];
@@ -55,6 +58,7 @@ export class ProcessKernel implements Kernel {
 
   constructor(data: ThreadData) {
     this.#data = data;
+    this.pending = new PendingCalls(this);
     this.on('immediates', () => undefined);
   }
 

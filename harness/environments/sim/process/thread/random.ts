@@ -5,12 +5,13 @@
 import crypto from 'node:crypto';
 import { uniformInt } from 'pure-rand/distribution/uniformInt';
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus';
+import type { PendingCalls } from './pending-calls.ts';
 import { replace } from './replace.ts';
 
 type Done<T> = (error: Error | null, value: T) => void;
 
 /** Returns a function that sets the seed of the next process. */
-export function installRandom(): (seed: number) => void {
+export function installRandom(pending: PendingCalls): (seed: number) => void {
   let generator = xoroshiro128plus(0);
   const next32 = (): number => uniformInt(generator, 0, 0xffff_ffff);
   const float = (): number => (next32() * 2 ** 21 + (next32() >>> 11)) / 2 ** 53;
@@ -36,7 +37,7 @@ export function installRandom(): (seed: number) => void {
   const randomBytes = (size: number, done?: Done<Buffer>): Buffer | undefined => {
     const bytes = bytesOf(size);
     if (done === undefined) return bytes;
-    process.nextTick(done, null, bytes);
+    pending.callLater(done, [null, bytes]);
     return undefined;
   };
   replace(Math, { random: float });
@@ -45,7 +46,7 @@ export function installRandom(): (seed: number) => void {
     randomFill(target: ArrayBufferView, ...rest: unknown[]) {
       const done = rest.pop() as Done<ArrayBufferView>;
       const [offset, size] = rest as [number?, number?];
-      process.nextTick(done, null, fill(target, offset, size));
+      pending.callLater(done, [null, fill(target, offset, size)]);
     },
     randomBytes,
     pseudoRandomBytes: randomBytes,
@@ -54,7 +55,7 @@ export function installRandom(): (seed: number) => void {
       const [first = 0, second] = parameters as number[];
       const drawn = second === undefined ? between(0, first) : between(first, second);
       if (done === undefined) return drawn;
-      return process.nextTick(done, null, drawn);
+      return pending.callLater(done, [null, drawn]);
     },
     randomUUID,
   });

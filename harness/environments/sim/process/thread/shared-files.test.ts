@@ -121,6 +121,7 @@ test('watchers report the changes of other processes', async () => {
   a.fs.renameSync('a', 'b');
   a.fs.unlinkSync('b');
   await Promise.resolve();
+  await new Promise(setImmediate);
   watcher.close();
   expect(changes).toEqual([
     ['rename', 'a'],
