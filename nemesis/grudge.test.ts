@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Random, randomOf } from '../harness/core/random.ts';
 import type { NodeId } from '../targets/runtime.ts';
-import { type Grudge, linksOf, partitionShapes, ringNeighbours } from './partition-shapes.ts';
+import { type Grudge, linksOf, parseNamedShape, partitionShapes, ringNeighbours } from './partition-shapes.ts';
 import { majorityOf } from './victims.ts';
 
 const cluster = (size: number): NodeId[] => Array.from({ length: size }, (_, index) => `n${index + 1}`);
@@ -182,4 +182,25 @@ test('draws the same grudge for the same seed, and others for other seeds', () =
   const draw = (random: Random) => JSON.stringify(partitionShapes['random-halves'].draw(cluster(9), random));
   expect(draw(randomOf(7))).toBe(draw(randomOf(7)));
   expect(new Set(Array.from({ length: 20 }, (_, seed) => draw(randomOf(seed)))).size).toBeGreaterThan(10);
+});
+
+describe('shapes that name nodes', () => {
+  test.each([
+    ['n3', 'n3>n1 n3>n2 n1>n3 n2>n3'],
+    ['n1+n3', 'n2>n1 n1>n2 n3>n2 n2>n3'],
+    ['n1-n3', 'n3>n1 n1>n3'],
+    ['n3-to-n1', 'n3>n1'],
+    ['n1-n2+n1-to-n3', 'n2>n1 n1>n2 n1>n3'],
+  ])('%s cuts %s', (shape, cut) => {
+    const links = linksOf(parseNamedShape(shape)?.(cluster(3)) ?? {}, {});
+    expect(links.map(({ from, to }) => `${from}>${to}`).join(' ')).toBe(cut);
+  });
+
+  test('n1 is not n10', () => {
+    expect(parseNamedShape('n1-to-n10')?.(cluster(11))).toEqual({ n10: ['n1'] });
+  });
+
+  test.each(['', 'n1-n1', 'n1-', 'n1+n2-n3', 'n1-n2-n3', 'n01', 'c1'])('"%s" is no shape', (shape) => {
+    expect(parseNamedShape(shape)).toBeUndefined();
+  });
 });

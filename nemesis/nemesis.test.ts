@@ -89,7 +89,7 @@ describe.each(everyName)('%s', (name) => {
       return JSON.stringify([ops, cluster.calls]);
     };
     expect(await calls(3)).toBe(await calls(3));
-    if (!/:(none|all|halves|duel|n1\+n3|lose-unsynced\+all)$|^partition:zones$/.test(name))
+    if (!/:(none|all|halves|duel|n1\+n3|n1-n2\+n1-to-n3|lose-unsynced\+all)$|^partition:zones$/.test(name))
       expect(await calls(3)).not.toBe(await calls(4));
   });
 

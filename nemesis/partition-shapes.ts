@@ -155,6 +155,26 @@ const drawZone = (zones: readonly Zone[], random: Random): readonly NodeId[] =>
 const areInOneZone = (zones: readonly Zone[], a: NodeId, b: NodeId): boolean =>
   zones.some(({ nodes }) => nodes.includes(a) && nodes.includes(b));
 
+/** Examples of shapes that name their nodes, for the help. */
+export const namedShapes = {
+  'n1+n3': 'the nodes listed, or one node such as n3, are cut off from all others',
+  'n1-n2+n1-to-n3': 'the links listed are cut: n1-n2 in both directions, n1-to-n3 only for messages from n1',
+} as const;
+
+/** Parses a list of nodes or a list of links, as in `namedShapes`. Returns undefined for anything else. */
+export function parseNamedShape(text: string): ((nodes: readonly NodeId[]) => Grudge) | undefined {
+  const parts = text.split('+');
+  if (parts.every((part) => /^n[1-9]\d*$/.test(part))) return (nodes) => splitOff(nodes, parts);
+  const cut = new Set<string>();
+  for (const part of parts) {
+    const [, from, oneWay, to] = /^(n[1-9]\d*)-(to-)?(n[1-9]\d*)$/.exec(part) ?? [];
+    if (from === undefined || from === to) return undefined;
+    cut.add(`${from} ${to}`);
+    if (oneWay === undefined) cut.add(`${to} ${from}`);
+  }
+  return (nodes) => grudgeWhere(nodes, (receiver, sender) => !cut.has(`${sender} ${receiver}`));
+}
+
 /** Cuts all links of each node in `alone`, including the links between two of them. */
 export function isolate(nodes: readonly NodeId[], alone: readonly NodeId[]): Grudge {
   return grudgeWhere(nodes, (a, b) => !alone.includes(a) && !alone.includes(b));

@@ -17,7 +17,9 @@ import {
   grudgeWhere,
   isolate,
   linksOf,
+  namedShapes,
   type PartitionShape,
+  parseNamedShape,
   partitionShapes,
   zoneShapes,
 } from './partition-shapes.ts';
@@ -59,28 +61,39 @@ export const partition: NemesisFamily<'network'> = {
   needs: ['network'],
   shapes: {
     ...Object.fromEntries(Object.entries(SHAPES).map(([shape, { summary }]) => [shape, summary])),
+    ...namedShapes,
     // An example. The suffix can follow every shape.
     [`${ANY}${WITH_CLIENTS}`]:
       'random shapes; after any shape, +clients also cuts off each client together with the node that it contacts first',
   },
   of(text) {
-    if (text === undefined) return partitionNemesis({ name: 'partition', shapeFor: drawShape });
+    if (text === undefined) return partitionNemesis({ name: 'partition', first: startAny });
     const withClients = text.endsWith(WITH_CLIENTS);
     const shape = withClients ? text.slice(0, -WITH_CLIENTS.length) : text;
     const name = `partition:${text}`;
-    if (withClients && shape === ANY) return partitionNemesis({ name, shapeFor: drawShape, withClients });
-    if (!Object.hasOwn(SHAPES, shape)) return undefined;
-    return partitionNemesis({ name, shapeFor: () => shape, withClients });
+    if (withClients && shape === ANY) return partitionNemesis({ name, first: startAny, withClients });
+    if (Object.hasOwn(SHAPES, shape)) {
+      return partitionNemesis({ name, first: (_name, view, random) => start(name, shape, view, random), withClients });
+    }
+    const grudgeOf = parseNamedShape(shape);
+    if (grudgeOf === undefined) return undefined;
+    const first: Start = (nemesis, { nodes }) => ({ nemesis, shape: 'named', grudge: grudgeOf(nodes) });
+    return partitionNemesis({ name, first, withClients });
   },
 };
 
+/** Returns the value of the first decision of a partition. */
+type Start = (nemesis: string, view: ClusterView, random: Random) => Fields;
+
+const startAny: Start = (nemesis, view, random) => start(nemesis, drawShape(view, random), view, random);
+
 interface PartitionOptions {
   readonly name: string;
-  readonly shapeFor: (view: ClusterView, random: Random) => string;
+  readonly first: Start;
   readonly withClients?: boolean;
 }
 
-function partitionNemesis({ name, shapeFor, withClients = false }: PartitionOptions): Nemesis<'network'> {
+function partitionNemesis({ name, first, withClients = false }: PartitionOptions): Nemesis<'network'> {
   const [, shape = ''] = name.split(':');
   /** Recorded with each decision, because a replay knows only the decision. */
   const recorded = (value: Fields): Json => (withClients ? { ...value, withClients } : value);
@@ -92,10 +105,7 @@ function partitionNemesis({ name, shapeFor, withClients = false }: PartitionOpti
     bites: 'messages dropped',
     next(view, previous, random) {
       const current = inForce(previous);
-      if (current === undefined) {
-        const value = start(name, shapeFor(view, random), view, random);
-        return { f: 'start-partition', value: recorded(value) };
-      }
+      if (current === undefined) return { f: 'start-partition', value: recorded(first(name, view, random)) };
       if (fieldsOf(current).shape === 'one-link') return undefined;
       const next = nextChange(name, current, view, random);
       if (next === undefined) return { f: 'stop-partition', value: { nemesis: name } };
@@ -115,7 +125,6 @@ function partitionNemesis({ name, shapeFor, withClients = false }: PartitionOpti
 
 type Fields = { readonly [field: string]: Json };
 
-/** Returns the value of the first decision. */
 function start(nemesis: string, shape: string, view: ClusterView, random: Random): Fields {
   const drawn = SHAPES[shape];
   if (shape === 'swizzle') return swizzleValue(nemesis, startSwizzle(view.nodes, random), view);
