@@ -9,7 +9,8 @@ import type { Binary, Inquiry } from '../target.ts';
 import { at, gatewayOf, PORTS } from './gateway.ts';
 import { membersAt } from './members.ts';
 
-const IMAGE = 'quay.io/coreos/etcd:v3.5.21';
+/** Versions before 3.5.28 and 3.6.9 can answer stale reads after a pause. */
+const IMAGE = 'quay.io/coreos/etcd:v3.6.14';
 const HEARTBEAT_MS = 50;
 const ELECTION_MS = 500;
 

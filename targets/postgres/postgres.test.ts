@@ -1,9 +1,14 @@
 /** The target postgres: what its client says about the outcome after an error, at each statement of an operation. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Client as Connection } from 'pg';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { DidNotHappen } from '../client.ts';
 import { PostgresClient } from './client.ts';
 import { postgres } from './index.ts';
+import { SUPERVISOR } from './supervisor.ts';
 
 test('reads from replicas need a second node', () => {
   const refused = (nodes: number) => postgres.refuse?.({ 'read-from': 'replicas' }, { nodes, workload: 'register' });
@@ -48,4 +53,20 @@ test.each([
   expect(forgotten).toEqual(isKept ? [] : [db]);
   // A transaction must not stay open on a connection that is used again.
   if (isKept && operation === transaction) expect(sent.at(-1)).toMatch(/^(rollback|commit)$/);
+});
+
+test('the server is the one on the PATH, and its tools are those beside it, also behind a link', () => {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'harness-postgres-')));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const folder of ['chosen', 'links']) mkdirSync(join(root, folder));
+  for (const name of ['postgres', 'initdb']) writeFileSync(join(root, 'chosen', name), '', { mode: 0o755 });
+  symlinkSync(join(root, 'chosen', 'postgres'), join(root, 'links', 'postgres'));
+  const choice = SUPERVISOR.slice(0, SUPERVISOR.indexOf('export ')).replace('{{directory}}', root);
+  for (const folder of ['chosen', 'links']) {
+    const env = { PATH: `${join(root, folder)}:${process.env.PATH}` };
+    const found = execFileSync('sh', ['-c', `${choice}command -v postgres; command -v initdb`, 'sh', 'postgres'], {
+      env,
+    });
+    expect(String(found)).toBe(`${root}/chosen/postgres\n${root}/chosen/initdb\n`);
+  }
 });
