@@ -38,6 +38,20 @@ export const clockCases: readonly Case[] = [
     },
   },
   {
+    name: 'the monotonic clock does not go backward when a drift changes or ends',
+    needs: ['clock'],
+    async run({ cluster, commander, sleep }) {
+      const clock = faultsOf(cluster, 'clock');
+      const changes = [() => clock.drift('n1', 1_000_000), () => clock.drift('n1', -900_000), () => clock.reset('n1')];
+      for (const change of [...changes, ...changes.toReversed()]) {
+        const before = await commander.call('n1', { do: 'clocks' });
+        await change();
+        expect(elapsed(before, await commander.call('n1', { do: 'clocks' })).monotonicMs).toBeGreaterThanOrEqual(0);
+        await sleep(100);
+      }
+    },
+  },
+  {
     name: 'a strobe switches the wall clock between true and shifted time',
     needs: ['clock'],
     async run({ cluster, commander, sleep }) {

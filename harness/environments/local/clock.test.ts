@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { reasonToSkip } from '../../core/optional.support.ts';
 import type { ClockControl, ClockMethod } from '../real/clock-control.ts';
 import { OffsetClock } from '../real/clock-control.ts';
@@ -180,6 +180,45 @@ test.skipIf(methods[0]?.missing !== undefined)(
       expect(seconds * 1_000).toBeLessThanOrEqual(Date.now() - HOUR_MS - 500 + ROUNDING_MS);
     }
     control.close();
+  },
+);
+
+test.skipIf(methods[0]?.missing !== undefined)(
+  'the vDSO method makes the monotonic clock drift, never backward, and back to true time',
+  async () => {
+    // Reads its clock as fast as it can between the requests.
+    const reader = `
+let [last, backward] = [0n, 0];
+(function read() {
+  for (let i = 0; i < 200; i++) {
+    const now = process.hrtime.bigint();
+    if (now < last) backward++;
+    last = now;
+  }
+  setImmediate(read);
+})();
+process.stdin.on('data', () => console.log(String(process.hrtime.bigint()), backward));
+console.log('up');`;
+    const asked = spawn(process.execPath, ['-e', reader], { stdio: ['pipe', 'pipe', 'inherit'] });
+    onTestFinished(() => void asked.kill('SIGKILL'));
+    await once(asked.stdout, 'data');
+    const control = vdso.control(asked.pid ?? 0, '');
+    onTestFinished(() => control.close());
+    const error = async () => {
+      const before = process.hrtime.bigint();
+      asked.stdin.write('?\n');
+      const [seen = '', backward] = String(await once(asked.stdout, 'data')).split(/\s/);
+      const offMs = (trueNs: bigint): number => Number(BigInt(seen) - trueNs) / 1e6;
+      return { leastMs: offMs(process.hrtime.bigint()), mostMs: offMs(before), backward: Number(backward) };
+    };
+    const waiting = { timeout: 20_000, interval: 5 };
+    control.driftMonotonic(500_000);
+    await vi.waitFor(async () => expect((await error()).leastMs).toBeGreaterThan(40), waiting);
+    for (let i = 0; i < 2_000; i++) control.driftMonotonic(i % 2 === 0 ? 900_000 : -900_000);
+    await vi.waitFor(async () => expect((await error()).mostMs).toBeLessThan(-40), waiting);
+    control.driftMonotonic(0);
+    await vi.waitFor(async () => expect((await error()).mostMs).toBeGreaterThan(0), waiting);
+    expect(await error()).toSatisfy(({ leastMs, backward }) => leastMs <= 0 && backward === 0);
   },
 );
 

@@ -1,13 +1,13 @@
 /**
- * Sets the wall clock of single processes. `ClockControl` is what faults use; a `ClockMethod` reaches the clock of a
+ * Sets the clocks of single processes. `ClockControl` is what faults use; a `ClockMethod` reaches the clock of a
  * process, either by rewriting its vDSO (vdso.ts) or with a preloaded libfaketime. `OffsetClock` turns bumps, drifts
  * and strobes into one offset.
  */
 import { msToNs } from '../../core/time.ts';
 
 /**
- * The wall clock of one process, as clock faults set it. The clock of the machine and the monotonic clock of the
- * process do not change.
+ * The clocks of one process, as clock faults set them. Only `driftMonotonic` changes its monotonic clock. The clock of
+ * the machine never changes.
  */
 export interface ClockControl {
   /** Jumps by `deltaMs`. Jumps add up. */
@@ -16,9 +16,14 @@ export interface ClockControl {
    * Runs fast (positive) or slow (negative), in parts per million. The offset changes in steps of a few milliseconds.
    */
   drift(ppm: number): void;
+  /**
+   * Makes the monotonic clock run fast or slow. Only the vDSO method can do so. After 0 the clock neither jumps nor
+   * stays wrong: it drifts back to true time at the same rate.
+   */
+  driftMonotonic(ppm: number): void;
   /** Switches between the present offset and the offset + `deltaMs` every period, beginning with the shifted half. */
   strobe(deltaMs: number, periodMs: number): void;
-  /** Back to true time. */
+  /** Sets the wall clock back to true time. */
   reset(): void;
   /**
    * Applies the clock to the next process of the node. The process must run its program already: an exec would undo the
@@ -43,6 +48,7 @@ const STEP_MS = 10;
 export interface ClockWriter {
   /** Returns false if the process has ended. */
   write(offsetNs: number): boolean;
+  driftMonotonic?(ppm: number): void;
   release(): void;
 }
 
@@ -53,6 +59,10 @@ interface Strobe {
   readonly sinceMs: number;
   readonly deltaMs: number;
   readonly periodMs: number;
+}
+
+function checkDrift(ppm: number): void {
+  if (!(ppm > -1_000_000 && ppm < Infinity)) throw new RangeError(`a clock cannot drift by ${ppm} ppm`);
 }
 
 export class OffsetClock implements ClockControl {
@@ -76,12 +86,17 @@ export class OffsetClock implements ClockControl {
   }
 
   drift(ppm: number): void {
-    if (!(ppm > -1_000_000 && ppm < Infinity)) throw new RangeError(`a clock cannot drift by ${ppm} ppm`);
+    checkDrift(ppm);
     const nowMs = performance.now();
     this.#baseMs += this.#driftedMs(nowMs);
     this.#rate = ppm / 1_000_000;
     this.#sinceMs = nowMs;
     this.#update();
+  }
+
+  driftMonotonic(ppm: number): void {
+    checkDrift(ppm);
+    this.#writer?.driftMonotonic?.(ppm);
   }
 
   strobe(deltaMs: number, periodMs: number): void {

@@ -1,13 +1,14 @@
 /**
- * Shifts the wall clock of any process on x86-64 Linux by changing its own copy of the vDSO, the library through which
+ * Shifts the clocks of any process on x86-64 Linux by changing its own copy of the vDSO, the library through which
  * programs read the time. New functions are written to the unused end of the mapping, and each old function starts with
- * a jump to its replacement. The new functions add an offset to the time of the kernel, and setting the clock means
- * writing that offset (8 aligned bytes). It needs no privilege beyond owning the process. Programs that do not use the
- * vDSO, such as many static binaries, are not affected.
+ * a jump to its replacement. The new functions add an offset to the time of the kernel: a number for the wall clock, and
+ * a slope (monotonic-slope.ts) for the monotonic one. It needs no privilege beyond owning the process. It does not reach
+ * programs that avoid the vDSO, nor the kernel, which measures timeouts and deadlines with the true clocks.
  */
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { UserError } from '../../core/errors.ts';
 import { type ClockMethod, type ClockWriter, OffsetClock } from './clock-control.ts';
+import { decodeSlope, encodeSlope, nextSlope, SLOPE_BYTES, SLOPE_FIELDS } from './monotonic-slope.ts';
 
 export const vdso: ClockMethod = {
   environment: () => ({}),
@@ -24,7 +25,8 @@ function openWriter(pid: number): ClockWriter | undefined {
       return undefined;
     }
     return {
-      write: (offsetNs) => writeOffset(memory, at, offsetNs),
+      write: (offsetNs) => writeOffset(memory, at + OFFSET, offsetNs),
+      driftMonotonic: (ppm) => writeSlope(memory, at, ppm),
       release: () => closeSync(memory),
     };
   } catch (error) {
@@ -55,14 +57,42 @@ function writeOffset(memory: number, at: number, offsetNs: number): boolean {
   }
 }
 
-/** Layout of the new part: a mark, the offset on its own cache line, and the functions. */
-const MARK = Buffer.from('harness clock 1\0', 'latin1');
+/**
+ * Changes the rate of the monotonic clock. Readers retry while the sequence number is odd. So every reading with the old
+ * slope is older than the start of the new one, and the clock never goes backward.
+ */
+function writeSlope(memory: number, cave: number, ppm: number): void {
+  const [sequence, slope] = [Buffer.alloc(8), Buffer.alloc(SLOPE_BYTES)];
+  const writeSequence = (value: bigint): void => {
+    sequence.writeBigUInt64LE(value);
+    writeSync(memory, sequence, 0, sequence.length, cave + SEQUENCE);
+  };
+  try {
+    readSync(memory, sequence, 0, sequence.length, cave + SEQUENCE);
+    readSync(memory, slope, 0, slope.length, cave + SLOPE);
+    const odd = sequence.readBigUInt64LE() | 1n;
+    writeSequence(odd);
+    try {
+      const next = encodeSlope(nextSlope(decodeSlope(slope), ppm, process.hrtime.bigint()));
+      writeSync(memory, next, 0, next.length, cave + SLOPE);
+    } finally {
+      writeSequence(odd + 1n);
+    }
+  } catch (error) {
+    if (!isGone(error)) throw error;
+  }
+}
+
+/** Layout of the new part: a mark, the numbers on their own cache line, and the functions. */
+const MARK = Buffer.from('harness clock 2\0', 'latin1');
 const OFFSET = 64;
+const SEQUENCE = 72;
+const SLOPE = 80;
 const CODE = 128;
 const CACHE_LINE = 64;
 
 /**
- * Patches the vDSO and returns the address of the offset. Returns undefined if the process has ended. A process that
+ * Patches the vDSO and returns the address of the new part. Returns undefined if the process has ended. A process that
  * was patched before keeps its functions and its offset.
  */
 function patch(pid: number, memory: number): number | undefined {
@@ -81,8 +111,13 @@ function patch(pid: number, memory: number): number | undefined {
   if ('refused' in parsed) return refuse(parsed.refused);
   const cave = Math.ceil(parsed.end / CACHE_LINE) * CACHE_LINE;
   const isPatched = image.subarray(cave, cave + MARK.length).equals(MARK);
-  if (isPatched) return base + cave + OFFSET;
-  const { code, labels } = assemble(cave + CODE, FUNCTIONS, new Map([['offset', cave + OFFSET]]));
+  if (isPatched) return base + cave;
+  const numbers = new Map([
+    ['offset', cave + OFFSET],
+    ['sequence', cave + SEQUENCE],
+    ...SLOPE_FIELDS.map((name, i) => [name, cave + SLOPE + 8 * i] as const),
+  ]);
+  const { code, labels } = assemble(cave + CODE, FUNCTIONS, numbers);
   if (cave + CODE + code.length > image.length) return refuse('its vDSO has no room left');
   const write = (bytes: Buffer, at: number): void => {
     writeSync(memory, bytes, 0, bytes.length, base + at);
@@ -95,7 +130,7 @@ function patch(pid: number, memory: number): number | undefined {
     if (entry === undefined) continue;
     write(assemble(entry, ['e9 >>to'], new Map([['to', labels.get(label) ?? 0]])).code, entry);
   }
-  return base + cave + OFFSET;
+  return base + cave;
 }
 
 const PATCHED_FUNCTIONS = [
@@ -122,6 +157,10 @@ const split = (label: string): readonly string[] => [
 /** Each function calls the kernel, as the old one does when it cannot answer by itself, and uses the same registers. */
 const FUNCTIONS: readonly string[] = [
   'clock_gettime:', // (edi: clock, rsi: struct timespec *)
+  '83 ff 01', // cmp edi, 1: CLOCK_MONOTONIC
+  '74 >monotonic', // je
+  '83 ff 06', // cmp edi, 6: CLOCK_MONOTONIC_COARSE, which gets the precise time
+  '74 >monotonic', // je
   'b8 e4 00 00 00', // mov eax, 228
   '0f 05', // syscall
   '85 c0', // test eax, eax
@@ -129,7 +168,7 @@ const FUNCTIONS: readonly string[] = [
   '85 ff', // test edi, edi: CLOCK_REALTIME
   '74 >shift', // jz
   '83 ff 05', // cmp edi, 5: CLOCK_REALTIME_COARSE
-  '75 >clock_gettime_out', // jne: the monotonic ones and those of the processor stay as they are
+  '75 >clock_gettime_out', // jne: all other clocks stay as they are
   'shift:',
   '48 8b 46 08', // mov rax, [rsi + 8]
   ...split('shifted'),
@@ -137,6 +176,35 @@ const FUNCTIONS: readonly string[] = [
   '48 89 56 08', // mov [rsi + 8], rdx
   '31 c0', // xor eax, eax
   'clock_gettime_out:',
+  'c3', // ret
+
+  'monotonic:',
+  '4c 8b 05 >>sequence', // mov r8, [sequence]
+  'bf 01 00 00 00', // mov edi, 1
+  'b8 e4 00 00 00', // mov eax, 228
+  '0f 05', // syscall
+  '85 c0', // test eax, eax
+  '75 >clock_gettime_out', // jnz
+  '48 69 06 00 ca 9a 3b', // imul rax, [rsi], 1000000000
+  '48 03 46 08', // add rax, [rsi + 8]
+  '49 89 c1', // mov r9, rax
+  '48 3b 05 >>untilNs', // cmp rax, [untilNs]
+  '48 0f 4f 05 >>untilNs', // cmovg rax, [untilNs]
+  '48 2b 05 >>sinceNs', // sub rax, [sinceNs]
+  '48 f7 2d >>rate', // imul qword [rate]
+  '48 0f ac d0 20', // shrd rax, rdx, 32
+  '48 03 05 >>offsetNs', // add rax, [offsetNs]
+  '4c 3b 05 >>sequence', // cmp r8, [sequence]
+  '75 >monotonic', // jne: the slope has changed meanwhile
+  '41 f6 c0 01', // test r8b, 1
+  '75 >monotonic', // jnz: it is being changed
+  '4c 01 c8', // add rax, r9
+  '31 d2', // xor edx, edx
+  'b9 00 ca 9a 3b', // mov ecx, 1000000000
+  '48 f7 f1', // div rcx
+  '48 89 06', // mov [rsi], rax
+  '48 89 56 08', // mov [rsi + 8], rdx
+  '31 c0', // xor eax, eax
   'c3', // ret
 
   'gettimeofday:', // (rdi: struct timeval *, rsi: struct timezone *)
