@@ -23,12 +23,29 @@ test('measures gaps between successes, and latencies by function', async () => {
       longestOutageMs: 3_000,
       gapsOverOneSecond: 1,
       gaps: [{ fromMs: 110, lengthMs: 3_000 }],
+      loadMs: 3_900,
+      outages: 1,
+      outageMs: 3_000,
       latencyMs: {
         read: { count: 2, p50: 10, p95: 30, p99: 30, max: 30 },
         write: { count: 1, p50: 2_910, p95: 2_910, p99: 2_910, max: 2_910 },
       },
     },
   });
+});
+
+test.each([
+  [100, 3_000],
+  [5, 0],
+])('at %i operations per second, a gap of 3 s is an outage of %i ms', async (rate, outageMs) => {
+  const history = historyFrom([
+    [0, 0, 'invoke', 'read'],
+    [10, 0, 'ok', 'read'],
+    [3_000, 0, 'invoke', 'read'],
+    [3_010, 0, 'ok', 'read'],
+  ]);
+  const load = { seconds: 4, rate, contacts: { nodes: ['n1'], contactOf: () => 'n1' } };
+  expect((await availabilityWith(load).check(history, signal)).evidence).toMatchObject({ loadMs: 3_010, outageMs });
 });
 
 test('a run without any success is unknown, and is one long gap', async () => {

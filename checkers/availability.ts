@@ -11,11 +11,15 @@ import { type Contacts, type Side, sidesIn } from './sides.ts';
 
 const GAP_NS = NS_PER_S;
 const MOST_GAPS = 20;
+/** At a low rate, a gap is an outage only if this many operations were due in it. */
+const OPERATIONS_PER_OUTAGE = 20;
 
 /** What a plan says about the load of its run. */
 export interface Load {
   /** How long clients began new operations. Afterwards they only wait for those that are still open. */
   readonly seconds: number;
+  /** Operations per second. */
+  readonly rate?: number;
   readonly contacts: Contacts;
   /** The zone of the client with this process number. Undefined if the run has no zones. */
   readonly zoneOf?: ((process: number) => string) | undefined;
@@ -37,6 +41,7 @@ export const availabilityWith = (load?: Load): Checker => ({
       longestOutageMs: nsToMs(gaps.find(({ isFirst }) => !isFirst)?.lengthNs ?? 0),
       gapsOverOneSecond: long.length,
       gaps: long.slice(0, MOST_GAPS).map((gap) => ({ fromMs: nsToMs(gap.fromNs), lengthMs: nsToMs(gap.lengthNs) })),
+      ...outageEvidence(gaps, load?.rate),
       latencyMs: latenciesOf(history),
       ...(load?.zoneOf && { latencyByZoneMs: latenciesByZone(history, load.zoneOf) }),
       ...(load === undefined ? {} : sideEvidence(sidesIn(all, load.contacts, loadEndsNs))),
@@ -54,6 +59,14 @@ export const availabilityWith = (load?: Load): Checker => ({
 });
 
 export const availability = availabilityWith();
+
+/** How long the load lasted, and how much of it was an outage: a long gap, or a load without any success. */
+function outageEvidence(gaps: readonly Gap[], rate = Number.POSITIVE_INFINITY) {
+  const overNs = Math.max(GAP_NS, secondsToNs(OPERATIONS_PER_OUTAGE / rate));
+  const outages = gaps.length === 1 ? gaps : gaps.filter(({ lengthNs }) => lengthNs > overNs);
+  const totalMs = (some: readonly Gap[]): number => nsToMs(some.reduce((sum, { lengthNs }) => sum + lengthNs, 0));
+  return { loadMs: totalMs(gaps), outages: outages.length, outageMs: totalMs(outages) };
+}
 
 /** Both kinds of sides in total, and the sides with the longest gaps. */
 function sideEvidence(sides: readonly Side[]) {

@@ -78,6 +78,7 @@ export {
 export type { NemesisCounts, OpCounts, TestResult } from './runner/result.ts';
 export type { RunProgress } from './runner/run-options.ts';
 export { type RunOutcome, type RunPool, runPool } from './runner/run-pool.ts';
+export type { Tested } from './runner/tested.ts';
 export { type TriedClaim, tryClaims } from './runner/trial.ts';
 export type { WorkloadName } from './workloads/index.ts';
 export type { AnyWorkload, JudgingOptions, Workload, WorkloadOptions } from './workloads/workload.ts';

@@ -8,11 +8,13 @@ import { openRun } from '../../histories/index.ts';
 import type { CauseFields } from '../cause/steps.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import type { Versions } from '../core/versions.ts';
 import type { JUnitSuite } from '../inspect/formats/junit.ts';
 import type { TestPlan } from '../plan.ts';
 import { causeLines } from '../report/cause.ts';
 import { planText } from '../report/summary.ts';
 import type { TestResult } from '../runner/result.ts';
+import type { Tested } from '../runner/tested.ts';
 import type { Flags, Session } from './command.ts';
 import { isBlank, type Values } from './config.ts';
 import { EXIT } from './io.ts';
@@ -173,6 +175,10 @@ export type Series = {
   /** `notStarted` counts runs whose cluster did not start. It is missing if there were none. */
   readonly counts: { valid: number; invalid: number; unknown: number; crashed: number; notStarted?: number };
   readonly failures: readonly SeriesFailure[];
+  /** Of all runs that were judged, together. */
+  readonly tested?: Tested;
+  /** The versions of the tested servers. */
+  readonly servers?: Versions;
   readonly virtualMs: number;
   readonly wallMs: number;
   readonly interrupted: boolean;

@@ -132,14 +132,14 @@ Zone p50 (ms)        cas      read
   eu                0.40      1.00
   us             123,456         -
 
-Availability  longest time without a successful operation: 2 min 3 s; 1,234 gaps
-              over 1 s: 1 min 40 s at 0 s, 1 min 40 s at 1000 s, 1 min 40 s at
-              2000 s, 1 min 40 s at 3000 s, ...
+Faults        partition:majorities-ring 1,234,567 times (98,765,432 messages
+              dropped); disk:slow-sync once (no effect); 1 leader change
+Served        74% of 13 min 20 s (3 outages, longest 2 min 3 s); 4,300 of 4,322
+              operations ok
+Not tried     nemesis pause, kill; clock faults do not reach timers of the
+              kernel
 Partitions    clients with the minority: no success for 2 min 3 s, and none at
               all; clients with the majority: no success for 1 min 40 s
-Nemesis       partition:majorities-ring: 1,234,567 decisions, 98,765,432
-              messages dropped
-              disk:slow-sync: 1 decision, no effect (0 syncs slowed)
 Cluster       0 leaders deposed, highest term 9, 123,456,789 messages sent, 1
               kill
 

@@ -12,9 +12,11 @@ import type { TestPlan } from '../plan.ts';
 import { causeText } from '../report/cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
 import { planText } from '../report/summary.ts';
+import { rowLines, serverRows, testedRows, warningLines } from '../report/tested.ts';
 import { count, duration, number, speed } from '../report/wording.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
+import { addTested } from '../runner/tested.ts';
 import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.ts';
 import type { Session } from './command.ts';
 import { crashReport, guardedRun } from './crash.ts';
@@ -44,6 +46,7 @@ export async function runSeries(options: SeriesOptions, session: Session): Promi
   const failures: SeriesFailure[] = [];
   const runs: SeriesRun[] = [];
   let virtualMs = 0;
+  let sums: Pick<Series, 'tested' | 'servers'> = {};
   let searchingMs = 0;
   let progress = new Progress(session);
   const failureStore = new FailureStore(options.store, session);
@@ -54,7 +57,8 @@ export async function runSeries(options: SeriesOptions, session: Session): Promi
     const one = await runOne({ plan: onePlan, replay: replayOf(onePlan), signal: interrupted, warn }, failureStore);
     // An interrupted run counts only if it had already found a violation.
     if (interrupted.aborted && one.failure?.outcome !== 'invalid') break;
-    virtualMs += one.virtualMs;
+    virtualMs += one.result?.virtualMs ?? 0;
+    if (one.result !== undefined) sums = withRun(sums, one.result);
     runs.push({ seed: onePlan.seed, seconds: (performance.now() - runStartedAt) / 1000, failure: one.failure });
     const outcome = one.failure?.outcome ?? 'valid';
     counts[outcome] = (counts[outcome] ?? 0) + 1;
@@ -73,11 +77,29 @@ export async function runSeries(options: SeriesOptions, session: Session): Promi
   const wallMs = performance.now() - startedAt - searchingMs;
   const { seed } = plan;
   const valid = validityOf(counts);
-  const series = { valid, seed, testCount, counts, failures, virtualMs, wallMs, interrupted: interrupted.aborted };
+  const series = {
+    valid,
+    seed,
+    testCount,
+    counts,
+    failures,
+    ...sums,
+    virtualMs,
+    wallMs,
+    interrupted: interrupted.aborted,
+  };
   session.print(seriesSummary(series, plan, session));
   session.printJson(series as unknown as Json);
   await outputs?.writeSeries(series, plan, runs);
   return outputs?.exitCode(exitCode(counts)) ?? exitCode(counts);
+}
+
+function withRun(sums: Pick<Series, 'tested' | 'servers'>, { tested, madeWith }: TestResult): typeof sums {
+  return {
+    ...sums,
+    ...(tested && { tested: sums.tested === undefined ? tested : addTested(sums.tested, tested) }),
+    ...(madeWith?.servers && { servers: madeWith.servers }),
+  };
 }
 
 interface OneRun {
@@ -90,28 +112,27 @@ interface OneRun {
 async function runOne(
   one: OneRun,
   failureStore: FailureStore,
-): Promise<{ virtualMs: number; failure?: SeriesFailure; result?: TestResult }> {
+): Promise<{ failure?: SeriesFailure; result?: TestResult }> {
   const { plan, replay } = one;
   try {
     const isRepeatable = plan.env === 'sim';
     const first = await runAndStore(one, isRepeatable ? null : failureStore.store);
-    const { virtualMs } = first;
     const isCutShort = one.signal.aborted && first.valid !== false;
     if (first.run !== null && failureStore.store !== null && (first.valid === true || isCutShort)) {
       removeRun(failureStore.store, first.run);
     }
-    if (first.valid === true || isCutShort) return { virtualMs };
+    if (first.valid === true || isCutShort) return { result: first };
     const result =
       isRepeatable && !one.signal.aborted ? await failureStore.save(first, (store) => runAndStore(one, store)) : first;
     const [checker, verdict] = notValid(result.checkers)[0] ?? [null, undefined];
     const outcome: SeriesFailure['outcome'] = result.valid === false ? 'invalid' : 'unknown';
     const { seed, run } = result;
-    return { virtualMs, result, failure: { seed, outcome, checker, because: verdict?.because ?? '', run, replay } };
+    return { result, failure: { seed, outcome, checker, because: verdict?.because ?? '', run, replay } };
   } catch (error) {
     const outcome = unjudgedOutcome(error);
     const because = error instanceof UserError ? error.message : crashReport(error);
     const failure: SeriesFailure = { seed: plan.seed, outcome, checker: null, because, run: null, replay };
-    return { virtualMs: 0, failure };
+    return { failure };
   }
 }
 
@@ -192,7 +213,7 @@ export function failureLines({ seed, outcome, checker, because, run, replay }: S
 }
 
 export function seriesSummary(series: Series, plan: TestPlan, canvas: Canvas): string {
-  const { valid, counts, virtualMs, wallMs, testCount, interrupted } = series;
+  const { valid, counts, virtualMs, wallMs, testCount, interrupted, tested, servers } = series;
   const done = Object.values(counts).reduce((sum, n) => sum + n, 0);
   const why = interrupted ? 'interrupted' : 'stopped';
   const of = done < testCount ? `, ${why} after ${number(done)} of ${number(testCount)}` : '';
@@ -202,7 +223,12 @@ export function seriesSummary(series: Series, plan: TestPlan, canvas: Canvas): s
   return [
     paragraph(`${verdictWord(valid, canvas.style)}  ${count(done, 'runs')}: ${parts.join(', ')}${of}`, canvas.width),
     paragraph(planText(plan, `seeds ${plan.seed} to ${plan.seed + testCount - 1}`), canvas.width),
+    ...warningLines(valid, tested, canvas).map((text) => `\n${text}`),
     '',
+    ...rowLines(
+      [...(tested === undefined ? [] : testedRows(tested, canvas.style.yellow)), ...serverRows(servers)],
+      canvas,
+    ),
     labelled(
       'Speed',
       `${duration(virtualMs)} of the runs' time in ${duration(wallMs)}: ${speed(virtualMs, wallMs)} real time`,

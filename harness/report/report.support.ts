@@ -79,6 +79,8 @@ export const checkers: { readonly [name: string]: Verdict } = {
   stats: { valid: true },
 };
 
+const noFaults = { effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
+
 export const result: TestResult = {
   version: 1,
   valid: false,
@@ -96,6 +98,23 @@ export const result: TestResult = {
   nemesis: {
     'partition:majorities-ring': { decisions: 1_234_567, bites: 98_765_432, noun: 'messages dropped' },
     'disk:slow-sync': { decisions: 1, bites: 0, noun: 'syncs slowed' },
+  },
+  tested: {
+    faults: {
+      'partition:majorities-ring': { ...noFaults, times: 1_234_567, effects: { 'messages dropped': 98_765_432 } },
+      'disk:slow-sync': { ...noFaults, times: 1 },
+    },
+    leaderChanges: 1,
+    served: {
+      loadMs: 800_000,
+      outages: 3,
+      outageMs: 200_001,
+      longestGapMs: 123_456.789,
+      invoked: 4_322,
+      succeeded: 4_300,
+    },
+    notTried: ['pause', 'kill'],
+    notReached: ['clock faults do not reach timers of the kernel'],
   },
   counts: { messagesSent: 123_456_789, highestTerm: 9, leadersDeposed: 0, kills: 1, syncsFailed: 0, events: 5 },
   operations: 12_345_679,

@@ -23,15 +23,20 @@ import {
   verdictWord,
 } from './layout.ts';
 import { reproductionLines, sizeText } from './reproduction.ts';
+import { rowLines, serverRows, testedRows, warningLines } from './tested.ts';
 import { problems } from './witness.ts';
-import { count, counter, duration, milliseconds, number, speed, trimmed } from './wording.ts';
+import { count, counter, duration, milliseconds, number, speed } from './wording.ts';
 
 export const summary = (result: TestResult, canvas: Canvas, options: DetailOptions = {}): string =>
   `${verdictText(result, canvas)}\n\n${detailsText(result, canvas, options)}`;
 
 /** The first part of a summary: the verdict and its reasons. */
 export const verdictText = (result: TestResult, canvas: Canvas): string =>
-  [headline(result, canvas), ...problems(result.checkers, canvas)].join('\n\n');
+  [
+    headline(result, canvas),
+    ...problems(result.checkers, canvas),
+    ...warningLines(result.valid, result.tested, canvas),
+  ].join('\n\n');
 
 interface DetailOptions {
   readonly hasReport?: boolean;
@@ -49,13 +54,11 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     zoneTable(availability, canvas),
     lines(
       levelLine(consistency, canvas),
-      loadLine(result, canvas),
-      availabilityLine(availability, canvas),
+      ...rowLines(result.tested === undefined ? [] : testedRows(result.tested, canvas.style.yellow), canvas),
       sidesLine(availability, canvas),
       closingLine(result.checkers.exceptions, canvas),
-      nemesisLines(result, canvas),
       clusterLine(result, canvas),
-      serversLine(result, canvas),
+      ...rowLines(serverRows(result.madeWith?.servers), canvas),
     ),
     reproductionLines(result, canvas),
     lines(
@@ -71,12 +74,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
       labelledCommand('Replay', result.replay, canvas),
     ),
   ];
-  return blocks.filter((block) => block !== undefined).join('\n\n');
-}
-
-function serversLine({ madeWith }: TestResult, canvas: Canvas): string | undefined {
-  const servers = Object.entries(madeWith?.servers ?? {}).map(([name, version]) => `${name} ${version}`);
-  return servers.length === 0 ? undefined : labelled('Servers', servers.join(', '), canvas);
+  return blocks.filter((block) => block !== undefined && block !== '').join('\n\n');
 }
 
 /** A planted bug shows only in some runs. */
@@ -150,8 +148,6 @@ const shrinkLine = (run: string): string => `npx harness shrink ${isInDefaultSto
 /** The run that has just ended is the latest one of its store. Other stores have to be named. */
 const isInDefaultStore = (run: string): boolean => dirname(dirname(relative(process.cwd(), run))) === DEFAULT_STORE;
 
-const MAX_GAPS = 4;
-
 function operationTable({ ops, operations }: TestResult, canvas: Canvas): string {
   if (operations === 0) return labelled('Operations', 'none', canvas);
   const rows = byName(ops).map(([f, { invoke, ok, fail, info }]) => [f, ...[invoke, ok, fail, info].map(number)]);
@@ -175,24 +171,6 @@ function zoneTable(availability: Verdict | undefined, canvas: Canvas): string | 
   return rows.length === 0 ? undefined : numbers(['Zone p50 (ms)', ...names], rows, canvas);
 }
 
-function availabilityLine(availability: Verdict | undefined, canvas: Canvas): string | undefined {
-  const evidence = availability?.evidence;
-  if (typeof evidence?.longestGapMs !== 'number') return undefined;
-  const long = typeof evidence.gapsOverOneSecond === 'number' ? evidence.gapsOverOneSecond : 0;
-  const longest = `longest time without a successful operation: ${duration(evidence.longestGapMs)}`;
-  if (long === 0) return labelled('Availability', longest, canvas);
-  const gaps = Array.isArray(evidence.gaps) ? evidence.gaps.map(objectOf) : [];
-  const shown = gaps
-    .slice(0, MAX_GAPS)
-    .flatMap(({ fromMs, lengthMs }) =>
-      typeof fromMs === 'number' && typeof lengthMs === 'number'
-        ? [`${duration(lengthMs)} at ${trimmed(fromMs / 1000)} s`]
-        : [],
-    );
-  const more = long > shown.length ? ', ...' : '';
-  return labelled('Availability', `${longest}; ${count(long, 'gaps')} over 1 s: ${shown.join(', ')}${more}`, canvas);
-}
-
 /** How partitions with clients served both kinds of sides. */
 function sidesLine(availability: Verdict | undefined, canvas: Canvas): string | undefined {
   const texts = [
@@ -204,16 +182,6 @@ function sidesLine(availability: Verdict | undefined, canvas: Canvas): string | 
     return [`clients with the ${kind}: ${succeeded === 0 ? `${gap}, and none at all` : gap}`];
   });
   return texts.length === 0 ? undefined : labelled('Partitions', texts.join('; '), canvas);
-}
-
-/** Below this share of successful operations a valid verdict says little, so the summary has a warning. */
-const LOW_SUCCESS_SHARE = 0.1;
-
-function loadLine({ checkers }: Pick<TestResult, 'checkers'>, canvas: Canvas): string | undefined {
-  const { ok, invoke } = objectOf(checkers.stats?.evidence?.all);
-  if (typeof ok !== 'number' || typeof invoke !== 'number' || ok >= invoke * LOW_SUCCESS_SHARE) return undefined;
-  const text = `low: only ${number(ok)} of ${count(invoke, 'operations')} succeeded before the last fault was healed, so the verdict says little`;
-  return labelled('Load', text, canvas);
 }
 
 /** An error while a client was closed. Its operations had been recorded by then, so the verdict is not affected. */
@@ -259,19 +227,6 @@ const millisecondsOf = (value: Json | undefined): string => (typeof value === 'n
 function objectOf(value: Json | undefined): { readonly [name: string]: Json | undefined } {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return {};
   return value as { readonly [name: string]: Json | undefined };
-}
-
-/** What each nemesis did. A nemesis without any effect on the cluster is highlighted, because it tested nothing. */
-function nemesisLines({ nemesis }: TestResult, canvas: Canvas): string {
-  const entries = Object.entries(nemesis);
-  if (entries.length === 0) return labelled('Nemesis', 'none', canvas);
-  const lines = entries.map(([name, { decisions, bites, noun, effects = {} }], index) => {
-    const effect = bites > 0 ? count(bites, noun) : canvas.style.yellow(`no effect (0 ${noun})`);
-    const more = Object.entries(effects).map(([unit, amount]) => `, ${count(amount, unit)}`);
-    const text = `${name}: ${count(decisions, 'decisions')}, ${effect}${more.join('')}`;
-    return labelled(index === 0 ? 'Nemesis' : '', text, canvas);
-  });
-  return lines.join('\n');
 }
 
 /**

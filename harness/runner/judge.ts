@@ -109,6 +109,7 @@ function availabilityOf(test: Test): AnyChecker {
   const zones = zonesOf(test.plan, nodes);
   return availabilityWith({
     seconds: test.plan.timeLimitSeconds,
+    rate: test.plan.rate,
     contacts: { nodes, contactOf: (process) => contactOf(test, process) },
     zoneOf: zones && ((process) => zoneOf(zones, homeOf(test, process))?.name ?? 'none'),
   });

@@ -6,6 +6,7 @@ import type { Situations } from '../coverage.ts';
 import type { TestPlan } from '../plan.ts';
 import type { Mismatch } from '../reproduction/reproduction.ts';
 import type { DeploymentStep } from './run-options.ts';
+import type { Tested } from './tested.ts';
 
 /** Number of events of each type, for one function such as `read`. */
 export interface OpCounts {
@@ -41,6 +42,8 @@ export interface TestResult {
    */
   readonly ops: { readonly [f: string]: OpCounts };
   readonly nemesis: { readonly [name: string]: NemesisCounts };
+  /** How hard the system was tested. Results of version 0.2.0 and earlier do not have it. */
+  readonly tested?: Tested;
   /** Counts of the environment and of the target's monitor, such as messages sent and elections won. */
   readonly counts: { readonly [name: string]: number };
   /** Situations that the run reached. Only the simulation reports them. */

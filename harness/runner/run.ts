@@ -17,6 +17,7 @@ import { delegateRun } from './namespaced-run.ts';
 import type { TestResult } from './result.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
+import { testedBy } from './tested.ts';
 
 const warnByNode = (text: string): void => process.emitWarning(text);
 
@@ -72,6 +73,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       checkers: judged.checkers,
       ops: judged.ops,
       nemesis: judged.nemesis,
+      tested: testedBy(test, history, judged.checkers, {}),
       counts: report.counts,
       ...coverage,
       operations: judged.operations,

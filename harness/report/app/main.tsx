@@ -10,7 +10,7 @@ import { Explorer } from './explorer.tsx';
 import { type Page, PageProvider, readPage, usePage } from './page.ts';
 import { SchemeButton, TipBox, VerdictWord } from './parts.tsx';
 import { StoryPanel } from './story-panel.tsx';
-import { PlanPanel, VerdictsPanel } from './verdicts-panel.tsx';
+import { PlanPanel, TestedPanel, VerdictsPanel } from './verdicts-panel.tsx';
 
 /** Begins with the cause of the failure if it is known, unless the address names a part of the whole report. */
 function ReportPage() {
@@ -52,6 +52,7 @@ function WholeRun({ onCause }: WholeRunProps) {
           </ul>
         )}
         <StoryPanel story={report.story} />
+        <TestedPanel tested={report.tested} />
         <Explorer />
         <section aria-labelledby="charts">
           <h2 id="charts">Charts of the whole run</h2>
@@ -93,6 +94,7 @@ function Header({ onCause }: WholeRunProps) {
         )}
         <SchemeButton scheme={scheme} />
       </div>
+      {run.report.warning !== undefined && <p class="prose">{run.report.warning}</p>}
       <p class="muted">{summary}</p>
       <p class="muted">{run.report.run}</p>
       <nav aria-label="Parts of this report">

@@ -1,4 +1,4 @@
-/** The verdict of each checker with its reason and its evidence, and the plan of the run. */
+/** The verdict of each checker with its reason and its evidence, how hard the system was tested, and the plan of the run. */
 import { type Json, stringifyJson } from '../../core/json.ts';
 import type { Report } from '../html/data.ts';
 import { Command, VerdictWord } from './parts.tsx';
@@ -22,6 +22,16 @@ export function VerdictsPanel({ verdicts }: Pick<Report, 'verdicts'>) {
           </li>
         ))}
       </ul>
+    </section>
+  );
+}
+
+export function TestedPanel({ tested }: Pick<Report, 'tested'>) {
+  if (tested.length === 0) return null;
+  return (
+    <section aria-labelledby="tested">
+      <h2 id="tested">What was tested</h2>
+      <Fields value={Object.fromEntries(tested)} />
     </section>
   );
 }

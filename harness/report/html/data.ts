@@ -14,6 +14,10 @@ export interface Report {
   readonly run: string;
   /** The plan in one line: `raft, workload register, environment sim, seed 3, ...` */
   readonly summary: string;
+  /** How hard the system was tested, and the versions of its servers. Older results have none of this. */
+  readonly tested: readonly (readonly [label: string, text: string])[];
+  /** Why a verdict without a violation says little. */
+  readonly warning: string | undefined;
   readonly plan: { readonly [name: string]: Json | undefined };
   /** The command line that runs it again; undefined if results.json does not have it. */
   readonly replay: string | undefined;

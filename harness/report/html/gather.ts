@@ -21,6 +21,7 @@ import { workloads } from '../../workloads/index.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 import { count } from '../wording.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
+import { reportedTested } from './tested.ts';
 
 interface GatheredRun {
   readonly report: Report;
@@ -61,6 +62,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
     report: {
       run: `${run.test}/${run.name}`,
       summary: planSentence(run.plan),
+      ...reportedTested(run),
       plan: run.plan,
       replay: textOf(objectOf(run.results).replay),
       story,

@@ -1,0 +1,43 @@
+/** Reads how hard a stored run tested its system. The results may be older than this field, or edited. */
+import type { OpenedRun } from '../../../histories/index.ts';
+import type { Json } from '../../core/json.ts';
+import { isMadeWith } from '../../core/versions.ts';
+import { numberOf, objectOf, storedVerdict } from '../../inspect/stored-verdicts.ts';
+import type { Tested } from '../../runner/tested.ts';
+import { serverRows, testedRows, weakTestWarning } from '../tested.ts';
+import type { Report } from './data.ts';
+
+export function reportedTested({
+  plan,
+  results,
+}: Pick<OpenedRun, 'plan' | 'results'>): Pick<Report, 'tested' | 'warning'> {
+  const stored = objectOf(results).tested;
+  const tested = isTested(stored) ? stored : undefined;
+  const servers = isMadeWith(plan.madeWith) ? serverRows(plan.madeWith.servers) : [];
+  return {
+    tested: [...(tested === undefined ? [] : testedRows(tested)), ...servers],
+    warning: storedVerdict(results) === false ? undefined : tested && weakTestWarning(tested),
+  };
+}
+
+function isTested(value: Json | undefined): value is Json & Tested {
+  const { faults, leaderChanges = 0, served, notTried, notReached } = objectOf(value);
+  const areFaults = (one: Json | undefined): boolean =>
+    hasNumbers(one, ['times', 'powerFailures', 'powerFailuresWithLoss', 'writesLost']) &&
+    isByName(objectOf(one).effects, isNumber);
+  return (
+    isByName(faults, areFaults) &&
+    isNumber(leaderChanges) &&
+    (served === undefined ||
+      hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&
+    [notTried, notReached].every((texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'))
+  );
+}
+
+const isNumber = (value: Json | undefined): boolean => numberOf(value) !== undefined;
+
+const hasNumbers = (value: Json | undefined, names: readonly string[]): boolean =>
+  names.every((name) => isNumber(objectOf(value)[name]));
+
+const isByName = (value: Json | undefined, isValid: (field: Json | undefined) => boolean): boolean =>
+  objectOf(value) === value && Object.values(objectOf(value)).every(isValid);

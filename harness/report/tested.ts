@@ -1,0 +1,80 @@
+/** Says in three lines how hard a run or a series tested its system, and warns if that was too little. */
+import type { Validity } from '../../checkers/checker.ts';
+import type { MadeWith } from '../core/versions.ts';
+import { hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
+import { type Canvas, labelled, paragraph } from './layout.ts';
+import { count, duration, number } from './wording.ts';
+
+export type Row = readonly [label: string, text: string];
+
+export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[] =>
+  rows.map(([label, text]) => labelled(label, text, canvas));
+
+/** `mark` highlights what tested nothing. */
+export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
+  const { faults, leaderChanges, served, notTried, notReached } = tested;
+  const did = Object.entries(faults).map(([name, one]) => faultText(name, one, mark));
+  const leaders =
+    leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
+  const missed = [...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
+  const rows: readonly Row[] = [
+    ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
+    ['Served', served === undefined ? '' : servedText(served)],
+    ['Not tried', missed.join('; ')],
+  ];
+  return rows.filter(([, text]) => text !== '');
+}
+
+function faultText(name: string, faults: InjectedFaults, mark: (text: string) => string): string {
+  const { times, effects, powerFailures } = faults;
+  const what = `${name} ${times === 1 ? 'once' : `${number(times)} times`}`;
+  if (!hasEffect(faults)) return `${what} (${mark('no effect')})`;
+  const power = powerFailures === 0 ? [] : [powerText(faults, mark)];
+  return `${what} (${[...power, ...Object.entries(effects).map(([unit, n]) => count(n, unit))].join(', ')})`;
+}
+
+function powerText(faults: InjectedFaults, mark: (text: string) => string): string {
+  const { powerFailures, powerFailuresWithLoss, writesLost } = faults;
+  const failures = count(powerFailures, 'power failures');
+  if (powerFailuresWithLoss === 0) return `${failures}, ${mark('no write lost')}`;
+  const some = powerFailuresWithLoss < powerFailures ? ` in ${number(powerFailuresWithLoss)} of them` : '';
+  return `${failures}, ${count(writesLost, 'writes lost')}${some}`;
+}
+
+function servedText({ loadMs, outages, outageMs, longestGapMs, invoked, succeeded }: Served): string {
+  if (invoked === 0) return 'no operation was tried';
+  // Rounded down, so that 100% means no outage.
+  const percent = succeeded === 0 ? 0 : outages === 0 ? 100 : Math.floor((100 * (loadMs - outageMs)) / loadMs);
+  const longest = duration(longestGapMs);
+  const gaps =
+    outages === 0
+      ? `longest gap ${longest}`
+      : `${count(outages, 'outages')}${outages === 1 ? ' of' : ', longest'} ${longest}`;
+  return `${percent}% of ${duration(loadMs)} (${gaps}); ${number(succeeded)} of ${count(invoked, 'operations')} ok`;
+}
+
+/** Why a verdict without a violation says little; undefined if the system served enough. */
+export function weakTestWarning({ warning, served, faults }: Tested): string | undefined {
+  if (warning === undefined || served === undefined) return undefined;
+  const { loadMs, outageMs, invoked, succeeded } = served;
+  const what =
+    warning === 'mostly-outage'
+      ? `nothing succeeded for ${duration(outageMs)} of ${duration(loadMs)}`
+      : `only ${number(succeeded)} of ${count(invoked, 'operations')} succeeded`;
+  const advice = Object.values(faults).some(hasEffect)
+    ? ' Choose faults that leave a part of the system working, such as partition:n1, partition:n1-n2 or kill:one.'
+    : '';
+  return `Warning: ${what}, so this verdict says little.${advice}`;
+}
+
+/** The warning below a verdict. A violation needs none, because it is one however little was tested. */
+export function warningLines(valid: Validity, tested: Tested | undefined, { style, width }: Canvas): readonly string[] {
+  const warning = valid === false ? undefined : tested && weakTestWarning(tested);
+  return warning === undefined ? [] : [paragraph(style.yellow(warning), width)];
+}
+
+/** The versions of the tested servers. Empty if none is known. */
+export function serverRows(servers: MadeWith['servers'] = {}): readonly Row[] {
+  const texts = Object.entries(servers).map(([name, version]) => `${name} ${version}`);
+  return texts.length === 0 ? [] : [['Servers', texts.join(', ')]];
+}

@@ -1,0 +1,122 @@
+/** The figures that say how hard a run tested its system, compared with its history, and their text. */
+import { expect, test } from 'vitest';
+import { historyFrom } from '../../checkers/operations.case.ts';
+import { openRun } from '../../histories/store.ts';
+import type { Json } from '../core/json.ts';
+import { reportedTested } from '../report/html/tested.ts';
+import { canvas } from '../report/report.support.ts';
+import { summary } from '../report/summary.ts';
+import { testedRows } from '../report/tested.ts';
+import { resolve } from '../test.ts';
+import { runTest } from './run.ts';
+import { planWith, withStore } from './runner.support.ts';
+import { addTested, testedBy } from './tested.ts';
+
+type Outcome = readonly [f: string, bites: number, detail?: Json];
+
+function testedWith(nemesis: string, outcomes: readonly Outcome[]) {
+  const events = outcomes.map(
+    ([f, bites, detail], ms) => [ms, 'nemesis', 'info', f, { nemesis, bites, detail }] as const,
+  );
+  return testedBy(resolve(planWith({ nemesis })), historyFrom(events), {}, {});
+}
+
+const powerFailure = (writesLost: number): Outcome => ['start-disk', 3, { writesLost }];
+const slowDisk: readonly Outcome[] = [
+  ['start-disk', 0],
+  ['stop-disk', 5],
+];
+
+test.each<readonly [string, readonly Outcome[], string, string]>([
+  [
+    'disk',
+    [powerFailure(0), ['stop-disk', 0], powerFailure(0)],
+    'disk 2 times (2 power failures, no write lost)',
+    'partition, pause, kill, clock, packet',
+  ],
+  [
+    'disk',
+    [powerFailure(0), powerFailure(4), ...slowDisk],
+    'disk 3 times (2 power failures, 4 writes lost in 1 of them, 5 syncs disturbed)',
+    'partition, pause, kill, clock, packet',
+  ],
+  ['disk', slowDisk, 'disk once (5 syncs disturbed)', 'partition, pause, kill, clock, packet, disk:lose-unsynced'],
+  [
+    'partition',
+    [
+      ['start-partition', 0],
+      ['heal-partition', 0],
+    ],
+    'partition once (no effect)',
+    'partition, pause, kill, clock, packet, disk',
+  ],
+  [
+    'compound',
+    [
+      ['start-compound', 0],
+      ['change-compound', 2],
+      ['stop-compound', 1],
+    ],
+    'compound once (3 events held back, and messages dropped)',
+    'kill, clock, packet, disk',
+  ],
+  [
+    'clock:clients',
+    [['start-clock', 2]],
+    'clock:clients once (2 clocks disturbed)',
+    'partition, pause, kill, clock, packet, disk',
+  ],
+])('%s with %j', (nemesis, outcomes, faults, notTried) => {
+  expect(testedRows(testedWith(nemesis, outcomes))).toEqual([
+    ['Faults', faults],
+    ['Not tried', `nemesis ${notTried}, operator`],
+  ]);
+});
+
+test('a series has not tried only what none of its runs has tried', () => {
+  const [never, slow, failed] = [
+    testedWith('disk', []),
+    testedWith('disk', slowDisk),
+    testedWith('disk', [powerFailure(2)]),
+  ];
+  expect(addTested(never, slow).notTried.filter((name) => name.startsWith('disk'))).toEqual(['disk:lose-unsynced']);
+  const all = [never, slow, failed, failed].reduce(addTested);
+  expect(all.notTried).toEqual(['partition', 'pause', 'kill', 'clock', 'packet', 'operator']);
+  expect(all.faults.disk).toMatchObject({ times: 3, powerFailures: 2, writesLost: 4 });
+});
+
+test('a run that was mostly an outage has a warning, and figures that agree with its history', () =>
+  withStore(async (store) => {
+    const plan = planWith({
+      nodes: 3,
+      nemesis: 'partition:n1-n2+n1-n3+n2-n3@8',
+      timeLimitSeconds: 12,
+      rate: 40,
+      seed: 1,
+    });
+    const result = await runTest(plan, { store });
+    const run = openRun(result.run ?? '');
+    const ofClients = run.history().history.filter(({ process }) => process !== 'nemesis');
+    const startNs = ofClients[0]?.time ?? 0;
+    const successes = ofClients
+      .filter(({ type, time }) => type === 'ok' && time <= startNs + 12e9)
+      .map(({ time }) => time);
+    const ends = [...successes, startNs + 12e9];
+    const outages = ends.map((time, i) => (time - (ends[i - 1] ?? startNs)) / 1e6).filter((ms) => ms > 1_000);
+    const outageMs = outages.reduce((sum, ms) => sum + ms, 0);
+    expect(result).toMatchObject({ valid: true, tested: { warning: 'mostly-outage' } });
+    expect(result.tested?.served).toMatchObject({ outages: outages.length, outageMs: expect.closeTo(outageMs, 2) });
+    const warning = /Warning: nothing succeeded for [\d.]+ s of 12 s, so this verdict says little/;
+    expect(summary(result, canvas(200))).toMatch(warning);
+    expect(reportedTested(run)).toEqual({
+      tested: result.tested && testedRows(result.tested),
+      warning: expect.stringMatching(warning),
+    });
+  }));
+
+test.each<Json>([{}, { tested: null }, { tested: { faults: { kill: 1 }, notTried: [], notReached: [] } }])(
+  'the report of the results %j has no figures',
+  (results) => {
+    expect(reportedTested({ plan: {}, results })).toEqual({ tested: [], warning: undefined });
+  },
+);

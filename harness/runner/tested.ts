@@ -1,0 +1,179 @@
+/**
+ * How hard a run tested its system: which faults took effect, how long the system served, and what was not tried. It
+ * derives these figures from the history and adds them up for a series. It changes no verdict.
+ */
+import { bitesOf, nemesisValue } from '../../checkers/nemesis.ts';
+import type { Op } from '../../histories/op.ts';
+import type { Json } from '../core/json.ts';
+import { nemesesOf } from '../names.ts';
+import type { Test } from '../test.ts';
+import type { Verdicts } from './result.ts';
+
+export interface Tested {
+  /** By the full name of the nemesis. */
+  readonly faults: { readonly [nemesis: string]: InjectedFaults };
+  /** How often another node became the leader, from the first fault on. Left out if no node reported that it leads. */
+  readonly leaderChanges?: number;
+  /** Left out if it was not measured, as in a reproduction. */
+  readonly served?: Served;
+  /** Kinds of faults that the run did not have, as `--nemesis` names them. */
+  readonly notTried: readonly string[];
+  /** What the environment could not test, in short clauses. */
+  readonly notReached: readonly string[];
+  /** Set if the system served so little that a verdict without a violation says little. */
+  readonly warning?: 'mostly-outage' | 'few-successes';
+}
+
+export interface InjectedFaults {
+  /** Faults that began. Their changes and ends do not count. */
+  readonly times: number;
+  /** What they did apart from power failures, by the unit in the plural: `{ 'messages dropped': 12 }`. */
+  readonly effects: { readonly [unit: string]: number };
+  /** A power failure of several nodes at once counts as one. */
+  readonly powerFailures: number;
+  readonly powerFailuresWithLoss: number;
+  readonly writesLost: number;
+}
+
+/** The time in which clients began operations, before the faults were healed. */
+export interface Served {
+  readonly loadMs: number;
+  /** Times of more than 1 s without a successful operation; of more than 20 operations at a rate below 20. */
+  readonly outages: number;
+  readonly outageMs: number;
+  readonly longestGapMs: number;
+  readonly invoked: number;
+  readonly succeeded: number;
+}
+
+/** What only the running cluster knows. */
+interface Observed {
+  readonly leaderChanges?: number | undefined;
+  readonly notReached?: readonly string[] | undefined;
+}
+
+export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
+  const { leaderChanges, notReached = [] } = observed;
+  const faults = faultsIn(history, new Map(test.nemeses.map(({ name, bites }) => [name, bites])));
+  const served = servedIn(verdicts);
+  return {
+    faults,
+    ...(leaderChanges !== undefined && { leaderChanges }),
+    ...(served && { served }),
+    notTried: notTried(test, faults),
+    notReached,
+    ...warningOf(served),
+  };
+}
+
+const LOW_SUCCESS_SHARE = 0.1;
+
+function warningOf(served: Served | undefined): Pick<Tested, 'warning'> {
+  if (served === undefined) return {};
+  if (served.outageMs > served.loadMs / 2) return { warning: 'mostly-outage' };
+  return served.succeeded < served.invoked * LOW_SUCCESS_SHARE ? { warning: 'few-successes' } : {};
+}
+
+const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
+
+/** `units` has the unit of `bites` for each nemesis of the plan. A reproduction may have others. */
+function faultsIn(history: readonly Op[], units: ReadonlyMap<string, string>): Tested['faults'] {
+  const faults = new Map([...units.keys()].map((name) => [name, NO_FAULTS]));
+  for (const op of history) {
+    if (op.process !== 'nemesis') continue;
+    const [outcome] = bitesOf([op]);
+    if (outcome === undefined) continue;
+    const { nemesis, bites, effects } = outcome;
+    const { writesLost, bytesLost } = numbersIn(nemesisValue(op)?.detail);
+    const isPowerFailure = bites > 0 && (writesLost ?? bytesLost) !== undefined;
+    const unit = unitOf(units.get(nemesis));
+    const one: InjectedFaults = {
+      times: /^(?:change|stop|heal)-/.test(op.f) ? 0 : 1,
+      effects: isPowerFailure || bites === 0 ? effects : { [unit]: bites, ...effects },
+      powerFailures: Number(isPowerFailure),
+      powerFailuresWithLoss: Number((writesLost ?? 0) > 0 || (bytesLost ?? 0) > 0),
+      writesLost: writesLost ?? 0,
+    };
+    faults.set(nemesis, addFaults(faults.get(nemesis) ?? NO_FAULTS, one));
+  }
+  return Object.fromEntries(faults);
+}
+
+/** Power failures are counted by themselves, so they leave the unit of the nemesis `disk`. */
+const unitOf = (bites = 'effects'): string =>
+  bites === 'power failures and disturbed syncs' ? 'syncs disturbed' : bites;
+
+function servedIn({ availability, stats }: Verdicts): Served | undefined {
+  const { loadMs, outages = 0, outageMs = 0, longestGapMs = 0 } = numbersIn(availability?.evidence);
+  const { invoke, ok = 0 } = numbersIn(stats?.evidence?.all);
+  if (loadMs === undefined || invoke === undefined) return undefined;
+  return { loadMs, outages, outageMs, longestGapMs, invoked: invoke, succeeded: ok };
+}
+
+function numbersIn(value: Json | undefined): { readonly [name: string]: number | undefined } {
+  const fields = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+  return Object.fromEntries(fields.filter((field): field is [string, number] => typeof field[1] === 'number'));
+}
+
+const POWER_FAILURE = 'disk:lose-unsynced';
+
+/** The families of `all` of which no fault hit a node. A disk that was only slow has not lost power. */
+function notTried({ target }: Test, faults: Tested['faults']): readonly string[] {
+  const tried = new Set(
+    Object.entries(faults)
+      .filter(([name, one]) => hasEffect(one) && !/^(?:clock|pause):(?:\w+-)?clients$/.test(name))
+      .flatMap(([name]) => (name === 'compound' ? ['partition', 'pause'] : name.split(':', 1))),
+  );
+  const hasLostPower = Object.values(faults).some(({ powerFailures }) => powerFailures > 0);
+  return Object.entries(nemesesOf(target)).flatMap(([name, { isCombination, mustBeNamed }]) => {
+    if (name === 'disk' && tried.has(name) && !hasLostPower) return [POWER_FAILURE];
+    return isCombination || mustBeNamed || tried.has(name) ? [] : [name];
+  });
+}
+
+export const hasEffect = ({ effects, powerFailures }: InjectedFaults): boolean =>
+  powerFailures > 0 || Object.values(effects).some((amount) => amount > 0);
+
+/** What two runs tested together. */
+export function addTested(a: Tested, b: Tested): Tested {
+  const served = a.served && b.served ? addServed(a.served, b.served) : (a.served ?? b.served);
+  const hasLeaders = (a.leaderChanges ?? b.leaderChanges) !== undefined;
+  const isMissedBy = ({ notTried: names }: Tested, name: string): boolean =>
+    names.includes(name) || (name === POWER_FAILURE && names.includes('disk'));
+  return {
+    faults: addByName(a.faults, b.faults, addFaults),
+    ...(hasLeaders && { leaderChanges: (a.leaderChanges ?? 0) + (b.leaderChanges ?? 0) }),
+    ...(served && { served }),
+    notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
+    notReached: [...new Set([...a.notReached, ...b.notReached])],
+    ...warningOf(served),
+  };
+}
+
+const addFaults = (a: InjectedFaults, b: InjectedFaults): InjectedFaults => ({
+  times: a.times + b.times,
+  effects: addByName(a.effects, b.effects, (one, other) => one + other),
+  powerFailures: a.powerFailures + b.powerFailures,
+  powerFailuresWithLoss: a.powerFailuresWithLoss + b.powerFailuresWithLoss,
+  writesLost: a.writesLost + b.writesLost,
+});
+
+const addServed = (a: Served, b: Served): Served => ({
+  loadMs: a.loadMs + b.loadMs,
+  outages: a.outages + b.outages,
+  outageMs: a.outageMs + b.outageMs,
+  longestGapMs: Math.max(a.longestGapMs, b.longestGapMs),
+  invoked: a.invoked + b.invoked,
+  succeeded: a.succeeded + b.succeeded,
+});
+
+type ByName<T> = { readonly [name: string]: T };
+
+function addByName<T>(a: ByName<T>, b: ByName<T>, add: (one: T, other: T) => T): ByName<T> {
+  const sums = new Map(Object.entries(a));
+  for (const [name, value] of Object.entries(b)) {
+    const sum = sums.get(name);
+    sums.set(name, sum === undefined ? value : add(sum, value));
+  }
+  return Object.fromEntries(sums);
+}
