@@ -19,7 +19,7 @@ import type { TestResult } from './runner/result.ts';
 import { runTest } from './runner/run.ts';
 
 /** The options of the command line, with the same defaults. */
-export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' | 'reproduction'>> {
+export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' | 'reproduction' | 'faultsVersion'>> {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */
   readonly seeds?: number;
   /** The first seed. Default: 1, so that a test does the same each time. */

@@ -32,6 +32,8 @@ import { chosenSettings, settingsOf } from './settings.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 import { linksBetweenZones, nodesInZones, zonesOf, zonesText } from './zones.ts';
 
+export const FAULTS_VERSION = 2;
+
 /** Identical plans give identical histories in the simulation. Names of fields contain their units. */
 export interface TestPlan {
   readonly version: number;
@@ -57,6 +59,11 @@ export interface TestPlan {
   /** A comma-separated list of nemeses, or `none`. */
   readonly nemesis: string;
   readonly nemesisIntervalSeconds: number;
+  /**
+   * For services. Left out in plans of 0.2.0 and earlier, which keep their meaning: in the simulation `kill` loses
+   * un-synced writes and nothing is written back, and plain `disk` draws only the shapes that programs have.
+   */
+  readonly faultsVersion?: typeof FAULTS_VERSION;
   /** The planted bug of the target, if any. */
   readonly bug: string | null;
   readonly nodes: number;
@@ -115,7 +122,10 @@ export type PlanOptions = Omit<
   | 'failoverSeconds'
   | 'zones'
   | 'rttMs'
+  | 'faultsVersion'
 > & {
+  /** 1 for a stored plan without this field. Default: the newest one. */
+  readonly faultsVersion?: number | undefined;
   /** As in the plan, or only the number of zones. */
   readonly zones?: string | undefined;
   readonly rttMs?: string | undefined;
@@ -185,6 +195,7 @@ export function planOf(options: PlanOptions): TestPlan {
     failoverSeconds,
     zones: _zones,
     rttMs,
+    faultsVersion = FAULTS_VERSION,
     ...rest
   } = options;
   const target = typeof requested === 'string' ? targetNamed(requested) : requested;
@@ -200,6 +211,7 @@ export function planOf(options: PlanOptions): TestPlan {
   checkWholeNumber('--key-count', options.keyCount, 1, 1_000_000);
   checkWholeNumber('--ops-per-key', options.opsPerKey, 1, 1_000_000);
   checkWholeNumber('--seed', options.seed, 0, Number.MAX_SAFE_INTEGER);
+  checkWholeNumber('faultsVersion', faultsVersion, 1, FAULTS_VERSION);
   if (bugs.length > 1) {
     throw new UserError(`--bug was given ${bugs.length} times (${bugs.join(', ')}): plant one bug at a time`);
   }
@@ -246,6 +258,11 @@ export function planOf(options: PlanOptions): TestPlan {
     if (options.nodes < (nemesis.fewestNodes ?? 1)) {
       throw new UserError(`nemesis ${nemesis.name} needs at least ${nemesis.fewestNodes} nodes, got ${options.nodes}`);
     }
+    if (nemesis.needsService && !isService(target)) {
+      throw new UserError(
+        `nemesis ${nemesis.name} needs a service with a file system, and ${target.name} is a program whose disk has no pages or directories: use disk:lose-unsynced or disk:torn-write`,
+      );
+    }
     if (nemesis.needsAttempts && !target.hasAttempts) throw unknownAttempts(nemesis.name, target);
     const missing = nemesis.needs.filter((kind) => !environment.offers.has(kind));
     if (missing.length === 0) continue;
@@ -278,6 +295,7 @@ export function planOf(options: PlanOptions): TestPlan {
     }),
     ...addressesOf(environment, options.nodes, addresses),
     nemesis,
+    ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
     concurrency: threadsOf(concurrency, options.nodes),
     bug,
     ...(Object.keys(limits).length === 0 ? {} : { limits }),

@@ -4,6 +4,7 @@
  * nemeses.
  */
 
+import { diskOfServices } from '../nemesis/disk.ts';
 import { parseNemeses } from '../nemesis/index.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { Target } from '../targets/target.ts';
@@ -27,11 +28,12 @@ export interface Test {
  */
 export function resolve(plan: TestPlan, object?: Target): Test {
   const target = object ?? targetIn(plan);
+  const ofServices = plan.faultsVersion === undefined ? {} : { disk: diskOfServices, ...target.nemeses };
   return {
     plan,
     target,
     workload: workloadOf(target, plan.workload),
-    nemeses: parseNemeses(plan.nemesis, nemesesOf(target)),
+    nemeses: parseNemeses(plan.nemesis, { ...nemesesOf(target), ...ofServices }),
     environment: environmentNamed(plan.env),
   };
 }

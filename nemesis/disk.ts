@@ -1,16 +1,14 @@
 /**
- * Injects power failures and disk faults. A power failure kills a node and removes its un-synced writes, or tears one
- * of them in the middle. Synced data survives, so any number of nodes may fail at the same time. Slow syncs, failing
- * syncs and full disks leave the node running. Plain `disk` does not make syncs fail or fill disks, because only
- * targets that handle these errors can survive them: request `disk:fail-sync` or `disk:full` explicitly.
- * `disk:lose-unsynced+all` shows what a replicated system keeps if no replica has another copy. `disk:corrupt`, which
- * damages synced data, is in corrupt.ts.
+ * Injects power failures and disk faults; docs/faults.md says what each one means. Synced data survives a power failure,
+ * so any number of nodes may fail at the same time. Plain `disk` does not make syncs fail or fill disks, because only
+ * targets that handle these errors can survive them. `disk:corrupt`, which damages synced data, is in corrupt.ts.
  */
 import type { Json } from '../harness/core/json.ts';
 import type { Random } from '../harness/core/random.ts';
+import type { NodeId } from '../targets/runtime.ts';
 import { corrupt, corruptions } from './corrupt.ts';
 import { inForce, isStop, nodesOf, numberOf, textOf } from './decision.ts';
-import type { Faults } from './faults.ts';
+import type { Faults, PowerFailure } from './faults.ts';
 import type { FaultOp, FaultOutcome, Nemesis, NemesisFamily } from './nemesis.ts';
 import { actOnAll, affectedNodes, drawNodeSpec, drawProbability, drawVictims, logUniform, sum } from './victims.ts';
 
@@ -27,22 +25,31 @@ const FAULTS = {
   'lose-unsynced': {
     summary: 'power failures that lose every un-synced write',
     draw: () => ({}),
-    begin: loseUnsynced,
+    begin: (faults, op) => cutPower(faults, nodesOf(op), 'lose'),
     end: restart,
   },
   'lose-unsynced+all': {
     summary: 'the same on all nodes at once, so that no replica keeps what was lost; not part of plain `disk`',
     draw: () => ({}),
-    begin: loseUnsynced,
+    begin: (faults, op) => cutPower(faults, nodesOf(op), 'lose'),
     end: restart,
   },
   'torn-write': {
     summary: 'power failures in the middle of a write: the disk keeps only its first bytes',
     draw: () => ({}),
-    async begin({ disk }, op) {
-      const lost = await actOnAll(nodesOf(op), (node) => disk.tearUnsynced(node));
-      return { bites: lost.length, detail: { bytesLost: sum(lost) } };
-    },
+    begin: (faults, op) => cutPower(faults, nodesOf(op), 'tear'),
+    end: restart,
+  },
+  reorder: {
+    summary: 'power failures after which any of the un-synced sectors are on the disk; for services',
+    draw: () => ({}),
+    begin: (faults, op) => cutPower(faults, nodesOf(op), 'reorder'),
+    end: restart,
+  },
+  'lose-names': {
+    summary: 'power failures that also lose names of files unless their directory was synced; for services',
+    draw: () => ({}),
+    begin: (faults, op) => cutPower(faults, nodesOf(op), 'lose-names'),
     end: restart,
   },
   'slow-sync': {
@@ -57,6 +64,15 @@ const FAULTS = {
     begin: (faults, op) => failSync(faults, op, numberOf(op, 'probability')),
     end: async (faults, op) => restartEnded(faults, op, await failSync(faults, op, 0)),
   },
+  'lost-fsync': {
+    summary: 'syncs fail and drop their writes, then the power fails; for services, not part of plain `disk`',
+    draw: (random) => ({ probability: drawProbability(random) }),
+    begin: async (faults, op) => ({ bites: sum(await loseFsync(faults, nodesOf(op), numberOf(op, 'probability'))) }),
+    async end(faults, op) {
+      const nodes = nodesOf(op);
+      return showDropped(faults, nodes, sum(await loseFsync(faults, nodes, 0)));
+    },
+  },
   full: {
     summary: 'the disk is full: syncs fail with ENOSPC; not part of plain `disk`',
     draw: () => ({}),
@@ -65,30 +81,36 @@ const FAULTS = {
   },
 } as const satisfies Record<string, DiskFault>;
 const KINDS = Object.keys(FAULTS) as readonly (keyof typeof FAULTS)[];
-/**
- * The faults of plain `disk` and of `all`. Do not add entries: that would change the history of every recorded seed.
- */
+/** The faults of plain `disk` and of `all` for programs. More entries would change the history of every seed. */
 const PLAIN_DISK_KINDS: typeof KINDS = ['lose-unsynced', 'torn-write', 'slow-sync'];
+export const SHAPES_OF_SERVICES: typeof KINDS = ['reorder', 'lose-names', 'lost-fsync'];
 
 const NEEDS = ['disk', 'process'] as const;
 
-export const disk: NemesisFamily<'disk' | 'file' | 'process'> = {
-  summary: 'cuts the power of nodes so that un-synced writes are lost or torn, and slows syncs',
-  needs: NEEDS,
-  shapes: { ...Object.fromEntries(KINDS.map((kind) => [kind, FAULTS[kind].summary])), ...corruptions },
-  of(shape) {
-    if (shape === undefined) return diskNemesis('disk', disk.summary, PLAIN_DISK_KINDS);
-    if (shape === 'corrupt' || shape === 'corrupt+all') return corrupt(shape);
-    const kind = KINDS.find((known) => known === shape);
-    return kind && diskNemesis(`disk:${kind}`, FAULTS[kind].summary, [kind]);
-  },
-};
+export const disk = diskFamily(PLAIN_DISK_KINDS);
+export const diskOfServices = diskFamily([...PLAIN_DISK_KINDS, 'reorder', 'lose-names']);
+
+function diskFamily(plainKinds: typeof KINDS): NemesisFamily<'disk' | 'file' | 'process'> {
+  const summary = 'cuts the power of nodes so that un-synced writes are lost or torn, and slows syncs';
+  return {
+    summary,
+    needs: NEEDS,
+    shapes: { ...Object.fromEntries(KINDS.map((kind) => [kind, FAULTS[kind].summary])), ...corruptions },
+    of(shape) {
+      if (shape === undefined) return diskNemesis('disk', summary, plainKinds);
+      if (shape === 'corrupt' || shape === 'corrupt+all') return corrupt(shape);
+      const kind = KINDS.find((known) => known === shape);
+      return kind && diskNemesis(`disk:${kind}`, FAULTS[kind].summary, [kind]);
+    },
+  };
+}
 
 function diskNemesis(name: string, summary: string, kinds: typeof KINDS): Nemesis<'disk' | 'process'> {
   return {
     name,
     summary,
     needs: NEEDS,
+    ...(kinds.some((kind) => SHAPES_OF_SERVICES.includes(kind)) && { needsService: true }),
     bites: 'power failures and disturbed syncs',
     next(view, previous, random) {
       const current = inForce(previous);
@@ -106,6 +128,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS): Nemesi
       return isStop(op) ? faultOf(op).end(faults, op) : faultOf(op).begin(faults, op);
     },
     async heal(faults, nodes) {
+      if (kinds.includes('lost-fsync')) return healLostFsync(faults, nodes);
       const slowed = await actOnAll(nodes, (node) => faults.disk.slowSync(node, 0));
       const failed = await actOnAll(nodes, (node) => faults.disk.failSync(node, 0));
       const refused = await actOnAll(nodes, (node) => faults.disk.full(node, false));
@@ -116,10 +139,39 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS): Nemesi
   };
 }
 
-async function loseUnsynced({ disk }: DiskNeeds, op: FaultOp): Promise<FaultOutcome> {
-  const lost = await actOnAll(nodesOf(op), (node) => disk.loseUnsynced(node));
+async function cutPower({ disk }: DiskNeeds, nodes: readonly NodeId[], kind: PowerFailure) {
+  const lost = await actOnAll(nodes, async (node) => {
+    if (disk.powerFailure !== undefined) return disk.powerFailure(node, kind);
+    if (kind === 'lose') return { writes: await disk.loseUnsynced(node), bytes: 0 };
+    if (kind === 'tear') return { writes: 0, bytes: await disk.tearUnsynced(node) };
+    throw new Error(`these disks have no power failures of the kind ${kind}`);
+  });
+  const writesLost = sum(lost.map(({ writes }) => writes));
+  const bytesLost = sum(lost.map(({ bytes }) => bytes));
   // Every node counts, even if it had no un-synced writes: its power failed.
-  return { bites: lost.length, detail: { writesLost: sum(lost) } };
+  return { bites: lost.length, detail: kind === 'tear' ? { writesLost, bytesLost } : { writesLost } };
+}
+
+function loseFsync({ disk }: DiskNeeds, nodes: readonly NodeId[], probability: number): Promise<number[]> {
+  return actOnAll(nodes, async (node) => {
+    if (disk.loseFsync === undefined) throw new Error('these disks cannot drop the writes of a failed sync');
+    return disk.loseFsync(node, probability);
+  });
+}
+
+/** Dropped writes stay readable, so only a power failure shows that they are gone. Only failed syncs count as bites. */
+async function showDropped(faults: DiskNeeds, nodes: readonly NodeId[], failedSyncs: number): Promise<FaultOutcome> {
+  const { writesLost } = (await cutPower(faults, nodes, 'lose')).detail;
+  const started = await affectedNodes(nodes, (node) => faults.process.start(node));
+  return { bites: failedSyncs, detail: { writesLost, started } };
+}
+
+async function healLostFsync(faults: DiskNeeds, nodes: readonly NodeId[]): Promise<FaultOutcome> {
+  const failed = await loseFsync(faults, nodes, 0);
+  const hit = nodes.filter((_, index) => failed[index] !== 0);
+  const { writesLost } = (await cutPower(faults, hit, 'lose')).detail;
+  const started = await affectedNodes(nodes, (node) => faults.process.start(node));
+  return { bites: sum(failed), detail: { ...(hit.length > 0 && { writesLost }), started } };
 }
 
 async function restart({ process }: DiskNeeds, op: FaultOp): Promise<FaultOutcome> {

@@ -98,6 +98,11 @@ export class FakeCluster implements Faults {
   };
 
   readonly disk: Faults['disk'] = {
+    powerFailure: async (node, kind) => {
+      this.calls.push(`powerFailure ${node} ${kind}`);
+      return this.#powerOff(node) ? { writes: 2, bytes: 100 } : { writes: 0, bytes: 0 };
+    },
+    loseFsync: async (node, probability) => this.#setSync(node, 'fail', probability),
     loseUnsynced: async (node) => {
       this.calls.push(`loseUnsynced ${node}`);
       return this.#powerOff(node) ? 2 : 0;

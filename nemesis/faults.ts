@@ -73,8 +73,8 @@ export interface NetworkFaults {
 
 export interface ProcessFaults {
   /**
-   * Sends SIGKILL. Un-synced writes may be lost if the environment simulates the disk. Resolves false if the node was
-   * already down.
+   * Sends SIGKILL. A service keeps all that it has written. A program has no operating system that could keep its
+   * un-synced writes, and may lose them. Resolves false if the node was already down.
    */
   kill(node: NodeId): Promise<boolean>;
   /** Resolves false if the node was already up. */
@@ -106,7 +106,27 @@ export interface ClockFaults {
   reset(node: NodeId): Promise<void>;
 }
 
+/**
+ * What a power failure leaves of the writes that were not synced. `lose`: nothing. `tear`: the first ones, and a part of
+ * the next. Only for services: `reorder` leaves any of their sectors, and `lose-names` is `lose` that also undoes the
+ * changes of each directory since its own last sync.
+ */
+export type PowerFailure = 'lose' | 'tear' | 'reorder' | 'lose-names';
+
+export interface LostWrites {
+  /** Number of writes that were lost completely or in part. */
+  readonly writes: number;
+  readonly bytes: number;
+}
+
 export interface DiskFaults {
+  /** Kills the node if it runs, and takes away un-synced writes. Every built-in environment with disks has it. */
+  powerFailure?(node: NodeId, kind: PowerFailure): Promise<LostWrites>;
+  /**
+   * For services: like `failSync`, but a failed sync drops its writes. They stay readable until the power fails, and
+   * later syncs succeed without storing them.
+   */
+  loseFsync?(node: NodeId, probability: number): Promise<number>;
   /** Power failure: kills the node and drops every un-synced write. Resolves with the number of lost writes. */
   loseUnsynced(node: NodeId): Promise<number>;
   /**

@@ -1,6 +1,7 @@
 /**
  * Kills processes (SIGKILL) and restarts them with the data on their disks. Any number of nodes may be killed at the
- * same time, even all of them: synced data survives, so a correct system loses availability for a while but no data.
+ * same time, even all of them: a service keeps all that it has written, and a program what it has synced. So a correct
+ * system loses availability for a while but no data.
  */
 import { inForce, isStop, nodesOf } from './decision.ts';
 import type { Nemesis, NemesisFamily } from './nemesis.ts';

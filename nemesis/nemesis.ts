@@ -40,6 +40,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly effects?: readonly (readonly LinkEffect[])[];
   /** It has to know which messages compete, so the target must define `attemptOf`. */
   readonly needsAttempts?: boolean;
+  /** It acts on a file system, which programs do not have. */
+  readonly needsService?: boolean;
   /** In a smaller cluster it would have no effect. */
   readonly fewestNodes?: number;
   /** It installs a version that only `--upgrade-to` names. */

@@ -3,6 +3,7 @@
  * references to defaults, so a stored journal fully describes its runs.
  */
 
+import { SHAPES_OF_SERVICES } from '../../nemesis/disk.ts';
 import { type NemesisFamilies, shapesOf } from '../../nemesis/index.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { Target, Variant } from '../../targets/target.ts';
@@ -67,7 +68,7 @@ export function drawableShapes(family: string, all: NemesisFamilies, hasZones = 
     .filter((name) => !/^clock:.*clients$/.test(name) && (hasZones || !needsZones(name)));
 }
 
-const NOT_DRAWN = ['none', 'fail-sync', 'corrupt', 'one-link', 'duel'];
+const NOT_DRAWN = ['none', 'fail-sync', 'corrupt', 'one-link', 'duel', ...SHAPES_OF_SERVICES];
 
 /** The variants of a target. A target without variants is drawn with its default settings. */
 export function variantsOf(target: Target): readonly Variant[] {

@@ -54,6 +54,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     ...(plan.addresses === undefined ? {} : { addresses: addressesIn(plan.addresses, file) }),
     nemesis: text('nemesis'),
     nemesisIntervalSeconds: number('nemesisIntervalSeconds'),
+    faultsVersion: plan.faultsVersion === undefined ? 1 : number('faultsVersion'),
     bug: plan.bug === null || plan.bug === undefined ? [] : [text('bug')],
     nodes: number('nodes'),
     concurrency: String(number('concurrency')),

@@ -114,7 +114,9 @@ const families: { readonly [family: string]: FaultWords } = {
       isCorruption(fault) ? corruptionText(objectOf(changed)) : diskText(textOf(fault), nodes, numberOf(delayMs)),
     ends({ fault, nodes }) {
       if (isCorruption(fault)) return who(nodes, 'is started again', 'are started again');
-      return /^(?:lose-unsynced(?:\+all)?|torn-write)$/.test(textOf(fault) ?? '')
+      if (fault === 'lost-fsync')
+        return who(nodes, 'loses power and the writes of failed syncs', 'lose power and the writes of failed syncs');
+      return /^(?:lose-unsynced(?:\+all)?|torn-write|reorder|lose-names)$/.test(textOf(fault) ?? '')
         ? who(nodes, 'has power again', 'have power again')
         : who(nodes, 'has a working disk again', 'have working disks again');
     },
@@ -220,6 +222,12 @@ function diskText(fault: string | undefined, nodes: Json | undefined, delayMs = 
       return who(nodes, 'loses power and its unsynced writes', 'lose power and their unsynced writes');
     case 'torn-write':
       return who(nodes, 'loses power during a write', 'lose power during a write');
+    case 'reorder':
+      return who(nodes, 'loses power and some unsynced sectors', 'lose power and some unsynced sectors');
+    case 'lose-names':
+      return who(nodes, 'loses power and its unsynced file names', 'lose power and their unsynced file names');
+    case 'lost-fsync':
+      return who(nodes, 'drops the writes of syncs that fail', 'drop the writes of syncs that fail');
     case 'slow-sync':
       return who(nodes, `needs ${duration(delayMs)} more per sync`, `need ${duration(delayMs)} more per sync`);
     case 'fail-sync':

@@ -320,6 +320,8 @@ function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
     pause: { pause: accept(true), resume: accept(0) },
     clock: { bump: accept(undefined), drift: accept(undefined), strobe: accept(undefined), reset: accept(undefined) },
     disk: {
+      powerFailure: (node) => accept({ writes: 0, bytes: 0 })(node),
+      loseFsync: accept(0),
       loseUnsynced: accept(0),
       tearUnsynced: accept(0),
       slowSync: accept(0),

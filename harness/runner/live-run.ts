@@ -91,6 +91,7 @@ export class LiveRun {
       random: randomOf(plan.seed).fork('cluster'),
       fabric,
       neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
+      killLosesWrites: plan.faultsVersion === undefined,
       addresses: plan.addresses,
       logFolder: logs.folder,
       image: plan.image,

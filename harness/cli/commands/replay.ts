@@ -2,8 +2,10 @@
  * `harness replay`: repeats a stored run with its plan and compares the two histories. In the simulation they are
  * identical byte for byte, unless the code has changed. Also runs a reproduction and reports whether it still fails.
  */
+
 import { openRun } from '../../../histories/index.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
+import { isService } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
 import { differenceIfReadable } from '../../inspect/difference.ts';
 import { DEFAULTS, type TestPlan, withFabric } from '../../plan.ts';
@@ -54,7 +56,10 @@ export const replay: Command = {
     // Warns only here: if the command was repeated in namespaces, the inner command has already printed the warning.
     if (remark !== undefined) session.warn(remark);
     const plan = withFabric(stored, prepared.fabric);
-    const again = plan.reproduction === undefined ? replayLineWithConfig(plan, values) : replayLineOf(original.path);
+    // Flags would give the faults of an older plan their present meaning.
+    const hasOldFaults = own !== undefined && isService(own) && plan.faultsVersion === undefined;
+    const needsFile = plan.reproduction !== undefined || hasOldFaults;
+    const again = needsFile ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
     const progress = new Progress(session);
     const result = await guardedRun({ plan, store, replay: again }, () =>
       runTest(plan, {

@@ -3,6 +3,7 @@
  * first start and restarted later, so it keeps its files. It implements the same `Child` and `ProcessControl`
  * interfaces as local processes.
  */
+
 import { constants } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -13,6 +14,7 @@ import type { ProcessControl } from '../real/reach.ts';
 import { type ContainerSpec, ContainerStdio, startContainer } from './containers.ts';
 import { engineErrorText } from './images.ts';
 import { MESSAGE_MARK } from './node/stdio.ts';
+import { stopNow } from './stop-now.ts';
 
 interface NodeContainerOptions {
   readonly docker: Docker;
@@ -141,6 +143,10 @@ class ContainerChild implements Child {
     }
   }
 
+  stopNow(): void {
+    if (this.#pid !== undefined && this.#container !== undefined) stopNow(this.#pid, this.#container.id);
+  }
+
   send(message: object): void {
     this.#stdio?.write(`${JSON.stringify(message)}\n`);
   }
@@ -218,6 +224,10 @@ export class ContainerProcesses implements ProcessControl {
     const stopped = await Promise.all(children.map((child) => child.signal('SIGSTOP')));
     const left = children.filter(({ isAlive }, i) => isAlive && stopped[i] === false).length;
     return left === 0 ? undefined : `${left} of its ${children.length} containers could not be paused`;
+  }
+
+  stopNow(): void {
+    for (const child of this.#alive) child.stopNow();
   }
 
   async resume(): Promise<void> {

@@ -2,7 +2,7 @@
  * Injects faults into real processes and their network. Nemeses decide what happens and when. Every function rejects if
  * the name is not a node.
  */
-import type { FaultKind, Faults, Link, Membership, NetworkFaults } from '../../../nemesis/faults.ts';
+import type { FaultKind, Faults, Link, Membership, NetworkFaults, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeProcesses } from '../local/processes.ts';
 import type { ClientEndpoint } from './client-endpoint.ts';
@@ -28,12 +28,23 @@ export function realFaults(
 ): Partial<Faults> {
   const { machines, clients } = targets;
   const machine = (id: NodeId): Machine => findMachine(machines, id);
-  const withoutLinks = <T>(id: NodeId, work: () => Promise<T>): Promise<T> =>
-    unavailableFaults.network === undefined ? withLinksCut(machine(id), targets, work) : work();
+  const stopFirst = stopsTogether();
+  const kill = async (id: NodeId): Promise<boolean> => {
+    await stopFirst(machine(id));
+    return machine(id).kill();
+  };
+  const powerFailure = async (id: NodeId, kind: PowerFailure) => {
+    const victim = machine(id);
+    // A program cuts its own power: it has to run for that, and never sees connections.
+    if (victim instanceof ProgramMachine) return victim.powerFailure(kind);
+    await stopFirst(victim);
+    const cutPower = () => victim.powerFailure(kind);
+    return unavailableFaults.network === undefined ? withLinksCut(victim, targets, cutPower) : cutPower();
+  };
   const all: Omit<Faults, 'access' | 'twins'> = {
     network: new RealNetwork(targets),
     process: {
-      kill: (id) => withoutLinks(id, () => machine(id).kill()),
+      kill,
       start: (id) => machine(id).start(),
     },
     pause: {
@@ -42,16 +53,17 @@ export function realFaults(
     },
     clock: clockFaults(machines, clients),
     disk: {
-      loseUnsynced: (id) => withoutLinks(id, () => machine(id).powerFailure('lose')),
-      tearUnsynced: (id) => withoutLinks(id, () => machine(id).powerFailure('tear')),
+      powerFailure,
+      loseUnsynced: async (id) => (await powerFailure(id, 'lose')).writes,
+      tearUnsynced: async (id) => (await powerFailure(id, 'tear')).bytes,
+      loseFsync: async (id, probability) => serviceOn(machine(id)).loseFsync(probability),
       slowSync: async (id, delayMs) => machine(id).slowSync(delayMs),
       failSync: async (id, probability) => machine(id).failSync(probability),
       full: async (id, isFull) => machine(id).full(isFull),
     },
     file: {
       async corrupt(id, damage, seed) {
-        const isKilled = await withoutLinks(id, () => machine(id).kill());
-        return isKilled ? machine(id).corrupt(damage, seed) : undefined;
+        return (await kill(id)) ? machine(id).corrupt(damage, seed) : undefined;
       },
       async ended() {
         const all = [...machines.values()];
@@ -65,24 +77,34 @@ export function realFaults(
 }
 
 /**
+ * Returns a function that stops a node, and waits until the other victims of the same fault have stopped, too. A node
+ * that ran on would see the others die, get no new requests, and have time to sync the old ones.
+ */
+function stopsTogether(): (machine: Machine) => Promise<void> {
+  const stopping = new Set<Promise<void>>();
+  return async (machine) => {
+    const stopped = machine.freeze();
+    stopping.add(stopped);
+    await stopped.finally(() => stopping.delete(stopped));
+    await Promise.allSettled(stopping);
+  };
+}
+
+/**
  * Kills a node like a power failure. The kernel closes the connections of a killed process, but a machine without power
- * sends nothing. So the links of the node are cut during the kill. Programs are not affected, because they never see
- * connections.
+ * sends nothing. So the links of the node are cut during the kill.
  */
 async function withLinksCut<T>(
   machine: Machine,
   { machines, fabric }: FaultTargets,
   kill: () => Promise<T>,
 ): Promise<T> {
-  if (machine instanceof ProgramMachine) return kill();
   const layer = `crash of ${machine.id}`;
   const others = [...machines.keys(), RUNNER].filter((id) => id !== machine.id);
   const links = others.flatMap((id) => [
     { from: machine.id, to: id, cut: true },
     { from: id, to: machine.id, cut: true },
   ]);
-  // A node that ran on while its links are being cut would get no new requests, and have time to sync the old ones.
-  await machine.freeze();
   await fabric.setLinks(layer, links);
   try {
     return await kill();
@@ -104,7 +126,7 @@ export function membershipOf(machines: ReadonlyMap<NodeId, Machine>): Membership
 
 function serviceOn(machine: Machine): ServiceMachine {
   if (machine instanceof ServiceMachine) return machine;
-  throw new Error(`${machine.id} runs a program, which has only one version`);
+  throw new Error(`${machine.id} runs a program, and this fault needs a service`);
 }
 
 /**

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { ClockError } from '../../../histories/states.ts';
-import type { ClockFaults, FileDamage } from '../../../nemesis/faults.ts';
+import type { ClockFaults, FileDamage, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import type { RunClock } from '../environment.ts';
@@ -22,8 +22,9 @@ export interface Crash {
 
 /** The disk of a machine, below the files of its processes. Numbers are counted as in `DiskFaults`. */
 export interface MachineDisk {
-  /** Drops or tears un-synced writes. No process may run. Returns the number of lost writes, or bytes for `tear`. */
-  crash(kind: 'lose' | 'tear'): Promise<number>;
+  /** Takes away un-synced writes. No process may run. */
+  crash(kind: PowerFailure): Promise<LostWrites>;
+  loseFsync(probability: number): Promise<number>;
   slowSync(delayMs: number): Promise<number>;
   failSync(probability: number): Promise<number>;
   full(isFull: boolean): Promise<number>;
@@ -93,8 +94,8 @@ export abstract class Machine {
   /** Makes the monotonic clock run fast or slow, if that is possible. */
   abstract drift(ppm: number): Promise<void>;
 
-  /** Kills the node, and drops or tears its un-synced writes. Returns the number of lost writes, or bytes for `tear`. */
-  abstract powerFailure(kind: 'lose' | 'tear'): Promise<number>;
+  /** Kills the node, and takes away un-synced writes. */
+  abstract powerFailure(kind: PowerFailure): Promise<LostWrites>;
   /** Returns the number of syncs slowed since the last call. */
   abstract slowSync(delayMs: number): Promise<number>;
   /** Returns the number of syncs that failed since the last call. */
@@ -113,7 +114,7 @@ export abstract class Machine {
 
   /** Resolves with false if the node is up already. */
   start(): Promise<boolean> {
-    return this.#enqueue(async () => {
+    return this.enqueue(async () => {
       if (this.isUp) return false;
       this.#isStarting = true;
       this.#hasEnded = false;
@@ -137,14 +138,16 @@ export abstract class Machine {
 
   /** Stops all processes just before a kill. It is no pause: nothing is counted, and the kill checks its own effect. */
   async freeze(): Promise<void> {
-    if (this.isUp && !this.#isPaused && !this.#isStarting) await this.processControl.pause();
+    if (!this.isUp || this.#isPaused || this.#isStarting) return;
+    this.processControl.stopNow?.();
+    await this.processControl.pause();
   }
 
   /** Damages a file of the node, which was killed. Resolves with a description of the change. */
   async corrupt(damage: FileDamage, seed: number): Promise<string | undefined> {
     const { damageFile } = this.#options;
     if (damageFile === undefined) throw new Error(`the files of ${this.id} cannot be damaged`);
-    const what = await this.#enqueue(async () => (this.isUp ? undefined : damageFile(damage, seed)));
+    const what = await this.enqueue(async () => (this.isUp ? undefined : damageFile(damage, seed)));
     this.#isDamaged ||= what !== undefined;
     return what;
   }
@@ -230,6 +233,13 @@ export abstract class Machine {
   /** Marks the end of all running processes as expected. */
   protected abstract markStopping(): void;
 
+  /** Lets paused processes run for their last command. The next `resume` still reports what has waited. */
+  protected async wake(): Promise<void> {
+    await this.#countHeldBack();
+    this.#isPaused = false;
+    await this.processControl.resume();
+  }
+
   protected get processControl(): ProcessControl {
     return this.#options.processControl;
   }
@@ -259,7 +269,8 @@ export abstract class Machine {
     if (this.#isPaused) this.#heldBack += await this.processControl.countUnread();
   }
 
-  #enqueue<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` after the starts that have begun, and before later ones. */
+  protected enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#last.then(work);
     this.#last = result.catch(() => undefined);
     return result;

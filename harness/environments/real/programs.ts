@@ -5,6 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { REBUILD, StartFailure, UserError } from '../../core/errors.ts';
 import type { Child, ChildSetup } from './child.ts';
@@ -157,11 +158,14 @@ export class ProgramMachine extends Machine {
     return this.isUp;
   }
 
-  /** Returns 0 if the node is paused, because it cannot answer. */
-  async powerFailure(kind: 'lose' | 'tear'): Promise<number> {
-    const lost = await this.#send({ do: 'power-failure', kind });
+  /** Only the process knows its un-synced writes. If it is paused, it is woken with the command already waiting. */
+  async powerFailure(kind: PowerFailure): Promise<LostWrites> {
+    if (kind !== 'lose' && kind !== 'tear') throw new Error(`the files of a program cannot ${kind}`);
+    const answer = this.#ask({ do: 'power-failure', kind });
+    if (this.isPaused) await this.wake();
+    const lost = await answer;
     await this.kill();
-    return lost ?? 0;
+    return lost ?? { writes: 0, bytes: 0 };
   }
 
   protected async launch(): Promise<void> {
@@ -217,13 +221,17 @@ export class ProgramMachine extends Machine {
     return since;
   }
 
-  /** Sends a command and resolves with the answer. Undefined if the node is down, paused or too slow. */
-  async #send(command: NodeCommand): Promise<number | undefined> {
+  /** Waits until the node has executed the command. A paused node does so when it is resumed. */
+  async #send(command: NodeCommand): Promise<void> {
+    const answer = this.#ask(command);
+    if (!this.isPaused) await answer;
+  }
+
+  /** Resolves with the answer. Undefined if the command has none, or if the node is down or too slow. */
+  async #ask(command: NodeCommand): Promise<LostWrites | undefined> {
     const incarnation = this.#incarnation;
     if (incarnation === undefined || !this.isUp) return undefined;
     const answer = incarnation.send(command);
-    // A paused node executes the command when it is resumed.
-    if (this.isPaused) return undefined;
     return Promise.race([
       answer,
       incarnation.child.ended.then(() => undefined),
@@ -239,7 +247,7 @@ class Incarnation {
   readonly connected: Promise<void>;
   state: NodeState | undefined;
   isStopping = false;
-  readonly #answers = new Map<number, (value: number) => void>();
+  readonly #answers = new Map<number, (lost: LostWrites | undefined) => void>();
   #commands = 0;
   #onUp = (): void => undefined;
   #onConnected = (): void => undefined;
@@ -254,9 +262,9 @@ class Incarnation {
     this.child = start((message) => this.#receive(message as FromNode));
   }
 
-  send(command: NodeCommand): Promise<number> {
+  send(command: NodeCommand): Promise<LostWrites | undefined> {
     const id = ++this.#commands;
-    const answer = new Promise<number>((resolve) => this.#answers.set(id, resolve));
+    const answer = new Promise<LostWrites | undefined>((resolve) => this.#answers.set(id, resolve));
     this.child.send({ id, command } satisfies ToNode);
     return answer;
   }
@@ -266,7 +274,7 @@ class Incarnation {
     if (message.type === 'up') this.#onUp();
     if (message.type === 'connected') this.#onConnected();
     if (message.type !== 'answer') return;
-    this.#answers.get(message.id)?.(message.value);
+    this.#answers.get(message.id)?.(message.lost);
     this.#answers.delete(message.id);
   }
 }

@@ -10,6 +10,8 @@ export interface ProcessControl {
   /** Stops all processes until they are resumed. */
   pause(): Promise<string | undefined>;
   resume(): Promise<void>;
+  /** Before a kill: stops what it can without waiting, if `pause` takes long. It cannot be undone. */
+  stopNow?(): void;
   /** Kills all processes. Afterwards nothing listens on the ports of the node. */
   kill(): Promise<string | undefined>;
   /** Kills all processes without waiting or verification, for when the runner exits. */

@@ -6,6 +6,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import {
   DidNotHappen,
@@ -247,12 +248,19 @@ export class ServiceMachine extends Machine {
   /** Does nothing: the monotonic clock of a service cannot be changed. */
   async drift(): Promise<void> {}
 
-  async powerFailure(kind: 'lose' | 'tear'): Promise<number> {
-    if (!this.isUp) return 0;
-    // The files must not change below a process that is still there.
-    const lost = this.kill().then((isKilled) => (isKilled ? this.#disk.crash(kind) : 0));
-    this.#ending = lost.catch(() => undefined);
-    return lost;
+  /** The page cache of a node is lost even if no process runs. */
+  powerFailure(kind: PowerFailure): Promise<LostWrites> {
+    return this.enqueue(async () => {
+      await this.#ending;
+      // The files must not change below a process that is still there.
+      const isDown = this.isUp ? await this.kill() : (await this.processControl.kill()) === undefined;
+      return isDown && this.#membership !== 'outside' ? this.#disk.crash(kind) : { writes: 0, bytes: 0 };
+    });
+  }
+
+  async loseFsync(probability: number): Promise<number> {
+    this.#setDiskErrors('lost-fsync', probability > 0);
+    return this.#disk.loseFsync(probability);
   }
 
   async slowSync(delayMs: number): Promise<number> {

@@ -210,8 +210,10 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork):
       split: async (id, peers) => network.setCopy(id, node(id).split(), peers),
     },
     disk: {
-      loseUnsynced: async (id) => node(id).kill('lose')?.writes ?? 0,
-      tearUnsynced: async (id) => node(id).kill('tear')?.bytes ?? 0,
+      powerFailure: async (id, kind) => node(id).powerFailure(kind),
+      loseUnsynced: async (id) => node(id).powerFailure('lose').writes,
+      tearUnsynced: async (id) => node(id).powerFailure('tear').bytes,
+      loseFsync: async (id, probability) => node(id).disk.loseFsync(probability),
       slowSync: async (id, delayMs) => node(id).disk.slowSync(delayMs),
       failSync: async (id, probability) => node(id).disk.failSync(probability),
       full: async (id, isFull) => node(id).disk.setFull(isFull),

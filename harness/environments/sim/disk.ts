@@ -1,9 +1,10 @@
 /**
  * The simulated disk of one host: its files, and faults that make syncs slow or fail. It survives when a process is
  * killed. After a failed sync the writes stay un-synced, and the next successful sync makes them durable. Some real
- * kernels drop such writes, but `Runtime.disk` promises that a later successful sync covers them.
+ * kernels drop such writes, but `Runtime.disk` promises that a later successful sync covers them. Only the files of
+ * services can lose them, with `loseFsync`.
  */
-import type { FileDamage } from '../../../nemesis/faults.ts';
+import type { FileDamage, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import { NoSpace } from '../../../targets/runtime.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, NS_PER_US } from '../../core/time.ts';
@@ -18,6 +19,10 @@ export interface SyncedFile {
   readonly lastWrite: number;
   isDurable(upTo: number): boolean;
   makeDurable(upTo: number): void;
+  /** After a failed sync: these writes stay readable, but never become durable. */
+  drop?(upTo: number): void;
+  /** Whether another sync has dropped writes since this one began. Then this one fails, too. */
+  wasDropped?(): boolean;
 }
 
 export class HostDisk {
@@ -30,8 +35,14 @@ export class HostDisk {
   #failed = 0;
   #isFull = false;
   #refused = 0;
+  #dropRate = 0;
+  #dropped = 0;
   /** The file system of a service. Programs use `file` instead. */
   fileSystem: Pick<DiskFile, 'crash'> | undefined;
+  /** Whether the host keeps un-synced writes when a process ends, as an operating system does. */
+  hasPageCache = false;
+  /** Whether a fault has made it return errors since the process started. */
+  hadErrors = false;
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
   constructor(random: Random, fixedSyncNs?: number) {
@@ -41,6 +52,11 @@ export class HostDisk {
 
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  /** Whether a fault makes it return errors now. */
+  get hasErrors(): boolean {
+    return this.#isFull || this.#failureRate > 0 || this.#dropRate > 0;
   }
 
   /** Returns the file with this name. It exists after the first write. */
@@ -76,6 +92,11 @@ export class HostDisk {
    * new data.
    */
   drawSyncError(file: SyncedFile, upTo: number): Error | undefined {
+    if (file.wasDropped?.() || (this.#dropRate > 0 && this.#random.chance(this.#dropRate))) {
+      this.#dropped++;
+      file.drop?.(upTo);
+      return new Error('sync failed: input/output error');
+    }
     const fails = this.#random.chance(this.#failureRate);
     if (fails) {
       this.#failed++;
@@ -104,8 +125,9 @@ export class HostDisk {
   /** On a full disk no part of an un-synced write can survive. */
   crash(kind: CrashKind): CrashLoss {
     let [writes, bytes] = [0, 0];
+    if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
     for (const file of [...(this.fileSystem ? [this.fileSystem] : []), ...this.#files.values()]) {
-      const loss = file.crash(this.#isFull ? 'lose' : kind, this.#random);
+      const loss = file.crash(this.#isFull && kind !== 'lose-names' ? 'lose' : kind, this.#random);
       writes += loss.writes;
       bytes += loss.bytes;
     }
@@ -127,7 +149,18 @@ export class HostDisk {
     const failed = this.#failed;
     this.#failed = 0;
     this.#failureRate = probability;
+    this.hadErrors ||= this.hasErrors;
     return failed;
+  }
+
+  /** The same for syncs that drop their writes. */
+  loseFsync(probability: number): number {
+    if (!(probability >= 0 && probability <= 1)) throw new RangeError(`not a probability: ${probability}`);
+    const dropped = this.#dropped;
+    this.#dropped = 0;
+    this.#dropRate = probability;
+    this.hadErrors ||= this.hasErrors;
+    return dropped;
   }
 
   /** Returns the number of syncs refused since the last call. */
@@ -135,21 +168,14 @@ export class HostDisk {
     const refused = this.#refused;
     this.#refused = 0;
     this.#isFull = isFull;
+    this.hadErrors ||= isFull;
     return refused;
   }
 }
 
-/**
- * What happens to un-synced writes in a crash. `lose`: all are lost. `kill`: a random prefix survives. `tear`: the disk
- * stops in the middle of a write.
- */
-export type CrashKind = 'lose' | 'kill' | 'tear';
-
-export interface CrashLoss {
-  /** Number of writes that were lost completely or in part. */
-  readonly writes: number;
-  readonly bytes: number;
-}
+/** What happens to un-synced writes in a crash. `kill`: a random prefix survives, unless the host has a page cache. */
+export type CrashKind = PowerFailure | 'kill';
+export type CrashLoss = LostWrites;
 
 interface Prefix {
   readonly bytes: GrowingBuffer;
@@ -210,6 +236,7 @@ export class DiskFile {
    * it stands for a synced temporary file and a rename.
    */
   crash(kind: CrashKind, random: Random): CrashLoss {
+    if (kind === 'reorder' || kind === 'lose-names') throw new Error(`the files of a program cannot ${kind}`);
     const unsynced = this.#unsynced;
     const torn = kind === 'lose' ? 0 : random.int(kind === 'tear' ? unsynced.length : unsynced.length + 1);
     const kept = kind === 'lose' ? 0 : this.#tornBytes(kind, unsynced[torn], random);

@@ -5,7 +5,7 @@
  */
 
 import { type ClockError, type NodeState, sameState } from '../../../histories/states.ts';
-import type { FileDamage } from '../../../nemesis/faults.ts';
+import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Monitor, RunningNode } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
@@ -57,6 +57,7 @@ export class NodeHost extends Host {
     if (this.incarnation !== undefined) return false;
     this.context.counts.starts++;
     this.hasEndedAfterDamage = false;
+    this.disk.hadErrors = this.disk.hasErrors;
     const incarnation = new Incarnation(this, `node/${this.id}/${++this.#incarnations}`, this.#options.peers);
     this.incarnation = incarnation;
     try {
@@ -77,6 +78,11 @@ export class NodeHost extends Host {
     this.context.counts.kills++;
     this.stop();
     return this.#loseUnsynced(kind);
+  }
+
+  /** The page cache of a host is lost even if no process runs. */
+  powerFailure(kind: PowerFailure): CrashLoss {
+    return this.kill(kind) ?? (this.disk.hasPageCache ? this.#loseUnsynced(kind) : { writes: 0, bytes: 0 });
   }
 
   /** Kills the process and damages a file. Returns what changed, or undefined if the node was down or has no such file. */
@@ -145,7 +151,18 @@ export class NodeHost extends Host {
     return false;
   }
 
+  /** A service is right to end when its disk returns errors. It starts again when the disk works. */
+  #endAfterDiskErrors(error: unknown): void {
+    this.incarnation?.runtime.log(`ended after errors of its disk: ${stackOf(error)}`);
+    this.stop();
+    if (!this.disk.hasErrors) this.start();
+  }
+
   #recordCrash(error: unknown): void {
+    if (this.disk.hasPageCache && this.disk.hadErrors) {
+      this.#endAfterDiskErrors(error);
+      return;
+    }
     this.hasEndedAfterDamage = this.#isDamaged;
     const crash = { node: this.id, timeNs: this.context.scheduler.now, error: stackOf(error) };
     if (!this.#isDamaged) this.#options.crashes.push(crash);

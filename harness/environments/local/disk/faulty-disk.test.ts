@@ -42,15 +42,14 @@ test('a slow sync is durable only when it ends', async () => {
 
 test('old writes become durable by themselves, unless the power fails before', async () => {
   const { disk, file, content } = diskWith('old,');
-  void disk.syncAll(30_000);
+  await vi.advanceTimersByTimeAsync(6_000);
   disk.files.write(file, 4, Buffer.from('new'));
-  await vi.advanceTimersByTimeAsync(30_000);
+  await vi.advanceTimersByTimeAsync(29_000);
   disk.crash('lose');
   expect(content()).toBe('old,');
   disk.files.write(file, 4, Buffer.from('lost'));
-  void disk.syncAll(30_000);
   disk.crash('lose');
-  await vi.advanceTimersByTimeAsync(30_000);
+  await vi.advanceTimersByTimeAsync(35_000);
   disk.crash('lose');
   expect(content()).toBe('old,');
 });

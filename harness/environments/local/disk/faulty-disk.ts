@@ -1,6 +1,7 @@
 /**
  * The disk of a node: its files, and faults that make syncs slow or fail, fill the disk, or cut its power. After a
- * failed sync the writes stay un-synced, and the next successful sync makes them durable.
+ * failed sync the writes stay un-synced, and the next successful sync makes them durable, unless `loseFsync` has
+ * dropped them.
  */
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss } from '../../sim/disk.ts';
@@ -15,6 +16,8 @@ export class FaultyDisk {
   #slowed = 0;
   #failureRate = 0;
   #failed = 0;
+  #dropRate = 0;
+  #dropped = 0;
   #refused = 0;
   #crashes = 0;
 
@@ -22,9 +25,9 @@ export class FaultyDisk {
     this.#random = random;
   }
 
-  /** Syncs a file, and all changes of directories. */
+  /** Syncs a file or a directory. */
   async sync(inode: number): Promise<void> {
-    const makeDurable = this.files.beginSync(inode);
+    const file = this.files.beginSync(inode);
     const crashes = this.#crashes;
     if (this.#delayMs > 0) {
       this.#slowed++;
@@ -32,19 +35,16 @@ export class FaultyDisk {
       // The power has failed, and the process that waits is gone.
       if (this.#crashes > crashes) return;
     }
+    if (file.wasDropped?.() || this.#random.chance(this.#dropRate)) {
+      this.#dropped++;
+      file.drop?.(file.lastWrite);
+      throw new FileError('EIO');
+    }
     if (this.#random.chance(this.#failureRate)) {
       this.#failed++;
       throw new FileError('EIO');
     }
-    makeDurable();
-  }
-
-  /** Makes everything durable that was written until now: at once, or after this time unless the power fails. */
-  async syncAll(afterMs = 0): Promise<void> {
-    const makeDurable = this.files.beginSyncAll();
-    const crashes = this.#crashes;
-    if (afterMs > 0) await sleep(afterMs);
-    if (this.#crashes === crashes) makeDurable();
+    file.makeDurable(file.lastWrite);
   }
 
   /** Runs an operation that may need space, and counts it if the disk has none. */
@@ -77,6 +77,14 @@ export class FaultyDisk {
     this.#failed = 0;
     this.#failureRate = probability;
     return failed;
+  }
+
+  /** The same for syncs that drop their writes. */
+  loseFsync(probability: number): number {
+    const dropped = this.#dropped;
+    this.#dropped = 0;
+    this.#dropRate = probability;
+    return dropped;
   }
 
   /** Returns the number of operations refused since the last call. */

@@ -32,13 +32,18 @@ function write(files: DiskFiles, name: string, text: string): number {
 
 const lose = (files: DiskFiles) => files.crash('lose', randomOf(1));
 
+function sync(files: DiskFiles, inode: number): void {
+  const file = files.beginSync(inode);
+  file.makeDurable(file.lastWrite);
+}
+
 test('keeps a copy of what is written', () => {
   const files = diskFiles();
   const { number } = files.create(ROOT, 'a', FILE);
   const buffer = Buffer.from('first');
   files.write(number, 0, buffer);
   buffer.write('later');
-  files.beginSync(number)();
+  sync(files, number);
   lose(files);
   expect(tree(files)).toEqual({ a: 'first' });
 });
@@ -47,7 +52,7 @@ describe('a power failure', () => {
   test('loses exactly what was not synced', () => {
     const files = diskFiles();
     const synced = write(files, 'log', 'kept,');
-    files.beginSync(synced)();
+    sync(files, synced);
     write(files, 'log', 'lost,');
     files.rename([ROOT, 'log'], [ROOT, 'renamed'], false);
     write(files, 'new', 'lost');
@@ -60,9 +65,9 @@ describe('a power failure', () => {
   test('does not lose what was written before a sync began, and may lose what came during the sync', () => {
     const files = diskFiles();
     const log = write(files, 'log', 'before,');
-    const finish = files.beginSync(log);
+    const begun = files.beginSync(log);
     write(files, 'log', 'during,');
-    finish();
+    begun.makeDurable(begun.lastWrite);
     lose(files);
     expect(tree(files)).toEqual({ log: 'before,' });
   });
@@ -70,14 +75,14 @@ describe('a power failure', () => {
   test('keeps new names when any file was synced afterwards, but not their data', () => {
     const files = diskFiles();
     write(files, 'a', 'lost');
-    files.beginSync(write(files, 'b', 'kept'))();
+    sync(files, write(files, 'b', 'kept'));
     lose(files);
     expect(tree(files)).toEqual({ a: '', b: 'kept' });
   });
 
   test('tears a write in the middle', () => {
     const files = diskFiles();
-    files.beginSync(write(files, 'log', 'kept,'))();
+    sync(files, write(files, 'log', 'kept,'));
     write(files, 'log', 'x'.repeat(100));
     const { bytes } = files.crash('tear', randomOf(1));
     expect(bytes).toBeGreaterThan(0);
@@ -91,7 +96,7 @@ describe('a power failure', () => {
     files.setAttributes(directory.number, { mode: constants.S_IFDIR | 0o711, user: 7 });
     files.create(ROOT, 'link', { ...FILE, mode: constants.S_IFLNK | 0o777, target: 'd/file' });
     files.link(directory.number, 'file', write(files, 'file', 'text'));
-    files.beginSyncAll()();
+    files.syncAll();
     lose(files);
     expect(tree(files)).toEqual({ d: { file: 'text' }, link: '', file: 'text' });
     expect(files.lookUp(ROOT, 'd').attributes).toMatchObject({ mode: constants.S_IFDIR | 0o711, user: 7 });
@@ -107,7 +112,7 @@ describe('programs', () => {
     files.find(number).lookups++;
     files.remove(ROOT, 'a', false);
     files.write(number, 4, Buffer.from(' and more'));
-    files.beginSync(number)();
+    sync(files, number);
     expect(Buffer.from(files.find(number).content.copy()).toString()).toBe('text and more');
     files.forget(number, 1);
     expect(() => files.find(number)).toThrow('ESTALE');

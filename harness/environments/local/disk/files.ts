@@ -5,7 +5,7 @@
  */
 import { constants } from 'node:fs';
 import type { Random } from '../../../core/random.ts';
-import type { CrashKind, CrashLoss } from '../../sim/disk.ts';
+import type { CrashKind, CrashLoss, SyncedFile } from '../../sim/disk.ts';
 import { GrowingBuffer } from '../../sim/growing-buffer.ts';
 import { HostFiles } from '../../sim/process/file-system.ts';
 import type { FileEntry, FilePermissions } from '../../sim/process/protocol.ts';
@@ -58,7 +58,7 @@ export interface NewFile extends FilePermissions {
 }
 
 export class DiskFiles {
-  readonly #host = new HostFiles('/');
+  readonly #host: HostFiles;
   readonly #clock: () => number;
   #inodes = new Map<number, Inode>();
   #last = ROOT;
@@ -68,6 +68,7 @@ export class DiskFiles {
   /** `clock` gives the time of changes, in milliseconds. */
   constructor(clock: () => number) {
     this.#clock = clock;
+    this.#host = new HostFiles('/', clock);
     this.#restore();
   }
 
@@ -164,21 +165,15 @@ export class DiskFiles {
     this.#removeUnused(inode);
   }
 
-  /** Returns a function that makes durable what was written until now: in this file, and in all directories. */
-  beginSync(number: number): () => void {
+  /** Begins a sync of what was written until now. */
+  beginSync(number: number): SyncedFile {
     this.find(number);
-    const file = this.#host.file(number);
-    const upTo = file.lastWrite;
-    return () => file.makeDurable(upTo);
+    return this.#host.file(number);
   }
 
-  /** The same for all files. */
-  beginSyncAll(): () => void {
-    const named = [...this.#inodes.values()].filter(({ links }) => links > 0);
-    const syncs = [ROOT, ...named.map(({ number }) => number)].map((number) => this.beginSync(number));
-    return () => {
-      for (const makeDurable of syncs) makeDurable();
-    };
+  /** Makes everything durable at once. */
+  syncAll(): void {
+    this.#host.syncAll();
   }
 
   /** Simulates a power failure. The disk must be unmounted. */

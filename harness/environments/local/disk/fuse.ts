@@ -114,7 +114,10 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
     const size = u32(body, 16);
     disk.use((all) => all.write(inode, u64(body, 8), body.subarray(40, 40 + size)));
     // For O_DSYNC and O_SYNC, most kernels also send an FSYNC, which meets the faults.
-    if ((u32(body, 32) & files.O_DSYNC) !== 0) disk.files.beginSync(inode)();
+    if ((u32(body, 32) & files.O_DSYNC) !== 0) {
+      const file = disk.files.beginSync(inode);
+      file.makeDurable(file.lastWrite);
+    }
     return new Struct(8).u32(size).bytes;
   },
   // STATFS

@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, read, writevSync } from 'node:fs';
+import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
 import { randomOf } from '../../../core/random.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { MAX_REQUEST, serve } from './fuse.ts';
@@ -12,8 +13,6 @@ import { DEVICE, MOUNT, UNMOUNT } from './mounts.ts';
 import type { DiskCommand, FromDisk, ToDisk } from './node-disk.ts';
 
 const RETRIES = new Set<string | undefined>(['ENOENT', 'EINTR', 'EAGAIN']);
-/** Linux writes data back by itself when it is 30 s old. It looks every 5 s. */
-const [WRITE_BACK_MS, LOOK_MS] = [30_000, 5_000];
 
 const [directory = '', seed = ''] = process.argv.slice(2);
 const disk = new FaultyDisk(randomOf(Number(seed)));
@@ -24,7 +23,6 @@ let last = mount().then(
   () => tell({ isMounted: true }),
   (error: Error) => tell({ problem: error.message }),
 );
-setInterval(() => void disk.syncAll(WRITE_BACK_MS), LOOK_MS);
 // The runner is gone. This process cannot exit normally while it reads from the device.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 process.on('message', (message) => {
@@ -32,12 +30,12 @@ process.on('message', (message) => {
   last = last.then(async () => tell({ id, value: await execute(command) }));
 });
 
-async function execute(command: DiskCommand): Promise<number> {
+async function execute(command: DiskCommand): Promise<number | LostWrites> {
   switch (command.do) {
-    case 'lose':
-      return (await crash('lose')).writes;
-    case 'tear':
-      return (await crash('tear')).bytes;
+    case 'crash':
+      return crash(command.kind);
+    case 'lose-fsync':
+      return disk.loseFsync(command.probability);
     case 'slow-sync':
       return disk.slowSync(command.delayMs);
     case 'fail-sync':
@@ -45,13 +43,13 @@ async function execute(command: DiskCommand): Promise<number> {
     case 'fill':
       return disk.setFull(command.isFull);
     case 'sync-all':
-      await disk.syncAll();
+      disk.files.syncAll();
       return 0;
   }
 }
 
 /** Mounts the disk again, because the kernel remembers the lost files. */
-async function crash(kind: 'lose' | 'tear') {
+async function crash(kind: PowerFailure) {
   connection = undefined;
   await run([...UNMOUNT, directory]);
   const loss = disk.crash(kind);

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
+import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { compiledFile } from '../../docker/closure.ts';
 import type { DeployRequest } from '../../environment.ts';
@@ -12,9 +13,10 @@ import { tryCommand } from '../netns.ts';
 import { DEVICE, MOUNT } from './mounts.ts';
 
 export type DiskCommand =
-  | { readonly do: 'lose' | 'tear' | 'sync-all' }
+  | { readonly do: 'sync-all' }
+  | { readonly do: 'crash'; readonly kind: PowerFailure }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
-  | { readonly do: 'fail-sync'; readonly probability: number }
+  | { readonly do: 'fail-sync' | 'lose-fsync'; readonly probability: number }
   | { readonly do: 'fill'; readonly isFull: boolean };
 
 /** Messages between the runner and the process of a disk. */
@@ -23,7 +25,7 @@ export type FromDisk =
   | { readonly isMounted: true }
   /** Why the disk cannot be mounted. */
   | { readonly problem: string }
-  | { readonly id: number; readonly value: number };
+  | { readonly id: number; readonly value: number | LostWrites };
 
 export type DiskChoice =
   | { readonly ok: true; readonly disks: ReadonlyMap<NodeId, NodeDisk> }
@@ -90,7 +92,7 @@ export class NodeDisk implements MachineDisk {
   /** Where it is mounted. */
   readonly directory: string;
   readonly #process: ChildProcess;
-  readonly #answers = new Map<number, (value: number) => void>();
+  readonly #answers = new Map<number, (value: number | LostWrites) => void>();
   #commands = 0;
   #isClosed = false;
 
@@ -121,20 +123,25 @@ export class NodeDisk implements MachineDisk {
     });
   }
 
-  crash(kind: 'lose' | 'tear'): Promise<number> {
-    return this.#send({ do: kind });
+  async crash(kind: PowerFailure): Promise<LostWrites> {
+    const lost = await this.#send({ do: 'crash', kind });
+    return typeof lost === 'number' ? { writes: 0, bytes: 0 } : lost;
+  }
+
+  loseFsync(probability: number): Promise<number> {
+    return this.#count({ do: 'lose-fsync', probability });
   }
 
   slowSync(delayMs: number): Promise<number> {
-    return this.#send({ do: 'slow-sync', delayMs });
+    return this.#count({ do: 'slow-sync', delayMs });
   }
 
   failSync(probability: number): Promise<number> {
-    return this.#send({ do: 'fail-sync', probability });
+    return this.#count({ do: 'fail-sync', probability });
   }
 
   full(isFull: boolean): Promise<number> {
-    return this.#send({ do: 'fill', isFull });
+    return this.#count({ do: 'fill', isFull });
   }
 
   async syncAll(): Promise<void> {
@@ -147,8 +154,12 @@ export class NodeDisk implements MachineDisk {
     this.#process.kill('SIGKILL');
   }
 
+  async #count(command: DiskCommand): Promise<number> {
+    return Number(await this.#send(command));
+  }
+
   /** Resolves with 0 if the process has ended. This was reported already. */
-  #send(command: DiskCommand): Promise<number> {
+  #send(command: DiskCommand): Promise<number | LostWrites> {
     if (this.#isClosed) return Promise.resolve(0);
     const id = ++this.#commands;
     return new Promise((resolve) => {
@@ -157,7 +168,7 @@ export class NodeDisk implements MachineDisk {
     });
   }
 
-  #receive({ id, value }: { readonly id: number; readonly value: number }): void {
+  #receive({ id, value }: { readonly id: number; readonly value: number | LostWrites }): void {
     this.#answers.get(id)?.(value);
     this.#answers.delete(id);
   }

@@ -88,11 +88,12 @@ test('a torn write keeps the earlier writes and a part of itself', async () => {
     disk.append('log', bytesOf('kept,'));
     await sync();
     for (const text of ['one,', 'two,']) disk.append('log', bytesOf(text));
-    const lost = disk.powerFailure('tear');
+    const { bytes: lost, writes } = disk.powerFailure('tear');
     const text = read(machine().disk) ?? '';
     expect('kept,one,two,'.startsWith(text)).toBe(true);
     expect(lost).toBe('kept,one,two,'.length - text.length);
     expect(['kept,', 'kept,one,', 'kept,one,two,']).not.toContain(text);
+    expect(writes).toBe(text.startsWith('kept,one,') ? 1 : 2);
     texts.add(text);
   }
   expect(texts.size).toBe(6);
@@ -104,7 +105,7 @@ test('a replacement is never torn', async () => {
     disk.write('log', bytesOf('old'));
     await sync();
     disk.write('log', bytesOf('newer'));
-    expect(disk.powerFailure('tear')).toBe(5);
+    expect(disk.powerFailure('tear')).toEqual({ writes: 1, bytes: 5 });
     expect(read(machine().disk)).toBe('old');
   }
 });

@@ -7,6 +7,7 @@
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { LostWrites } from '../../../../nemesis/faults.ts';
 import { type Disk, NoSpace } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import type { DiskSettings, NodeCounters } from './messages.ts';
@@ -54,19 +55,17 @@ export class ProcessDisk implements Disk {
     this.#settings = settings;
   }
 
-  /**
-   * Simulates a power failure: nothing more reaches the disk. Returns what was lost: the number of writes, or bytes for
-   * `tear`.
-   */
-  powerFailure(kind: 'lose' | 'tear'): number {
+  /** Simulates a power failure: nothing more reaches the disk. */
+  powerFailure(kind: 'lose' | 'tear'): LostWrites {
     this.#isOff = true;
-    const files = [...this.#files.values()].map(({ file }) => file);
-    const lost = files.map((file) => {
-      if (kind === 'lose') return file.unsynced;
+    let [writes, bytes] = [0, 0];
+    for (const { file } of this.#files.values()) {
       // On a full disk no part of a write can survive.
-      return this.#settings.isFull ? file.unsyncedBytes : file.tear(this.#options.random);
-    });
-    return lost.reduce((total, count) => total + count, 0);
+      const lost = kind === 'lose' || this.#settings.isFull ? file.lose() : file.tear(this.#options.random);
+      writes += lost.writes;
+      bytes += lost.bytes;
+    }
+    return { writes, bytes };
   }
 
   async #syncAll(name: string): Promise<void> {
@@ -150,8 +149,8 @@ class ProcessFile {
     return this.#unsynced.length;
   }
 
-  get unsyncedBytes(): number {
-    return sum(this.#unsynced);
+  lose(): LostWrites {
+    return { writes: this.#unsynced.length, bytes: sum(this.#unsynced) };
   }
 
   read(): Uint8Array | undefined {
@@ -182,13 +181,10 @@ class ProcessFile {
     this.#unsynced.splice(0, writes.length);
   }
 
-  /**
-   * Simulates a power failure in the middle of a write: some first writes and a part of the next one survive. Returns
-   * the number of bytes lost.
-   */
-  tear(random: Random): number {
+  /** Simulates a power failure in the middle of a write: some first writes and a part of the next one survive. */
+  tear(random: Random): LostWrites {
     const torn = this.#unsynced[random.int(this.#unsynced.length)];
-    if (torn === undefined) return 0;
+    if (torn === undefined) return { writes: 0, bytes: 0 };
     const whole = this.#unsynced.slice(0, this.#unsynced.indexOf(torn));
     const size = torn.bytes.length;
     const kept = torn.replaces || size < 2 ? [] : [torn.bytes.subarray(0, random.between(1, size - 1))];
@@ -197,7 +193,7 @@ class ProcessFile {
     const total = sum(this.#unsynced) - sum(whole) - (kept[0]?.length ?? 0);
     if (from >= 0) replaceFile(this.#path, written);
     else if (written.length > 0) writeAt(this.#path, written, this.#durable ?? 0);
-    return total;
+    return { writes: this.#unsynced.length - whole.length, bytes: total };
   }
 
   async #append(bytes: Buffer): Promise<void> {

@@ -3,6 +3,7 @@
  * a channel. Each answer contains the state of the node, and the node also sends its state when it changes. The runner
  * uses the last known state and never waits for a node, because a paused node does not answer.
  */
+import type { LostWrites } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../../targets/target.ts';
 import type { ProgramOrigin } from '../../environment.ts';
@@ -37,10 +38,7 @@ export type NodeCommand =
   | { readonly do: 'reset'; readonly peers: readonly NodeId[] }
   | ({ readonly do: 'disk' } & DiskSettings)
   | { readonly do: 'drift'; readonly ppm: number }
-  /**
-   * Power failure: the node answers with what is lost (the number of writes, or bytes for `tear`), and then sends,
-   * receives and writes nothing more.
-   */
+  /** Power failure: the node answers with what is lost, and then sends, receives and writes nothing more. */
   | { readonly do: 'power-failure'; readonly kind: 'lose' | 'tear' };
 
 export interface ToNode {
@@ -72,7 +70,7 @@ export type FromNode =
   /** The node is connected with all its peers. */
   | { readonly type: 'connected' }
   | { readonly type: 'state'; readonly state: NodeState }
-  | { readonly type: 'answer'; readonly id: number; readonly value: number; readonly state: NodeState };
+  | { readonly type: 'answer'; readonly id: number; readonly lost: LostWrites | undefined; readonly state: NodeState };
 
 /**
  * The connection between a node process and the runner. `ipc` uses the IPC channel of Node.js; containers use standard

@@ -3,6 +3,7 @@
  * executes commands of the runner. An exception in the program ends the process, and the stack goes to stderr, which
  * the runner reads. The process also ends when the runner is gone.
  */
+import type { LostWrites } from '../../../../nemesis/faults.ts';
 import type { Network, NodeId, Runtime } from '../../../../targets/runtime.ts';
 import type { Program, RunningNode } from '../../../../targets/target.ts';
 import { randomOf } from '../../../core/random.ts';
@@ -55,7 +56,7 @@ export async function runNode(setup: NodeSetup, channel: Channel, find: FindProg
   const node = program.start(runtime);
   const state = () => stateOf(node, counters);
   channel.onCommand(({ id, command }) => {
-    send({ type: 'answer', id, value: execute(command, { clock, disk, network }), state: state() });
+    send({ type: 'answer', id, lost: execute(command, { clock, disk, network }), state: state() });
   });
   send({ type: 'up', state: state() });
   reportChanges(state, send);
@@ -64,19 +65,19 @@ export async function runNode(setup: NodeSetup, channel: Channel, find: FindProg
 function execute(
   command: NodeCommand,
   { clock, disk, network }: { clock: ProcessClock; disk: ProcessDisk; network: ProcessNetwork },
-): number {
+): LostWrites | undefined {
   switch (command.do) {
     case 'report':
-      return 0;
+      return undefined;
     case 'reset':
       network.reset(command.peers);
-      return 0;
+      return undefined;
     case 'disk':
       disk.configure(command);
-      return 0;
+      return undefined;
     case 'drift':
       clock.drift(command.ppm);
-      return 0;
+      return undefined;
     case 'power-failure':
       network.powerFailure();
       return disk.powerFailure(command.kind);

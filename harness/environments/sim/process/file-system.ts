@@ -3,11 +3,11 @@
  * are those of Linux file systems that journal their directories, which the developers of XFS call "strictly ordered
  * metadata consistency". Data is not ordered with the journal: the documentation of ext4 (`auto_da_alloc`) describes how
  * a file can be empty after a crash because it was renamed without fsync. Its default settings avoid this in some cases,
- * but a service must not rely on them.
+ * but a service must not rely on them. The simulation and the FUSE disks of real processes both use this model.
  */
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../disk.ts';
-import { GrowingBuffer } from '../growing-buffer.ts';
+import { type DataChange, FileData } from './file-data.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './protocol.ts';
 
 /**
@@ -20,6 +20,9 @@ export const HIDDEN = 0;
 
 const ROOT = 1;
 
+/** Linux writes data back by itself when it is 30 s old. It looks every 5 s. */
+const [WRITE_BACK_MS, LOOK_MS] = [30_000, 5_000];
+
 /** A process that sees the changes of the other processes of its host. */
 export interface FileObserver {
   filesChanged(change: TimedFileChange): void;
@@ -28,9 +31,11 @@ export interface FileObserver {
 /**
  * The files of one host, which survive its processes.
  *
- * - Data is durable after an fsync of its file. Of the writes since then, a prefix survives a crash.
+ * - Data is durable after an fsync of its file. `FileData` decides what remains of later writes.
  * - Changes of directories (create, link, unlink, rename) are journalled in order. A prefix of the journal survives.
- * - Each successful fsync, of a file or of a directory, makes all earlier changes of directories durable.
+ * - Each successful fsync, of a file or of a directory, commits all earlier changes of directories. POSIX promises this
+ *   only for the directory that is synced, and a crash of the kind `lose-names` keeps no more.
+ * - Everything is durable 30 to 35 s after it was changed.
  * - A rename is atomic: after a crash the file has either the old or the new name.
  * - A file whose creation did not survive is gone. One whose data did not survive is empty or short.
  *
@@ -41,12 +46,24 @@ export class HostFiles {
   readonly #root = new Inode(ROOT, 'directory');
   readonly #hidden = new Inode(HIDDEN, 'file');
   readonly #inodes = new Map([this.#hidden, this.#root].map((inode) => [inode.number, inode]));
+  readonly #clock: (() => number) | undefined;
+  /** Changes of directories that some kind of crash can still undo, and all that follow them. */
   #journal: DirectoryChange[] = [];
+  /** The number of the last change that a sync has committed. */
+  #committed = 0;
+  /** Files that may have un-synced writes. */
+  readonly #dirty = new Set<FileData>();
+  /** The changes up to these numbers are written back at these times. */
+  #writeBacks: { readonly atMs: number; upTo: number }[] = [];
   #lastChange = 0;
   readonly #observers = new Set<FileObserver>();
 
-  /** `directory` exists from the start, and shows no real files. */
-  constructor(directory = '/data') {
+  /**
+   * `directory` exists from the start, and shows no real files. `clock` is in milliseconds. Without it, nothing is written
+   * back.
+   */
+  constructor(directory = '/data', clock?: () => number) {
+    this.#clock = clock;
     const names = namesOf(directory);
     if (names.length > 0) this.#showRealFiles(this.#root, '/');
     let parent = this.#root;
@@ -54,7 +71,7 @@ export class HostFiles {
       parent = this.#create(parent, name, 'directory');
       if (index < names.length - 1) this.#showRealFiles(parent, `/${names.slice(0, index + 1).join('/')}`);
     }
-    this.#commit(this.#journal.length);
+    this.#persist(this.#journal.length);
   }
 
   /** Writes a file that is on the host before a process starts, such as its configuration. It is durable. */
@@ -67,7 +84,7 @@ export class HostFiles {
       directory = existing?.type === 'directory' ? existing : this.#create(directory, name, 'directory');
     }
     this.#create(directory, last, 'file').data.replace({ position: 0, bytes: Buffer.from(text) });
-    this.#commit(this.#journal.length);
+    this.#persist(this.#journal.length);
   }
 
   /** Tells the process about each change that another process makes, until the returned function is called. */
@@ -116,31 +133,48 @@ export class HostFiles {
     return this.#reachable('current').map((inode) => inode.entry());
   }
 
-  file(inode: number): SyncedFile {
-    const { data } = this.#find(inode);
+  /** Begins a sync of a file or a directory. */
+  file(number: number): SyncedFile {
+    const inode = this.#find(number);
+    const { data } = inode;
+    const { drops } = data;
+    this.#writeBack();
     return {
       lastWrite: this.#lastChange,
       isDurable: (upTo) => data.isDurable(upTo),
       makeDurable: (upTo) => {
         data.makeDurable(upTo);
-        const later = this.#journal.findIndex((change) => change.number > upTo);
-        this.#commit(later < 0 ? this.#journal.length : later);
+        inode.syncedUpTo = Math.max(inode.syncedUpTo, upTo);
+        this.#committed = Math.max(this.#committed, upTo);
+        this.#persist(this.#countWhile(isSynced));
       },
+      drop: (upTo) => data.drop(upTo),
+      wasDropped: () => data.drops > drops,
     };
   }
 
+  /** Makes all changes durable, as the command `sync` does. */
+  syncAll(upTo = this.#lastChange): void {
+    for (const data of this.#dirty) {
+      data.makeDurable(upTo);
+      if (data.isDurable(Infinity)) this.#dirty.delete(data);
+    }
+    this.#persist(this.#countWhile(({ number }) => number <= upTo));
+  }
+
   /**
-   * Decides which un-synced changes survive. `lose`: none. `kill`: a random prefix of the journal, and of the writes of
-   * each file; the next write may be torn. `tear`: the whole journal, and each file ends in the middle of a write. Each
-   * change of a directory counts as one write without bytes.
+   * Decides which un-synced changes survive, see `CrashKind`. Each change of a directory counts as one write without
+   * bytes.
    */
   crash(kind: CrashKind, random: Random): CrashLoss {
+    this.#writeBack();
     const before = new Set(this.#reachable('current'));
-    const changes = this.#journal.length;
-    const kept = kind === 'lose' ? 0 : kind === 'tear' ? changes : random.int(changes + 1);
-    this.#commit(kept);
-    this.#journal = [];
-    let [writes, bytes] = [changes - kept, 0];
+    const kept = this.#survivingChanges(kind, random);
+    let [writes, bytes] = [this.#journal.length - kept.length, 0];
+    this.#journal = kept;
+    this.#persist(kept.length);
+    this.#dirty.clear();
+    this.#writeBacks = [];
     const survivors = this.#reachable('durable');
     for (const inode of survivors) {
       const loss = inode.data.crash(kind, random);
@@ -155,12 +189,52 @@ export class HostFiles {
       bytes += loss.bytes;
     }
     this.#inodes.clear();
+    let highest = survivors.reduce((most, { number }) => Math.max(most, number), ROOT);
     for (const inode of [this.#hidden, ...survivors]) {
+      // A deleted file is back, and a later process has given its number to another one.
+      if (this.#inodes.has(inode.number)) inode.number = ++highest;
       this.#inodes.set(inode.number, inode);
       inode.names.current = new Map(inode.names.durable);
     }
     countReferences(survivors);
     return { writes, bytes };
+  }
+
+  #survivingChanges(kind: CrashKind, random: Random): DirectoryChange[] {
+    const journal = this.#journal;
+    if (kind === 'lose-names') return syncedChanges(journal);
+    if (kind === 'tear') return journal;
+    const committed = this.#countWhile(({ number }) => number <= this.#committed);
+    return journal.slice(0, committed + (kind === 'lose' ? 0 : random.int(journal.length - committed + 1)));
+  }
+
+  /** The number of changes at the beginning of the journal that have this property. */
+  #countWhile(holds: (change: DirectoryChange) => boolean): number {
+    const other = this.#journal.findIndex((change) => !holds(change));
+    return other < 0 ? this.#journal.length : other;
+  }
+
+  /** Numbers a change, and notes when it will be written back. */
+  #nextChange(): number {
+    const number = ++this.#lastChange;
+    if (this.#clock === undefined) return number;
+    const atMs = Math.ceil(this.#clock() / LOOK_MS) * LOOK_MS + WRITE_BACK_MS;
+    const last = this.#writeBacks.at(-1);
+    if (last?.atMs === atMs) last.upTo = number;
+    else {
+      this.#writeBack();
+      this.#writeBacks.push({ atMs, upTo: number });
+    }
+    return number;
+  }
+
+  /** Catches up on the write-backs that are due. This needs no timer, because only syncs and crashes can tell. */
+  #writeBack(): void {
+    const nowMs = this.#clock?.() ?? 0;
+    for (let [next] = this.#writeBacks; next !== undefined && next.atMs <= nowMs; [next] = this.#writeBacks) {
+      this.#writeBacks.shift();
+      this.syncAll(next.upTo);
+    }
   }
 
   #create(parent: Inode, name: string, type: FileEntry['type'], target?: string): Inode {
@@ -187,13 +261,19 @@ export class HostFiles {
     const inode = this.#find(number);
     const { data, references, wasNamed } = inode;
     inode.modifiedMs = wallMs ?? inode.modifiedMs;
-    if (!wasNamed) data.replace(write);
-    // Nobody can open a deleted file after the crash.
-    else if (references > 0) data.write(++this.#lastChange, write);
+    if (!wasNamed) {
+      inode.isCopy = true;
+      data.replace(write);
+    } else if (references > 0) {
+      // Otherwise the file is deleted, and nobody can open it after the crash.
+      data.write(this.#nextChange(), write);
+      this.#dirty.add(data);
+    }
   }
 
   #record(entries: readonly EntryChange[], wallMs?: number): void {
-    this.#journal.push({ number: ++this.#lastChange, entries });
+    const number = this.#nextChange();
+    this.#journal.push({ number, entries, isCopy: entries.every(addsCopy) });
     for (const entry of entries) {
       entry.directory.modifiedMs = wallMs ?? entry.directory.modifiedMs;
       entry.inode?.hold();
@@ -202,7 +282,7 @@ export class HostFiles {
   }
 
   /** Makes the first `count` changes of the journal durable. */
-  #commit(count: number): void {
+  #persist(count: number): void {
     for (const { entries } of this.#journal.splice(0, count)) {
       for (const entry of entries) {
         setEntry('durable', entry);
@@ -234,12 +314,39 @@ interface EntryChange {
 interface DirectoryChange {
   readonly number: number;
   readonly entries: readonly EntryChange[];
+  /** It adds what was among the real files before, so the process has no reason to sync it. */
+  readonly isCopy: boolean;
 }
 
-type DataChange = { readonly position: number; readonly bytes: Uint8Array } | { readonly length: number };
+const addsCopy = ({ name, inode }: EntryChange): boolean =>
+  inode?.wasNamed === false && (name === REAL_DIRECTORY || inode.isCopy || inode.names.current.has(REAL_DIRECTORY));
+
+/** A rename between two directories is atomic, so the sync of one of them is enough. */
+const isSynced = ({ number, entries }: DirectoryChange): boolean =>
+  entries.some(({ directory }) => directory.syncedUpTo >= number);
+
+/**
+ * The changes whose directory was synced, and those that they build on: earlier changes of the other directory of a
+ * rename, and all before the move of a directory, which could otherwise end up inside itself.
+ */
+function syncedChanges(journal: readonly DirectoryChange[]): DirectoryChange[] {
+  const needed = new Set<Inode>();
+  let needsAll = false;
+  const kept: DirectoryChange[] = [];
+  for (const change of journal.toReversed()) {
+    const { entries } = change;
+    const isNeeded = needsAll || isSynced(change) || entries.some(({ directory }) => needed.has(directory));
+    if (isNeeded || change.isCopy) kept.push(change);
+    if (!isNeeded) continue;
+    for (const { directory } of entries) needed.add(directory);
+    const [from, to] = entries;
+    if (to?.inode?.type === 'directory' && to.directory !== from?.directory) needsAll = true;
+  }
+  return kept.reverse();
+}
 
 class Inode {
-  readonly number: number;
+  number: number;
   readonly type: FileEntry['type'];
   readonly target: string;
   readonly data = new FileData();
@@ -247,6 +354,10 @@ class Inode {
   /** Number of names in the current and the durable directories and in the journal. */
   references = 0;
   wasNamed = false;
+  /** Whether it began as the copy of a real file. */
+  isCopy = false;
+  /** The number of the last change before its last successful sync. */
+  syncedUpTo = 0;
   modifiedMs: number | undefined;
   permissions: FilePermissions | undefined;
 
@@ -273,75 +384,6 @@ class Inode {
     if (type === 'symlink') return { ...common, type, target: this.target };
     return { ...common, type, entries: [...this.names.current].map(([name, { number }]) => [name, number]) };
   }
-}
-
-/** The durable content of a file, and the un-synced changes since then. */
-class FileData {
-  #durable = new GrowingBuffer();
-  #unsynced: (DataChange & { readonly number: number })[] = [];
-
-  /** Copies only what a process reads when it starts, so that writing stays linear. */
-  read(): Uint8Array {
-    if (this.#unsynced.length === 0) return this.#durable.copy();
-    const content = this.#durable.prefix(this.#durable.length);
-    for (const change of this.#unsynced) applyTo(content, change);
-    return content.copy();
-  }
-
-  write(number: number, change: DataChange): void {
-    this.#unsynced.push({ number, ...change });
-  }
-
-  /** Changes the durable content. There must be no un-synced changes. */
-  replace(change: DataChange): void {
-    applyTo(this.#durable, change);
-  }
-
-  clear(): void {
-    this.#durable = new GrowingBuffer();
-    this.#unsynced = [];
-  }
-
-  isDurable(upTo: number): boolean {
-    const [first] = this.#unsynced;
-    return first === undefined || first.number > upTo;
-  }
-
-  makeDurable(upTo: number): void {
-    const later = this.#unsynced.findIndex((change) => change.number > upTo);
-    this.#keep(later < 0 ? this.#unsynced.length : later);
-  }
-
-  crash(kind: CrashKind, random: Random): CrashLoss {
-    const count = this.#unsynced.length;
-    this.#keep(kind === 'lose' ? 0 : random.int(kind === 'tear' ? count : count + 1));
-    const lost = this.#unsynced;
-    this.#unsynced = [];
-    const kept = kind === 'lose' ? 0 : this.#tear(kind, lost[0], random);
-    return { writes: lost.length, bytes: lost.reduce((sum, change) => sum + sizeOf(change), -kept) };
-  }
-
-  #keep(count: number): void {
-    for (const change of this.#unsynced.splice(0, count)) applyTo(this.#durable, change);
-  }
-
-  /** Keeps the beginning of a write, and returns its length. */
-  #tear(kind: CrashKind, change: DataChange | undefined, random: Random): number {
-    if (change === undefined || !('bytes' in change)) return 0;
-    const size = change.bytes.length;
-    const kept = kind === 'kill' ? random.int(size) : size > 1 ? random.between(1, size - 1) : 0;
-    if (kept > 0) applyTo(this.#durable, { position: change.position, bytes: change.bytes.subarray(0, kept) });
-    return kept;
-  }
-}
-
-function applyTo(content: GrowingBuffer, change: DataChange): void {
-  if ('bytes' in change) content.write(change.position, change.bytes);
-  else content.resize(change.length);
-}
-
-function sizeOf(change: DataChange): number {
-  return 'bytes' in change ? change.bytes.length : 0;
 }
 
 function setEntry(view: View, { directory, name, inode }: EntryChange): void {

@@ -8,7 +8,7 @@ import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, type ClientError, type Service } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
-import { secondsToNs } from '../../../core/time.ts';
+import { NS_PER_MS, secondsToNs } from '../../../core/time.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
 import { startTimeoutMessage } from '../../executables.ts';
 import { SimCluster } from '../cluster.ts';
@@ -52,7 +52,7 @@ export class ServiceCluster extends SimCluster {
     const { program, nodes } = request;
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
     const undecided: string[] = [];
-    const systems = new HostSystems(nodes);
+    const systems = new HostSystems(nodes, request.killLosesWrites !== true);
     const threads = new RunThreads(request.onThreadReuse);
     const service = new SimulatedService({
       service: program,
@@ -163,6 +163,8 @@ export class ServiceCluster extends SimCluster {
       await this.#sleep(READY_POLL_MS);
     }
     if (service.setup !== undefined) await this.#clientThread.setUp();
+    // The installation of a real cluster is older than its first power failure.
+    if (this.#systems.hasPageCaches) for (const node of this.nodes) this.#systems.filesOf(node)?.syncAll();
     if (service.status !== undefined) for (const node of this.nodes) void this.#pollStatus(node);
   }
 
@@ -195,8 +197,10 @@ export class ServiceCluster extends SimCluster {
 class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
+  readonly hasPageCaches: boolean;
 
-  constructor(nodes: readonly NodeId[]) {
+  constructor(nodes: readonly NodeId[], hasPageCaches: boolean) {
+    this.hasPageCaches = hasPageCaches;
     for (const node of nodes) this.addresses.add(node);
   }
 
@@ -219,9 +223,10 @@ class HostSystems {
       const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
       const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
       const udp = new UdpStack(send);
-      const files = new HostFiles();
+      const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => scheduler.now / NS_PER_MS : undefined);
       host.networkCard = card;
       host.disk.fileSystem = files;
+      host.disk.hasPageCache = this.hasPageCaches;
       system = { tcp, udp, files };
       this.#systems.set(host.id, system);
     }

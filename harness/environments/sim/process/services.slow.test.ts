@@ -26,7 +26,7 @@ test('finds stale reads of a replica', async () => {
 });
 
 test('finds writes that were acknowledged before they were durable', async () => {
-  const options: TestOptions = { ...faults, nemesis: 'kill', seeds: 5, store };
+  const options: TestOptions = { ...faults, nemesis: 'disk:lose-unsynced', seeds: 5, store };
   expect((await run(logService({ SYNC: 'no' }), options)).valid).toBe(false);
   for (const SYNC of ['promise', 'blocking']) {
     const result = await run(logService({ SYNC }), { ...options, seeds: 2 });

@@ -10,12 +10,15 @@ const { SYNC, MODE } = process.env;
 const values = new Map();
 if (existsSync('log')) {
   const text = readFileSync('log', 'utf8');
-  // A crash can leave an incomplete line, to which the next one would be appended.
-  const complete = text.slice(0, text.lastIndexOf('\n') + 1);
+  // A power failure can leave an incomplete line, to which the next one would be appended, or zeros in its place.
+  const [written] = text.split('\0');
+  const complete = written.slice(0, written.lastIndexOf('\n') + 1);
   truncateSync('log', complete.length);
   for (const line of complete.split('\n').slice(0, -1)) values.set(...JSON.parse(line));
 }
 const log = await open('log', 'a');
+// After a kill, the last line may be only in the page cache.
+if (SYNC === 'promise' || SYNC === 'blocking') await log.datasync();
 
 /** One write after another, so that readers see values in the order of the log, and only when they are durable. */
 let last = Promise.resolve();

@@ -1,0 +1,189 @@
+/**
+ * The content of one file of a service: what is on the disk, and the changes that are only in the page cache. It decides
+ * which of these survive a power failure. Names and directories are in file-system.ts.
+ */
+import type { Random } from '../../../core/random.ts';
+import type { CrashKind, CrashLoss } from '../disk.ts';
+import { GrowingBuffer } from '../growing-buffer.ts';
+
+interface Write {
+  readonly position: number;
+  readonly bytes: Uint8Array;
+}
+
+export type DataChange = Write | { readonly length: number };
+
+/** A disk writes this many bytes completely or not at all. */
+const SECTOR = 512;
+
+export class FileData {
+  /** Number of failed syncs that have dropped writes. */
+  drops = 0;
+  #durable = new GrowingBuffer();
+  #unsynced: (DataChange & { readonly number: number })[] = [];
+  /** Writes that no sync will store, and the content with them, as processes read it. */
+  #dropped: { readonly writes: Write[]; readonly cache: GrowingBuffer } | undefined;
+
+  /** Copies only what a process reads when it starts, so that writing stays linear. */
+  read(): Uint8Array {
+    const isClean = this.#unsynced.length === 0;
+    return (this.#dropped?.cache ?? (isClean ? this.#durable : this.#withUnsynced())).copy();
+  }
+
+  write(number: number, change: DataChange): void {
+    this.#unsynced.push({ number, ...change });
+    if (this.#dropped !== undefined) applyTo(this.#dropped.cache, change);
+  }
+
+  /** Changes the durable content. There must be no un-synced changes. */
+  replace(change: DataChange): void {
+    applyTo(this.#durable, change);
+  }
+
+  clear(): void {
+    this.#durable = new GrowingBuffer();
+    this.#unsynced = [];
+    this.#dropped = undefined;
+  }
+
+  isDurable(upTo: number): boolean {
+    const [first] = this.#unsynced;
+    return first === undefined || first.number > upTo;
+  }
+
+  makeDurable(upTo: number): void {
+    const later = this.#unsynced.findIndex((change) => change.number > upTo);
+    this.#keep(later < 0 ? this.#unsynced.length : later);
+  }
+
+  /** Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. */
+  drop(upTo: number): void {
+    const waiting = this.#unsynced.filter((change) => change.number > upTo || !isWrite(change));
+    if (waiting.length === this.#unsynced.length) return;
+    this.drops++;
+    this.#dropped ??= { writes: [], cache: this.#withUnsynced() };
+    for (const change of this.#unsynced)
+      if (change.number <= upTo && isWrite(change)) this.#dropped.writes.push(change);
+    this.#unsynced = waiting;
+  }
+
+  crash(kind: CrashKind, random: Random): CrashLoss {
+    const unsynced = kind === 'reorder' ? this.#keepSectors(random) : this.#keepPrefix(kind, random);
+    const dropped = this.#missingDropped();
+    this.#unsynced = [];
+    this.#dropped = undefined;
+    return {
+      writes: unsynced.writes + dropped.length,
+      bytes: dropped.reduce((sum, write) => sum + sizeOf(write), unsynced.bytes),
+    };
+  }
+
+  #withUnsynced(): GrowingBuffer {
+    const content = this.#durable.prefix(this.#durable.length);
+    for (const change of this.#unsynced) applyTo(content, change);
+    return content;
+  }
+
+  /** A dropped write is not lost if the process has written its bytes again, and they are on the disk. */
+  #missingDropped(): readonly Write[] {
+    if (this.#dropped === undefined) return [];
+    const { writes, cache } = this.#dropped;
+    return writes.filter(({ position, bytes }) => {
+      const end = position + bytes.length;
+      return Buffer.compare(cache.view(position, end), this.#durable.view(position, end)) !== 0;
+    });
+  }
+
+  #keep(count: number): void {
+    for (const change of this.#unsynced.splice(0, count)) applyTo(this.#durable, change);
+  }
+
+  #keepPrefix(kind: CrashKind, random: Random): CrashLoss {
+    const count = this.#unsynced.length;
+    const keepsSome = kind === 'kill' || kind === 'tear';
+    if (keepsSome) this.#keep(random.int(kind === 'tear' ? count : count + 1));
+    const lost = this.#unsynced;
+    const kept = keepsSome ? this.#tear(kind, lost[0], random) : 0;
+    return { writes: lost.length, bytes: lost.reduce((sum, change) => sum + sizeOf(change), -kept) };
+  }
+
+  /** Keeps the beginning of a write, and returns its length. */
+  #tear(kind: CrashKind, change: DataChange | undefined, random: Random): number {
+    if (change === undefined || !isWrite(change)) return 0;
+    const size = change.bytes.length;
+    const kept = kind === 'kill' ? random.int(size) : size > 1 ? random.between(1, size - 1) : 0;
+    if (kept > 0) applyTo(this.#durable, { position: change.position, bytes: change.bytes.subarray(0, kept) });
+    return kept;
+  }
+
+  /**
+   * Leaves the size and each sector as they were at some moment since the last sync, each at another one. Writes behind
+   * a truncation that is lost are lost, too, because they went to other blocks.
+   */
+  #keepSectors(random: Random): CrashLoss {
+    const changes = this.#unsynced;
+    if (changes.length === 0) return { writes: 0, bytes: 0 };
+    // Half of the time the size is the newest one, because only then can all sectors show.
+    const sizeAt = random.chance(0.5) ? changes.length : random.int(changes.length + 1);
+    const size = changes.slice(0, sizeAt).reduce(sizeAfter, this.#durable.length);
+    const lostTruncation = changes.findIndex((change, index) => index >= sizeAt && !isWrite(change));
+    const possible = lostTruncation < 0 ? changes : changes.slice(0, lostTruncation);
+    const left = drawWritesPerSector(possible, random);
+    let [writes, bytes] = [0, 0];
+    for (const [index, change] of changes.entries()) {
+      let missing = sizeOf(change);
+      if (index < possible.length) missing -= this.#keepParts(change, left, index < sizeAt ? Infinity : size);
+      if (missing > 0 || index >= possible.length) writes++;
+      bytes += missing;
+    }
+    this.#durable.resize(size);
+    return { writes, bytes };
+  }
+
+  /** Applies the change to the sectors that have writes `left`, up to the position `end`. Returns the number of bytes. */
+  #keepParts(change: DataChange, left: Map<number, number>, end: number): number {
+    if (!isWrite(change)) applyTo(this.#durable, change);
+    let kept = 0;
+    for (const [sector, { position, bytes }] of sectorsOf(change)) {
+      const count = left.get(sector) ?? 0;
+      left.set(sector, count - 1);
+      if (count <= 0 || position >= end) continue;
+      const part = bytes.subarray(0, Math.min(bytes.length, end - position));
+      this.#durable.write(position, part);
+      kept += part.length;
+    }
+    return kept;
+  }
+}
+
+/** For each sector, how many of the writes to it have reached the disk. */
+function drawWritesPerSector(changes: readonly DataChange[], random: Random): Map<number, number> {
+  const counts = new Map<number, number>();
+  for (const change of changes) {
+    for (const [sector] of sectorsOf(change)) counts.set(sector, (counts.get(sector) ?? 0) + 1);
+  }
+  for (const [sector, count] of counts) counts.set(sector, random.chance(0.5) ? count : random.int(count));
+  return counts;
+}
+
+function* sectorsOf(change: DataChange): Generator<readonly [sector: number, part: Write]> {
+  if (!isWrite(change)) return;
+  const end = change.position + change.bytes.length;
+  for (let position = change.position; position < end; ) {
+    const sector = Math.floor(position / SECTOR);
+    const next = Math.min(end, (sector + 1) * SECTOR);
+    yield [sector, { position, bytes: change.bytes.subarray(position - change.position, next - change.position) }];
+    position = next;
+  }
+}
+
+const isWrite = (change: DataChange): change is Write => 'bytes' in change;
+const sizeOf = (change: DataChange): number => (isWrite(change) ? change.bytes.length : 0);
+
+const sizeAfter = (size: number, change: DataChange): number =>
+  isWrite(change) ? Math.max(size, change.position + change.bytes.length) : change.length;
+
+function applyTo(content: GrowingBuffer, change: DataChange): void {
+  if (isWrite(change)) content.write(change.position, change.bytes);
+  else content.resize(change.length);
+}
