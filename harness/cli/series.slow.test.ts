@@ -23,6 +23,7 @@ describe('a series', () => {
         testCount: 3,
         counts: { valid: 3, invalid: 0, unknown: 0, crashed: 0 },
         failures: [],
+        tested: expect.objectContaining({ served: expect.objectContaining({ loadMs: expect.closeTo(3_000, -3) }) }),
         virtualMs: expect.any(Number),
         wallMs: expect.any(Number),
         interrupted: false,

@@ -40,6 +40,15 @@ test.each<readonly [string, readonly Outcome[], string, string]>([
     'disk 3 times (2 power failures, 4 writes lost in 1 of them, 5 syncs disturbed)',
     'partition, pause, kill, clock, packet',
   ],
+  [
+    'disk',
+    [
+      ['start-disk', 0],
+      ['stop-disk', 2, { writesLost: 1 }],
+    ],
+    'disk once (1 power failure, 1 write lost, 2 syncs disturbed)',
+    'partition, pause, kill, clock, packet',
+  ],
   ['disk', slowDisk, 'disk once (5 syncs disturbed)', 'partition, pause, kill, clock, packet, disk:lose-unsynced'],
   [
     'partition',

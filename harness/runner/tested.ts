@@ -85,11 +85,13 @@ function faultsIn(history: readonly Op[], units: ReadonlyMap<string, string>): T
     if (outcome === undefined) continue;
     const { nemesis, bites, effects } = outcome;
     const { writesLost, bytesLost } = numbersIn(nemesisValue(op)?.detail);
-    const isPowerFailure = bites > 0 && (writesLost ?? bytesLost) !== undefined;
+    // A power failure at the start of a fault counts its nodes as bites. One at the end follows failed syncs.
+    const begins = !/^(?:change|stop|heal)-/.test(op.f);
+    const isPowerFailure = (writesLost ?? bytesLost) !== undefined && (bites > 0 || !begins);
     const unit = unitOf(units.get(nemesis));
     const one: InjectedFaults = {
-      times: /^(?:change|stop|heal)-/.test(op.f) ? 0 : 1,
-      effects: isPowerFailure || bites === 0 ? effects : { [unit]: bites, ...effects },
+      times: Number(begins),
+      effects: (isPowerFailure && begins) || bites === 0 ? effects : { [unit]: bites, ...effects },
       powerFailures: Number(isPowerFailure),
       powerFailuresWithLoss: Number((writesLost ?? 0) > 0 || (bytesLost ?? 0) > 0),
       writesLost: writesLost ?? 0,

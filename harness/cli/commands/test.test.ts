@@ -31,6 +31,13 @@ describe('harness test', () => {
       ),
       ops: { read: counts, write: counts, cas: counts },
       nemesis: { partition: { decisions: number, bites: number, noun: 'messages dropped' } },
+      tested: expect.objectContaining({
+        faults: {
+          partition: expect.objectContaining({ effects: { 'messages dropped': result.nemesis.partition?.bites } }),
+        },
+        served: expect.objectContaining({ loadMs: expect.closeTo(5_000, -2), invoked: number }),
+        notTried: ['pause', 'kill', 'clock', 'packet', 'disk', 'operator'],
+      }),
       counts: expect.objectContaining({ messagesDropped: number, highestTerm: number, leadersDeposed: number }),
       situations: expect.objectContaining({ 'election won': { times: number, under: expect.any(Object) } }),
       faults: number,
@@ -145,6 +152,6 @@ describe('harness test', () => {
     expect(result.checkers.nemesis).toMatchObject({ valid: 'unknown', because: text });
     const { out } = await sandbox.run('test --nemesis kill:none --seed 1 --time-limit 5');
     expect(out).toMatch(/^UNKNOWN {2}/);
-    expect(out).toContain('no effect (0 nodes killed)');
+    expect(out).toContain('kill:none 0 times (no effect)');
   });
 });
