@@ -9,7 +9,7 @@ import { SimCluster } from '../cluster.ts';
 import { scheduleAt } from '../scheduler.ts';
 import { idle, sleepOf } from '../sim.support.ts';
 import { HttpSession } from './http-session.ts';
-import { TcpStack } from './tcp.ts';
+import { type TcpConnection, TcpStack } from './tcp.ts';
 
 /** What a server sends for each request, and whether it closes the connection then. */
 type Script = readonly [answer: string, closes?: boolean];
@@ -34,7 +34,7 @@ class SimulatedPair extends SimCluster {
       });
     const tcp: TcpStack = stackOf('c0', () => server);
     const server = stackOf('n1', () => tcp);
-    server.listen(port, (connection) => {
+    const accept = (connection: TcpConnection) => {
       const at = this.received.push('') - 1;
       const data = (bytes: Uint8Array): void => {
         this.received[at] += Buffer.from(bytes).toString();
@@ -42,7 +42,8 @@ class SimulatedPair extends SimCluster {
         if (closes) connection.finish();
       };
       return { data, connected() {}, ended() {}, failed() {} };
-    });
+    };
+    server.listeners.add({ address: '::', port, accept });
     this.session = new HttpSession({ incarnation: this.incarnation, tcp }, 'n1');
   }
 

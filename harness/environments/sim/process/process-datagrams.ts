@@ -1,7 +1,7 @@
 /** The UDP sockets of a simulated process. */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Incarnation } from '../host.ts';
-import type { BlockingRequest, ProcessEvent } from './protocol.ts';
+import type { BlockingRequest, ProcessEffect, ProcessEvent } from './protocol.ts';
 import type { UdpSocket, UdpStack } from './udp.ts';
 
 /** The default of Linux (net.core.rmem_default). What a paused process does not read is lost when it is full. */
@@ -18,6 +18,7 @@ export class ProcessDatagrams {
   readonly #environment: DatagramEnvironment;
   readonly #deliver: (incarnation: Incarnation, event: ProcessEvent) => void;
   readonly #sockets = new Map<number, UdpSocket>();
+  readonly #bufferSizes = new Map<number, number>();
 
   constructor(environment: DatagramEnvironment, deliver: (incarnation: Incarnation, event: ProcessEvent) => void) {
     this.#environment = environment;
@@ -25,21 +26,21 @@ export class ProcessDatagrams {
   }
 
   /** Returns the code of an error if the port is in use. */
-  bind([, number, port, isShared, client]: Extract<BlockingRequest, readonly ['bind', ...unknown[]]>) {
+  bind([, number, binding, client]: Extract<BlockingRequest, readonly ['bind', ...unknown[]]>) {
     const { incarnation, udp } = this.#environment.hostOf(client);
     let unreadBytes = 0;
-    const socket = udp.bind(port, isShared, {
-      received: (from, fromPort, payload) => {
-        if (unreadBytes + payload.length > RECEIVE_BUFFER_SIZE) return;
+    const socket = udp.bind(binding, {
+      received: (from, fromPort, payload, route) => {
+        if (unreadBytes > (this.#bufferSizes.get(number) ?? RECEIVE_BUFFER_SIZE)) return;
         unreadBytes += payload.length;
-        const remote = { address: this.#environment.addressOf(from), port: fromPort };
+        const remote = { address: route?.from ?? this.#environment.addressOf(from), port: fromPort };
         incarnation.handle(() => {
           unreadBytes -= payload.length;
           this.#deliver(incarnation, ['datagram', number, payload, remote]);
         });
       },
-      unreachable: (host, unreachablePort) => {
-        const remote = { address: this.#environment.addressOf(host), port: unreachablePort };
+      unreachable: (host, unreachablePort, route) => {
+        const remote = { address: route?.from ?? this.#environment.addressOf(host), port: unreachablePort };
         this.#deliver(incarnation, ['unreachable', number, remote]);
       },
     });
@@ -48,18 +49,22 @@ export class ProcessDatagrams {
     return undefined;
   }
 
-  send(
-    number: number,
-    bytes: Uint8Array,
-    { address, port }: { readonly address: string; readonly port: number },
-  ): void {
+  setBufferSize(number: number, size: number): void {
+    this.#bufferSizes.set(number, size);
+  }
+
+  send([, number, bytes, { address, port }, route]: Extract<
+    ProcessEffect,
+    readonly ['sendDatagram', ...unknown[]]
+  >): void {
     const host = this.#environment.hostNamed(address);
-    if (host !== undefined) this.#sockets.get(number)?.send(host, port, bytes);
+    if (host !== undefined) this.#sockets.get(number)?.send(host, port, bytes, route);
   }
 
   close(number: number): void {
     this.#sockets.get(number)?.close();
     this.#sockets.delete(number);
+    this.#bufferSizes.delete(number);
   }
 
   closeAll(): void {

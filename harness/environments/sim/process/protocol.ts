@@ -6,6 +6,7 @@ import type { Json } from '../../../core/json.ts';
 import type { EnvironmentFile } from '../../../definitions/node-command.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import type { Stop } from '../stop-in-code.ts';
+import type { Binding, Route } from './bindings.ts';
 
 /** The time on the clocks of the host, and the state of its disk. They do not change during a turn. */
 export interface HostState {
@@ -24,6 +25,24 @@ export interface SocketAddress {
   readonly port: number;
 }
 
+export interface SocketEnds {
+  readonly local: SocketAddress;
+  readonly remote: SocketAddress;
+}
+
+/** Where a connection comes from, if that is not the address of the host and a free port. */
+export interface Origin {
+  readonly route?: Route | undefined;
+  readonly port?: number | undefined;
+}
+
+/** An idle connection sends probes, and fails if none of them is answered. */
+export interface KeepAlive {
+  readonly idleSeconds: number;
+  readonly intervalSeconds: number;
+  readonly probes: number;
+}
+
 /** An event that a process handles. `socket` and `request` are numbers that the thread has chosen. */
 export type ProcessEvent =
   | readonly ['start', StartOptions]
@@ -33,10 +52,8 @@ export type ProcessEvent =
   | readonly ['immediates']
   /** The time of the effect `alarm` has come. `client` is empty for a service. */
   | readonly ['alarm', client: string]
-  /** A new connection to this port. `socket` is chosen by the simulation, and negative. */
-  | readonly ['accepted', socket: number, port: number, remote: SocketAddress]
-  /** Another process listens on this port. */
-  | readonly ['portTaken', port: number]
+  /** A new connection to a server. `socket` is chosen by the simulation, and negative. */
+  | readonly ['accepted', socket: number, server: number, ends: SocketEnds]
   | readonly ['connected', socket: number, local: SocketAddress]
   | readonly ['data', socket: number, bytes: Uint8Array]
   /** The other side sends no more data. */
@@ -65,21 +82,10 @@ export type ProcessEvent =
 export type ProcessEffect =
   /** Asks for the event `alarm` at this time on the monotonic clock, and no longer at the time asked for before. */
   | readonly ['alarm', timeNs: number, client: string]
-  | readonly ['listen', port: number]
-  | readonly ['unlisten', port: number]
-  | readonly ['connect', socket: number, host: string, port: number, client: string]
-  | readonly ['send', socket: number, bytes: Uint8Array]
-  /** Asks for the event `drained` when the send buffer has space again. */
-  | readonly ['drain', socket: number]
-  /** The process reads no more data until `resume`, so that the window of the connection can close. */
-  | readonly ['pause', socket: number]
-  | readonly ['resume', socket: number]
-  /** Sends no more data. */
-  | readonly ['finish', socket: number]
-  /** `isReset`: the other side gets ECONNRESET, and not the end of the data. */
-  | readonly ['close', socket: number, isReset?: boolean]
+  | ConnectionEffect
   | readonly ['signal', processId: number, name: string]
-  | readonly ['sendDatagram', socket: number, bytes: Uint8Array, to: SocketAddress]
+  | readonly ['sendDatagram', socket: number, bytes: Uint8Array, to: SocketAddress, route: Route | undefined]
+  | readonly ['receiveBuffer', socket: number, size: number]
   | readonly ['closeDatagrams', socket: number]
   | readonly ['file', change: FileChange]
   /** Asks for the event `files` as soon as another process changes a file. */
@@ -105,12 +111,31 @@ export type ProcessEffect =
 /** `slow` is work that takes long on purpose, such as the hash of a password. */
 export type WorkKind = 'quick' | 'slow';
 
+/** An effect on a TCP socket. `close` also closes a server. */
+export type ConnectionEffect =
+  | readonly ['connect', socket: number, to: SocketAddress, origin: Origin, client: string]
+  | readonly ['keepAlive', socket: number, times: KeepAlive | undefined]
+  | readonly ['send', socket: number, bytes: Uint8Array]
+  /** Asks for the event `drained` when the send buffer has space again. */
+  | readonly ['drain', socket: number]
+  /** The process reads no more data until `resume`, so that the window of the connection can close. */
+  | readonly ['pause', socket: number]
+  | readonly ['resume', socket: number]
+  /** Sends no more data. */
+  | readonly ['finish', socket: number]
+  /** `isReset`: the other side gets ECONNRESET, and not the end of the data. */
+  | readonly ['close', socket: number, isReset?: boolean];
+
 /** A request for which the process stops until it is answered with `unblocked`. */
 export type BlockingRequest =
   | readonly ['sync', inode: number]
   | readonly ['sleep', ms: number]
   /** Gives a UDP socket its port. The answer is EADDRINUSE if another socket has it, unless both are shared. */
-  | readonly ['bind', socket: number, port: number, isShared: boolean, client: string];
+  | readonly ['bind', socket: number, binding: Binding, client: string]
+  /** For a TCP socket. The answer is its port, a free one in place of 0, or undefined if a server has it. */
+  | readonly ['choosePort', binding: Binding, client: string]
+  /** The answer is EADDRINUSE if another server has the port. */
+  | readonly ['listen', socket: number, binding: Binding, backlog: number];
 
 export interface Turn {
   readonly now: HostState;

@@ -8,6 +8,7 @@ import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
 import type { Incarnation } from '../host.ts';
 import type { Stop } from '../stop-in-code.ts';
 import type { FileObserver, HostFiles } from './file-system.ts';
+import { joinReads, ProcessConnections } from './process-connections.ts';
 import { ProcessDatagrams } from './process-datagrams.ts';
 import { EndlessTurn, type ProcessThread } from './process-thread.ts';
 import type {
@@ -21,7 +22,7 @@ import type {
   TurnResult,
   WorkKind,
 } from './protocol.ts';
-import type { ConnectionListener, TcpConnection, TcpStack } from './tcp.ts';
+import type { TcpStack } from './tcp.ts';
 import type { RunThreads } from './thread-pool.ts';
 import type { UdpStack } from './udp.ts';
 
@@ -73,14 +74,10 @@ export class SimulatedProcess implements FileObserver {
   #ending: Promise<void> | undefined;
   readonly #environment: ProcessEnvironment;
   readonly #random: Random;
-  readonly #connections = new Map<number, TcpConnection>();
-  /** Events of connections that the process does not read now. */
-  readonly #unread = new Map<number, (() => void)[]>();
-  readonly #ports = new Set<number>();
+  readonly #connections: ProcessConnections;
   readonly #datagrams: ProcessDatagrams;
   /** By client. */
   readonly #alarms = new Map<string, Timer>();
-  #accepted = 0;
   /** The number of turns in the present second of virtual time. */
   #turns = 0;
   #second = 0;
@@ -101,6 +98,7 @@ export class SimulatedProcess implements FileObserver {
     this.#thread = environment.threads.take(options);
     this.#environment = environment;
     this.#random = random;
+    this.#connections = new ProcessConnections(environment, (event) => this.deliver(event));
     this.#datagrams = new ProcessDatagrams(environment, (incarnation, event) => this.#deliverTo(incarnation, event));
   }
 
@@ -113,7 +111,9 @@ export class SimulatedProcess implements FileObserver {
   /** Lets the process handle the event, now or in a later turn. Must be called as an event of its incarnation. */
   deliver(event: ProcessEvent): void {
     if (this.#state === 'ended') return;
-    this.#waiting.push(event);
+    const joined = joinReads(this.#waiting.at(-1), event);
+    if (joined === undefined) this.#waiting.push(event);
+    else this.#waiting[this.#waiting.length - 1] = joined;
     if (this.#state === 'idle') this.#runTurn();
   }
 
@@ -139,9 +139,7 @@ export class SimulatedProcess implements FileObserver {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
     this.#stopObserving();
-    for (const port of this.#ports) this.#host.tcp.unlisten(port);
-    for (const connection of this.#connections.values()) connection.close();
-    this.#connections.clear();
+    this.#connections.closeAll();
     this.#datagrams.closeAll();
   }
 
@@ -245,6 +243,8 @@ export class SimulatedProcess implements FileObserver {
       this.#give([['unblocked', code]]);
     };
     if (request[0] === 'bind') unblock(this.#datagrams.bind(request));
+    else if (request[0] === 'choosePort') unblock(this.#connections.choosePort(request));
+    else if (request[0] === 'listen') unblock(this.#connections.listen(request));
     else if (request[0] === 'sleep') this.#main.runtime.timers.after(request[1], () => unblock());
     else this.#main.sync(this.#host.files.file(request[1]), (error) => unblock(codeOf(error)));
   }
@@ -254,47 +254,14 @@ export class SimulatedProcess implements FileObserver {
       case 'alarm':
         this.#setAlarm(effect[1], effect[2]);
         return;
-      case 'listen':
-        this.#listen(effect[1]);
-        return;
-      case 'unlisten':
-        this.#ports.delete(effect[1]);
-        this.#host.tcp.unlisten(effect[1]);
-        return;
-      case 'connect':
-        this.#connect(effect[1], effect[2], effect[3], effect[4]);
-        return;
-      case 'send':
-        this.#connections.get(effect[1])?.send(effect[2]);
-        return;
-      case 'drain': {
-        const [, socket] = effect;
-        this.#connections.get(socket)?.onDrained(() => this.#deliverTo(this.#main, ['drained', socket]));
-        return;
-      }
-      case 'pause':
-        this.#unread.set(effect[1], []);
-        return;
-      case 'resume': {
-        const unread = this.#unread.get(effect[1]) ?? [];
-        this.#unread.delete(effect[1]);
-        for (const read of unread) read();
-        return;
-      }
-      case 'finish':
-        this.#connections.get(effect[1])?.finish();
-        return;
-      case 'close':
-        this.#unread.delete(effect[1]);
-        if (effect[2]) this.#connections.get(effect[1])?.reset();
-        else this.#connections.get(effect[1])?.close();
-        this.#connections.delete(effect[1]);
-        return;
       case 'signal':
         this.#environment.signal?.(effect[1], effect[2]);
         return;
       case 'sendDatagram':
-        this.#datagrams.send(effect[1], effect[2], effect[3]);
+        this.#datagrams.send(effect);
+        return;
+      case 'receiveBuffer':
+        this.#datagrams.setBufferSize(effect[1], effect[2]);
         return;
       case 'closeDatagrams':
         this.#datagrams.close(effect[1]);
@@ -328,6 +295,11 @@ export class SimulatedProcess implements FileObserver {
       case 'exit':
         this.#stop();
         this.#environment.exited(effect[1], effect[2]);
+        return;
+      case 'clean':
+        return;
+      default:
+        this.#connections.apply(effect);
     }
   }
 
@@ -350,48 +322,6 @@ export class SimulatedProcess implements FileObserver {
       client,
       timers.after(ms, () => this.deliver(['alarm', client])),
     );
-  }
-
-  #listen(port: number): void {
-    const { incarnation, tcp } = this.#host;
-    const isFree = tcp.listen(port, (connection) => {
-      const socket = -++this.#accepted;
-      this.#connections.set(socket, connection);
-      const remote = { address: this.#environment.addressOf(connection.peer), port: connection.peerPort };
-      this.#deliverTo(incarnation, ['accepted', socket, port, remote]);
-      return this.#listenerOf(socket, incarnation);
-    });
-    if (isFree) this.#ports.add(port);
-    else this.#deliverTo(incarnation, ['portTaken', port]);
-  }
-
-  #connect(socket: number, name: string, port: number, client: string): void {
-    const { incarnation, tcp } = this.#environment.hostOf(client);
-    const peer = this.#environment.hostNamed(name);
-    if (peer === undefined) throw new Error(`no route from ${incarnation.host.id} to ${name}`);
-    this.#connections.set(socket, tcp.connect(peer, port, this.#listenerOf(socket, incarnation)));
-  }
-
-  #listenerOf(socket: number, incarnation: Incarnation): ConnectionListener {
-    const deliver = (event: ProcessEvent): void => this.#deliverTo(incarnation, event);
-    const deliverInOrder = (read: () => void): void => {
-      const unread = this.#unread.get(socket);
-      if (unread === undefined) incarnation.handle(read);
-      else unread.push(() => incarnation.handle(read));
-    };
-    return {
-      connected: () => {
-        const port = this.#connections.get(socket)?.port ?? 0;
-        deliver(['connected', socket, { address: this.#environment.addressOf(incarnation.host.id), port }]);
-      },
-      data: (bytes, release) =>
-        deliverInOrder(() => {
-          release();
-          this.deliver(['data', socket, bytes]);
-        }),
-      ended: () => deliverInOrder(() => this.deliver(['ended', socket])),
-      failed: (code) => deliver(['failed', socket, code]),
-    };
   }
 }
 

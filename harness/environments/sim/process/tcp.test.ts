@@ -97,10 +97,11 @@ class Process implements ConnectionListener {
 function connected(net = new Net()) {
   const [client, server] = [new Process(), new Process()];
   let accepted: TcpConnection | undefined;
-  net.host('b').listen(80, (connection) => {
+  const accept = (connection: TcpConnection) => {
     accepted = connection;
     return server;
-  });
+  };
+  net.host('b').listeners.add({ address: '::', port: 80, accept });
   const connection = net.host('a').connect('b', 80, client);
   const serverSide = (): TcpConnection => {
     if (accepted === undefined) throw new Error('no connection was accepted');
@@ -165,6 +166,70 @@ describe('a connection that cannot be made', () => {
       expect(net.sent.indexOf('DATA')).toBeGreaterThan(net.sent.indexOf('SYN-ACK'));
     }
   });
+});
+
+describe('keep-alive', () => {
+  const times = { idleSeconds: 1, intervalSeconds: 1, probes: 10 };
+
+  test('keeps a connection whose peer answers, and ends it 11 s after the last answer', () => {
+    const { net, client, connection } = connected();
+    connection.setKeepAlive(times);
+    net.run(60.5);
+    net.isCut = true;
+    net.run(10);
+    expect(client.seen).toEqual(['connected']);
+    net.run(1);
+    expect(client.seen).toEqual(['connected', 'ETIMEDOUT']);
+  });
+
+  test('finds a peer that has forgotten the connection', () => {
+    const { net, client, connection, serverSide } = connected();
+    net.run(1);
+    net.isCut = true;
+    serverSide().reset();
+    net.isCut = false;
+    connection.setKeepAlive(times);
+    net.run(2);
+    expect(client.seen).toEqual(['connected', 'ECONNRESET']);
+  });
+
+  test.each(['is turned off', 'has data to send'])('does not end a connection that %s', (how) => {
+    const { net, client, connection } = connected();
+    connection.setKeepAlive(times);
+    net.run(1);
+    net.isCut = true;
+    if (how === 'is turned off') connection.setKeepAlive(undefined);
+    else connection.send(Uint8Array.of(1));
+    net.run(60);
+    expect(client.seen).toEqual(['connected']);
+  });
+});
+
+test.each([
+  ['127.0.0.1', false, 'ECONNREFUSED'],
+  ['::1', false, 'ECONNREFUSED'],
+  ['::', true, 'ECONNREFUSED'],
+  ['::', false, 'connected'],
+  ['0.0.0.0', false, 'connected'],
+  ['10.0.0.2', false, 'connected'],
+])('another host connects to a server on %s with ipv6Only %s: %s', (address, isIpv6Only, seen) => {
+  const [net, client] = [new Net(), new Process()];
+  net.host('b').listeners.add({ address, port: 80, isIpv6Only, accept: () => new Process() });
+  net.host('a').connect('b', 80, client);
+  net.run(1);
+  expect(client.seen).toEqual([seen]);
+});
+
+test('a connection waits while the backlog of its server is full', () => {
+  const [net, client] = [new Net(), new Process()];
+  let isFull = true;
+  net.host('b').listeners.add({ address: '::', port: 80, isFull: () => isFull, accept: () => new Process() });
+  net.host('a').connect('b', 80, client);
+  net.run(2);
+  expect(client.seen).toEqual([]);
+  isFull = false;
+  net.run(2);
+  expect(client.seen).toEqual(['connected']);
 });
 
 test('a partition delays data, and does not lose it', () => {

@@ -1,14 +1,16 @@
 /**
  * TCP on a simulated host: ordered streams of bytes over the datagrams of the simulated network, with acknowledgements,
- * retransmission, flow control, refusals and resets (RFC 9293, RFC 6298). It belongs to the operating system of the
+ * retransmission, flow control, keep-alive, refusals and resets (RFC 9293, RFC 6298). It belongs to the operating system of the
  * host: it still answers while a process is paused, and closes the connections of a process that was killed.
  *
  * Sequence numbers count segments and not bytes. There is no congestion control and no TIME_WAIT.
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
-import { msToNs } from '../../../core/time.ts';
+import { msToNs, secondsToNs } from '../../../core/time.ts';
 import { type Scheduler, scheduleAt } from '../scheduler.ts';
+import { type Binding, Bindings, decodeRoute, EPHEMERAL_PORTS, encodeRoute, type Route } from './bindings.ts';
+import type { KeepAlive, Origin } from './protocol.ts';
 
 /** The bytes that a receiver stores for a process that does not read them, and that a sender keeps for sending. */
 const BUFFER_SIZE = 262_144;
@@ -23,8 +25,8 @@ const MAX_TIMEOUT_MS = 120_000;
 /** The defaults of Linux (tcp_syn_retries, tcp_retries2). */
 const MAX_RETRIES = { connecting: 6, connected: 15 } as const;
 
-export type SegmentType = 'SYN' | 'SYN-ACK' | 'ACK' | 'DATA' | 'FIN' | 'RST';
-const TYPES: readonly SegmentType[] = ['SYN', 'SYN-ACK', 'ACK', 'DATA', 'FIN', 'RST'];
+export type SegmentType = 'SYN' | 'SYN-ACK' | 'ACK' | 'DATA' | 'FIN' | 'RST' | 'KEEP-ALIVE';
+const TYPES: readonly SegmentType[] = ['SYN', 'SYN-ACK', 'ACK', 'DATA', 'FIN', 'RST', 'KEEP-ALIVE'];
 
 const HEADER_SIZE = 17;
 
@@ -38,6 +40,7 @@ interface Segment {
   readonly acknowledged: number;
   /** Free space in the sender's receive buffer, in bytes. */
   readonly window: number;
+  /** The data, or the route of a SYN. */
   readonly payload: Uint8Array;
 }
 
@@ -96,13 +99,12 @@ export interface ConnectionListener {
   failed(code: 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT'): void;
 }
 
-export interface TcpConnection {
-  readonly peer: NodeId;
-  readonly peerPort: number;
-  readonly port: number;
+export interface TcpConnection extends Ends {
   send(bytes: Uint8Array): void;
   /** Calls back once, as soon as less than half of the send buffer is used. */
   onDrained(callback: () => void): void;
+  /** Lets the connection fail if it is idle and the peer does not answer. Undefined turns that off. */
+  setKeepAlive(times: KeepAlive | undefined): void;
   /** Sends no more data. The other direction stays open. */
   finish(): void;
   /** The process no longer uses the connection. Data that it has sent is still delivered. */
@@ -117,13 +119,15 @@ interface StackOptions {
   send(to: NodeId, bytes: Uint8Array): void;
 }
 
-type Accept = (connection: TcpConnection) => ConnectionListener;
-
-const EPHEMERAL_PORTS = { first: 32_768, count: 28_000 } as const;
+interface Listener extends Binding {
+  /** Whether too many connections wait for the process. Then the host does not answer further ones. */
+  isFull?(): boolean;
+  accept(connection: TcpConnection): ConnectionListener;
+}
 
 export class TcpStack {
+  readonly listeners = new Bindings<Listener>();
   readonly #options: StackOptions;
-  readonly #listeners = new Map<number, Accept>();
   readonly #connections = new Map<string, Connection>();
   #nextPort: number;
 
@@ -132,22 +136,22 @@ export class TcpStack {
     this.#nextPort = options.random.int(EPHEMERAL_PORTS.count);
   }
 
-  /** Returns false if another process listens on the port. `accept` is called for each new connection. */
-  listen(port: number, accept: Accept): boolean {
-    if (this.#listeners.has(port)) return false;
-    this.#listeners.set(port, accept);
-    return true;
+  freePort(): number {
+    for (;;) {
+      const port = EPHEMERAL_PORTS.first + (this.#nextPort++ % EPHEMERAL_PORTS.count);
+      if (this.listeners.on(port).length === 0) return port;
+    }
   }
 
-  unlisten(port: number): void {
-    this.#listeners.delete(port);
+  isConnected(peer: NodeId, peerPort: number, port: number): boolean {
+    return this.#connections.has(keyOf(peer, peerPort, port));
   }
 
-  connect(peer: NodeId, peerPort: number, listener: ConnectionListener): TcpConnection {
-    const port = EPHEMERAL_PORTS.first + (this.#nextPort++ % EPHEMERAL_PORTS.count);
-    const connection = this.#open({ peer, peerPort, port });
+  connect(peer: NodeId, peerPort: number, listener: ConnectionListener, origin: Origin = {}): TcpConnection {
+    const { route, port = this.freePort() } = origin;
+    const connection = this.#open({ peer, peerPort, port, route });
     connection.listener = listener;
-    connection.enqueue('SYN');
+    connection.enqueue('SYN', encodeRoute(route));
     return connection;
   }
 
@@ -159,14 +163,22 @@ export class TcpStack {
       connection.receive(segment);
       return;
     }
-    if (type === 'SYN' && this.#listeners.has(toPort)) {
-      const accepted = this.#open({ peer: from, peerPort: fromPort, port: toPort });
-      accepted.accept(segment, () => {
-        const accept = this.#listeners.get(toPort);
-        if (accept === undefined) accepted.reset();
-        else accepted.listener = accept(accepted);
-      });
-    } else if (type !== 'RST') this.#reset(from, toPort, fromPort);
+    if (type === 'SYN') this.#accept(from, segment);
+    else if (type !== 'RST') this.#reset(from, toPort, fromPort);
+  }
+
+  #accept(peer: NodeId, syn: Segment): void {
+    const { fromPort: peerPort, toPort: port } = syn;
+    const route = decodeRoute(syn.payload);
+    const listeners = this.listeners.receivers(port, route);
+    const listener = listeners[listeners.length > 1 ? this.#options.random.int(listeners.length) : 0];
+    if (listener === undefined) this.#reset(peer, port, peerPort);
+    if (listener === undefined || listener.isFull?.()) return;
+    const accepted = this.#open({ peer, peerPort, port, route });
+    accepted.accept(syn, () => {
+      if (this.listeners.on(port).includes(listener)) accepted.listener = listener.accept(accepted);
+      else accepted.reset();
+    });
   }
 
   #open(ends: Ends): Connection {
@@ -196,6 +208,8 @@ interface Ends {
   readonly peer: NodeId;
   readonly peerPort: number;
   readonly port: number;
+  /** From the side that has connected to the side that listens. */
+  readonly route: Route | undefined;
 }
 
 interface ConnectionOptions {
@@ -215,6 +229,7 @@ class Connection implements TcpConnection {
   readonly peer: NodeId;
   readonly peerPort: number;
   readonly port: number;
+  readonly route: Route | undefined;
   listener: ConnectionListener | undefined;
   readonly #options: ConnectionOptions;
   #isConnected = false;
@@ -243,7 +258,13 @@ class Connection implements TcpConnection {
   #unreadBytes = 0;
   #delayedAck: { cancel(): void } | undefined;
 
-  constructor({ peer, peerPort, port }: Ends, options: ConnectionOptions) {
+  #keepAlive: { cancel(): void } | undefined;
+  #lastReceivedNs: number;
+  #unansweredProbes = 0;
+
+  constructor({ peer, peerPort, port, route }: Ends, options: ConnectionOptions) {
+    this.#lastReceivedNs = options.scheduler.now;
+    this.route = route;
     this.peer = peer;
     this.peerPort = peerPort;
     this.port = port;
@@ -271,6 +292,31 @@ class Connection implements TcpConnection {
   onDrained(callback: () => void): void {
     this.#onDrained = callback;
     this.#checkDrained();
+  }
+
+  setKeepAlive(times: KeepAlive | undefined): void {
+    this.#keepAlive?.cancel();
+    if (times !== undefined && !this.#isOver) this.#probeAfter(secondsToNs(times.idleSeconds), times);
+  }
+
+  #probeAfter(delayNs: number, times: KeepAlive): void {
+    const { scheduler } = this.#options;
+    this.#keepAlive = scheduleAt(scheduler, scheduler.now + delayNs, () => this.#probe(times));
+  }
+
+  /** As `tcp_keepalive_timer` of Linux. While data is not acknowledged, retransmission decides when to give up. */
+  #probe(times: KeepAlive): void {
+    const idleNs = secondsToNs(times.idleSeconds);
+    const leftNs = this.#lastReceivedNs + idleNs - this.#options.scheduler.now;
+    if (this.#inFlight.length > 0) this.#probeAfter(idleNs, times);
+    else if (leftNs > 0) this.#probeAfter(leftNs, times);
+    else if (this.#unansweredProbes++ < times.probes) {
+      this.#transmit({ type: 'KEEP-ALIVE', sequence: this.#nextSequence, payload: EMPTY });
+      this.#probeAfter(secondsToNs(times.intervalSeconds), times);
+    } else {
+      this.#transmit({ type: 'RST', sequence: this.#nextSequence, payload: EMPTY });
+      this.#fail('ETIMEDOUT');
+    }
   }
 
   finish(): void {
@@ -310,11 +356,14 @@ class Connection implements TcpConnection {
       return;
     }
     this.#retries = 0;
+    this.#unansweredProbes = 0;
+    this.#lastReceivedNs = this.#options.scheduler.now;
     this.#peerWindow = window;
     this.#removeAcknowledged(acknowledged);
     if (acknowledged > 0) this.#establish();
     if (this.#isOver) return;
-    if (type === 'ACK') {
+    if (type === 'KEEP-ALIVE') this.#sendAck();
+    if (type === 'ACK' || type === 'KEEP-ALIVE') {
       this.#sendWaiting();
       this.#forgetIfDone();
       return;
@@ -463,6 +512,7 @@ class Connection implements TcpConnection {
     this.#isOver = true;
     this.#retransmission?.cancel();
     this.#delayedAck?.cancel();
+    this.#keepAlive?.cancel();
     this.#options.forget();
   }
 }

@@ -33,8 +33,8 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 test('datagrams go from port to port, and to nobody after the socket was closed', () => {
   const { a, b, sent } = hosts();
   const [client, server] = [new Recorder(), new Recorder()];
-  const from = a.bind(5000, false, client);
-  const to = b.bind(53, false, server);
+  const from = a.bind({ address: '0.0.0.0', port: 5000 }, client);
+  const to = b.bind({ address: '0.0.0.0', port: 53 }, server);
   from?.send('b', 53, bytes('question'));
   to?.send('a', 5000, bytes(''));
   to?.close();
@@ -50,12 +50,12 @@ test('datagrams go from port to port, and to nobody after the socket was closed'
 test('a port has one socket, unless all of them share it', () => {
   const { a, b } = hosts();
   const [first, second] = [new Recorder(), new Recorder()];
-  expect(b.bind(1, false, first)).toBeDefined();
-  expect(b.bind(1, true, second)).toBeUndefined();
-  expect(b.bind(2, true, first)).toBeDefined();
-  expect(b.bind(2, false, second)).toBeUndefined();
-  const shared = b.bind(2, true, second);
-  const sender = a.bind(9, false, new Recorder());
+  expect(b.bind({ address: '0.0.0.0', port: 1 }, first)).toBeDefined();
+  expect(b.bind({ address: '0.0.0.0', port: 1, isShared: true }, second)).toBeUndefined();
+  expect(b.bind({ address: '0.0.0.0', port: 2, isShared: true }, first)).toBeDefined();
+  expect(b.bind({ address: '0.0.0.0', port: 2 }, second)).toBeUndefined();
+  const shared = b.bind({ address: '0.0.0.0', port: 2, isShared: true }, second);
+  const sender = a.bind({ address: '0.0.0.0', port: 9 }, new Recorder());
   sender?.send('b', 2, bytes('x'));
   shared?.close();
   sender?.send('b', 2, bytes('y'));

@@ -12,6 +12,8 @@ import type { StartOptions } from '../protocol.ts';
 import { installClocks } from './clocks.ts';
 import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
+import { hideMachine } from './machine.ts';
+import { simulateMeasurements } from './measurements.ts';
 import { installNativeWork } from './native-work.ts';
 import { SimulatedNetwork } from './network.ts';
 import { ProcessKernel } from './process-kernel.ts';
@@ -20,7 +22,7 @@ import { replace } from './replace.ts';
 import { prepareReuse } from './reuse.ts';
 import { simulateSignals } from './signals.ts';
 import { installTimers } from './timers.ts';
-import { hideMachine, refuseUnsupported } from './unsupported.ts';
+import { refuseUnsupported } from './unsupported.ts';
 
 /** Returns the kernel. `start` is called with the options of the process, when its host is ready. */
 export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
@@ -41,6 +43,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
   const setSeed = installRandom(kernel.pending);
   installClocks(kernel);
   const fetchClock = installTimers(kernel);
+  simulateMeasurements(kernel);
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
   refuseUnsupported(kernel);
@@ -123,12 +126,21 @@ function endWithProcess(kernel: ProcessKernel): void {
     capture = null;
     process.exitCode = undefined;
   });
+  // Node.js does not tell the callback below where the error came from.
+  let origin = 'uncaughtException';
+  const report = Reflect.get(process, '_fatalException') as (error: unknown, isRejection: boolean) => unknown;
+  replace(process, {
+    _fatalException(error: unknown, isRejection: boolean) {
+      origin = isRejection ? 'unhandledRejection' : 'uncaughtException';
+      return report.call(process, error, isRejection);
+    },
+  });
   process.setUncaughtExceptionCaptureCallback((error) => {
     // The types of Node.js do not know the second value of this event.
     const emit = process.emit.bind(process) as (name: string, ...values: unknown[]) => boolean;
     if (kernel.isEnded) return;
     if (capture !== null) capture(error);
-    else if (!emit('uncaughtException', error, 'uncaughtException'))
+    else if (!emit('uncaughtException', error, origin))
       kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));
   });
   replace(process, {

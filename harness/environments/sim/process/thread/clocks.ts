@@ -84,12 +84,12 @@ function replacePerformance(elapsedMs: () => number, wallMs: () => number): void
   Object.defineProperty(performance, 'timeOrigin', { get: () => wallMs() - elapsedMs(), configurable: true });
   replace(performance, {
     now: elapsedMs,
-    mark: (name: string, options?: MarkOptions) => mark(name, { startTime: elapsedMs(), ...options }),
+    mark: (name: string, options?: MarkOptions) =>
+      mark(name, { ...options, startTime: options?.startTime ?? elapsedMs() }),
     measure(name: string, from?: string | MeasureOptions, to?: string) {
       const options = typeof from === 'string' ? { start: from } : { ...from };
       return measure(name, options.duration === undefined ? { end: to ?? elapsedMs(), ...options } : options);
     },
-    eventLoopUtilization: () => ({ idle: 0, active: 0, utilization: 0 }),
   });
 }
 
@@ -104,12 +104,20 @@ function hrtimeOf(monotonicNs: () => number): NodeJS.HRTime {
 /** Programs sleep with `Atomics.wait`. They have no other thread that could wake them earlier. */
 function replaceBlockingSleep(kernel: ProcessKernel): void {
   const { wait } = Atomics;
+  const waitAsync = Reflect.get(Atomics, 'waitAsync') as (...values: unknown[]) => { async: boolean; value: unknown };
   replace(Atomics, {
     wait(array: Int32Array, index: number, value: number, ms = Number.POSITIVE_INFINITY) {
       if (!Number.isFinite(ms)) return wait(array, index, value);
       const outcome = wait(array, index, value, 0);
       if (outcome === 'timed-out') kernel.block(['sleep', ms]);
       return outcome;
+    },
+    waitAsync(array: Int32Array, index: number, value: number, ms = Number.POSITIVE_INFINITY) {
+      if (ms <= 0 || !Number.isFinite(ms)) return waitAsync(array, index, value, ms);
+      const waiting = waitAsync(array, index, value);
+      if (!waiting.async) return waiting;
+      const timeout = new Promise((resolve) => setTimeout(resolve, ms, 'timed-out').unref());
+      return { async: true, value: Promise.race([waiting.value, timeout]) };
     },
   });
 }

@@ -1,234 +1,334 @@
-/** Connects a `net.Socket` to a connection of the simulated host. */
+/**
+ * A TCP socket of the simulated host, which does what libuv does for a real one. Its methods return the result of the
+ * native ones: 0, or the negative number of an error.
+ */
 import { AsyncResource } from 'node:async_hooks';
-import net, { type Server, type Socket } from 'node:net';
-import type { SocketAddress } from '../protocol.ts';
-import { idleTimerOf } from './idle-timer.ts';
-import { isLoopback } from './names.ts';
+import type { Binding } from '../bindings.ts';
+import type { KeepAlive, SocketAddress, SocketEnds } from '../protocol.ts';
+import { describeEnd, errorNumber, type Hosts, unmapped } from './addresses.ts';
 import type { ProcessKernel } from './process-kernel.ts';
-import { systemError } from './system-error.ts';
-
-type Done = (error?: Error | null) => void;
-
-interface Chunk {
-  readonly chunk: Uint8Array | string;
-  readonly encoding: BufferEncoding;
-}
-
-/** Members of Node's own class that its modules use, and that are the same in Node.js 20 to 26. */
-export interface InternalSocket extends Socket {
-  connecting: boolean;
-  server?: Server;
-  _handle: object | null;
-  _server?: Server;
-  _unrefTimer(): void;
-  _undestroy(): void;
-}
 
 /** After this many bytes, a writer waits until the send buffer of the connection has space. */
 const MAX_UNCONFIRMED_BYTES = 131_072;
+/** The defaults of Linux (tcp_keepalive_time, tcp_keepalive_intvl, tcp_keepalive_probes). */
+const SYSTEM_KEEP_ALIVE: KeepAlive = { idleSeconds: 7_200, intervalSeconds: 75, probes: 9 };
+/** The result of a read at the end of the data. */
+export const END_OF_DATA = -4095;
+
+type Done = (status: number) => void;
+
+export interface Reader {
+  /** Returns the number of bytes that it has taken. */
+  data(bytes: Uint8Array): number;
+  /** `status` is `END_OF_DATA` or an error. */
+  end(status: number): void;
+  destroy(): void;
+}
 
 interface ConnectionOptions {
-  /** Identifies the connection to the simulation. */
+  readonly kernel: ProcessKernel;
+  readonly hosts: Hosts;
+  /** Identifies the socket to the simulation. */
   readonly number: number;
-  readonly socket: InternalSocket;
+  readonly reader: Reader;
   forget(): void;
 }
 
-const socketClosedEarly = (): Error =>
-  Object.assign(new Error('Socket closed before the connection was established'), {
-    code: 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION',
-  });
-
-export class Connection extends AsyncResource {
+export class Connection {
   readonly number: number;
-  readonly socket: InternalSocket;
+  reader: Reader;
+  bytesRead = 0;
+  bytesWritten = 0;
+  isIpv6 = false;
+  /** Has no effect, because the simulated network has no priorities. */
+  typeOfService = 0;
+  readonly #options: ConnectionOptions;
   readonly #kernel: ProcessKernel;
-  readonly #forget: () => void;
-  #remote: SocketAddress | undefined;
+  #scope = new AsyncResource('TCPWRAP');
+  #state: 'new' | 'listening' | 'connecting' | 'connected' | 'closed' = 'new';
+  #binding: Binding | undefined;
+  /** libuv reports that a port is in use only when the socket is used. */
+  #bindError = 0;
   #local: SocketAddress | undefined;
+  #remote: SocketAddress | undefined;
+  #keepAlive = SYSTEM_KEEP_ALIVE;
   #isReferenced = true;
-  #isOpen = true;
+  #keepsProcessAlive = false;
+  #onConnected: Done | undefined;
+
+  #isReading = false;
+  /** The simulation was told to hold back further data. */
   #isPaused = false;
-  #isReset = false;
-  /** The other side has reset the connection after it had sent all its data. Only writes notice that. */
+  #isReadPlanned = false;
+  readonly #unread: Uint8Array[] = [];
+  #end: 'open' | 'arrived' | 'read' = 'open';
+  /** The connection is broken. As in Linux, only the first read or write gets the error. */
   #isBroken = false;
+  #error = 0;
+
   #unconfirmedBytes = 0;
-  /** Continues a writer that waits for space. */
-  #resumeWriter: Done | undefined;
-  #bytesRead = 0;
-  #bytesWritten = 0;
+  /** A write that waits for space. */
+  #writer: { readonly size: number; readonly done: Done } | undefined;
+  #shutdown: 'none' | 'pending' | 'done' = 'none';
 
-  constructor(kernel: ProcessKernel, { number, socket, forget }: ConnectionOptions) {
-    super('TCPWRAP');
-    this.#kernel = kernel;
-    this.number = number;
-    this.socket = socket;
-    this.#forget = forget;
-    kernel.references++;
-    this.#replaceMethods();
-    this.#defineCounters();
+  constructor(options: ConnectionOptions) {
+    this.#options = options;
+    this.#kernel = options.kernel;
+    this.number = options.number;
+    this.reader = options.reader;
   }
 
-  /** Runs a callback in the asynchronous context in which the connection was opened. */
+  get isReferenced(): boolean {
+    return this.#isReferenced;
+  }
+
+  get isListening(): boolean {
+    return this.#state === 'listening';
+  }
+
+  get waitingBytes(): number {
+    return this.#writer?.size ?? 0;
+  }
+
+  /** Runs a callback in the asynchronous context in which the socket was opened. */
   run(callback: () => void): void {
-    this.runInAsyncScope(callback);
+    this.#scope.runInAsyncScope(callback);
   }
 
-  /** Sets the addresses of the two ends. The local port is known when the connection is established. */
-  setEnds(remote: SocketAddress, local?: SocketAddress): void {
-    this.#remote = remote;
+  /** Lets callbacks run in the present context, because another request uses the connection now. */
+  renewScope(): void {
+    this.#scope = new AsyncResource('TCPWRAP');
+  }
+
+  bind(wanted: Binding): number {
+    this.isIpv6 = wanted.address.includes(':');
+    const binding = { ...wanted, address: unmapped(wanted.address) };
+    if (this.#kernel.isEnded || !this.#options.hosts.canBind(binding.address)) return errorNumber('EADDRNOTAVAIL');
+    const port = this.#kernel.block(['choosePort', binding, this.#kernel.currentClient()]);
+    if (port === undefined) this.#bindError = errorNumber('EADDRINUSE');
+    else this.#local = this.#binding = { ...binding, port: Number(port) };
+    return 0;
+  }
+
+  listen(backlog: number): number {
+    if (this.#binding === undefined) return this.#bindError || errorNumber('EINVAL');
+    const code = this.#kernel.block(['listen', this.number, this.#binding, backlog]);
+    if (code !== undefined) return errorNumber(code);
+    this.#state = 'listening';
+    return this.#count();
+  }
+
+  connect({ address, port }: SocketAddress, done: Done): number {
+    if (this.#state !== 'new') return errorNumber(this.#state === 'connecting' ? 'EALREADY' : 'EISCONN');
+    const path = this.#options.hosts.pathTo(address, this.#binding?.address);
+    if (typeof path === 'number') return path;
+    this.isIpv6 = address.includes(':');
+    this.#remote = { address: path.to, port };
+    this.#state = 'connecting';
+    this.#onConnected = done;
+    const origin = { route: path.route, port: this.#binding?.port };
+    this.#kernel.emit('connect', this.number, { address: path.host, port }, origin, this.#kernel.currentClient());
+    return this.#count();
+  }
+
+  onAccepted({ local, remote }: SocketEnds): void {
     this.#local = local;
-  }
-
-  setReferenced(isReferenced: boolean): void {
-    if (this.#isOpen && isReferenced !== this.#isReferenced) this.#kernel.references += isReferenced ? 1 : -1;
-    this.#isReferenced = isReferenced;
+    this.#remote = remote;
+    this.#state = 'connected';
   }
 
   onConnected(local: SocketAddress): void {
-    const remote = this.#remote?.address ?? '';
-    this.#local = isLoopback(remote) ? { ...local, address: remote } : local;
-    this.socket.connecting = false;
-    this.run(() => {
-      this.socket.emit('connect');
-      this.socket.emit('ready');
-    });
+    this.#local = local;
+    this.#state = 'connected';
+    this.#finishConnecting(0);
+  }
+
+  #finishConnecting(status: number): void {
+    const done = this.#onConnected;
+    this.#onConnected = undefined;
+    this.#count();
+    if (done !== undefined) this.run(() => done(status));
+  }
+
+  describeLocal(out: object): number {
+    const end = this.#local ?? { address: this.isIpv6 ? '::' : '0.0.0.0', port: 0 };
+    if (this.#bindError === 0) Object.assign(out, describeEnd(end, this.isIpv6));
+    return this.#bindError;
+  }
+
+  describeRemote(out: object): number {
+    if (this.#state !== 'connected' || this.#isBroken || this.#remote === undefined) return errorNumber('ENOTCONN');
+    Object.assign(out, describeEnd(this.#remote, this.isIpv6));
+    return 0;
+  }
+
+  /** Linux refuses a delay of 0, and the socket keeps its times. */
+  setKeepAlive(times: KeepAlive | undefined): number {
+    if (times !== undefined && times.idleSeconds > 0) this.#keepAlive = times;
+    this.#kernel.emit('keepAlive', this.number, times && this.#keepAlive);
+    return 0;
+  }
+
+  setReferenced(isReferenced: boolean): void {
+    this.#isReferenced = isReferenced;
+    this.#count();
+  }
+
+  /** A socket keeps the process alive while it waits for something. Connecting and writing do so even after `unref`. */
+  #count(): number {
+    const isActive = this.#state === 'listening' || (this.#state === 'connected' && this.#isReading);
+    const keeps = (isActive && this.#isReferenced) || this.#state === 'connecting' || this.#writer !== undefined;
+    this.#kernel.references += Number(keeps) - Number(this.#keepsProcessAlive);
+    this.#keepsProcessAlive = keeps;
+    return 0;
+  }
+
+  setReading(isReading: boolean): number {
+    this.#isReading = isReading && this.#end !== 'read';
+    if (this.#isPaused || this.#end === 'arrived' || this.#isBroken) this.#readSoon();
+    return this.#count();
   }
 
   onData(bytes: Uint8Array): void {
-    this.#bytesRead += bytes.length;
-    this.socket._unrefTimer();
-    this.run(() => {
-      if (this.socket.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)) || this.#isPaused) return;
-      this.#isPaused = true;
-      this.#kernel.emit('pause', this.number);
-    });
+    this.#unread.push(bytes);
+    this.#read();
   }
 
   onEnded(): void {
-    this.run(() => {
-      this.socket.push(null);
-      this.socket.read(0);
-    });
-  }
-
-  onDrained(): void {
-    const resume = this.#resumeWriter;
-    this.#resumeWriter = undefined;
-    this.run(() => resume?.());
+    this.#end = 'arrived';
+    this.#read();
   }
 
   onFailed(code: string): void {
-    const { connecting, readableEnded } = this.socket;
-    if (readableEnded && code === 'ECONNRESET') {
-      this.#isBroken = true;
-      this.#failWriter(systemError(code, 'write'));
+    if (this.#state === 'connecting') {
+      this.#state = 'new';
+      this.#finishConnecting(errorNumber(code));
       return;
     }
-    this.#close();
-    const error = systemError(code, connecting ? 'connect' : 'read', connecting ? this.#remote : undefined);
-    this.run(() => this.socket.destroy(error));
+    this.#isBroken = true;
+    this.#error = errorNumber(code === 'ECONNRESET' && this.#end !== 'open' ? 'EPIPE' : code);
+    if (this.#isReading && this.#end === 'open') this.#read();
+    if (this.#writer !== undefined && this.#state === 'connected') this.#finishWrite(this.#takeError());
   }
 
-  #failWriter(error: Error): void {
-    const resume = this.#resumeWriter;
-    this.#resumeWriter = undefined;
-    if (resume !== undefined) this.run(() => resume(error));
+  #takeError(): number {
+    const error = this.#error || errorNumber('EPIPE');
+    this.#error = 0;
+    return error;
   }
 
-  /** Returns false if the connection was closed before. */
-  #close(): boolean {
-    if (!this.#isOpen) return false;
-    this.#isOpen = false;
-    if (this.#isReferenced) this.#kernel.references--;
-    this.#forget();
-    return true;
-  }
-
-  #replaceMethods(): void {
-    const { socket } = this;
-    const whenConnected = (work: () => void, done: Done): void => {
-      if (!socket.connecting) {
-        work();
-        return;
-      }
-      const giveUp = (): void => done(socketClosedEarly());
-      socket.once('close', giveUp);
-      socket.once('connect', () => {
-        socket.off('close', giveUp);
-        work();
-      });
-    };
-    Object.assign(socket, {
-      _read: () => {
-        if (!this.#isPaused || !this.#isOpen) return;
-        this.#isPaused = false;
-        this.#kernel.emit('resume', this.number);
-      },
-      _write: (chunk: Uint8Array | string, encoding: BufferEncoding, done: Done) =>
-        whenConnected(() => this.#write([{ chunk, encoding }], done), done),
-      _writev: (chunks: readonly Chunk[], done: Done) => whenConnected(() => this.#write(chunks, done), done),
-      _final: (done: Done) =>
-        whenConnected(() => {
-          if (this.#isOpen) this.#kernel.emit('finish', this.number);
-          this.#kernel.afterCallbacks(done);
-        }, done),
-      _destroy: (error: Error | null, done: Done) => this.#destroy(error, done),
-      _getsockname: () => this.#addressOf(this.#local),
-      _getpeername: () => this.#addressOf(this.#remote),
-      resetAndDestroy: () => {
-        this.#isReset = true;
-        return socket.destroy();
-      },
+  #readSoon(): void {
+    if (!this.#isReading || this.#isReadPlanned) return;
+    this.#isReadPlanned = true;
+    this.#kernel.afterCallbacks(() => {
+      this.#isReadPlanned = false;
+      this.#read();
     });
   }
 
-  #addressOf(end: SocketAddress | undefined): object {
-    return end === undefined || this.socket.connecting
-      ? {}
-      : { ...end, family: net.isIPv6(end.address) ? 'IPv6' : 'IPv4' };
-  }
-
-  #destroy(error: Error | null, done: Done): void {
-    const { socket } = this;
-    if (this.#close()) this.#kernel.emit('close', this.number, this.#isReset);
-    idleTimerOf(socket).set(0);
-    this.#failWriter(systemError('ECANCELED', 'write'));
-    // Node's own method closes this native object, and emits 'close' afterwards.
-    socket._handle = { close: (closed: () => void) => this.#kernel.afterCallbacks(closed) };
-    net.Socket.prototype._destroy.call(socket, error, done);
-  }
-
-  #write(chunks: readonly Chunk[], done: Done): void {
-    if (!this.#isOpen || this.#isBroken) {
-      done(systemError('EPIPE', 'write'));
-      return;
+  /** Gives the reader one chunk, or the end. Each has its own macrotask, as in Node.js. */
+  #read(): void {
+    if (this.#state !== 'connected') return;
+    const [bytes] = this.#unread;
+    try {
+      if (this.#isReading && bytes !== undefined) this.#readChunk(bytes);
+      else if (this.#isReading && (this.#end === 'arrived' || this.#isBroken)) this.#readEnd();
+    } finally {
+      const hasUnread = this.#unread.length > 0;
+      if (hasUnread !== this.#isPaused) this.#kernel.emit(hasUnread ? 'pause' : 'resume', this.number);
+      this.#isPaused = hasUnread;
+      if (hasUnread || this.#end === 'arrived' || this.#isBroken) this.#readSoon();
     }
-    const parts = chunks.map(({ chunk, encoding }) =>
-      typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk,
-    );
+  }
+
+  #readChunk(bytes: Uint8Array): void {
+    this.#unread.shift();
+    this.bytesRead += bytes.length;
+    this.run(() => {
+      const taken = this.reader.data(bytes);
+      if (taken === bytes.length) return;
+      this.bytesRead -= bytes.length - taken;
+      this.#unread.unshift(bytes.subarray(taken));
+    });
+  }
+
+  #readEnd(): void {
+    const status = this.#end === 'open' && this.#error !== 0 ? this.#takeError() : END_OF_DATA;
+    this.#end = 'read';
+    this.setReading(false);
+    this.run(() => this.reader.end(status));
+  }
+
+  /** Calls `done` only if the write has to wait, which `waitingBytes` tells. */
+  write(parts: readonly Uint8Array[], done: Done): number {
+    const size = parts.reduce((sum, part) => sum + part.length, 0);
+    // Node.js also counts the bytes of a write that fails.
+    this.bytesWritten += size;
+    if (this.#state === 'new' || this.#state === 'closed') return errorNumber('EBADF');
+    if (this.#shutdown !== 'none') return errorNumber('EPIPE');
+    if (this.#isBroken) return this.#takeError();
     // A copy, because a view of a pool would be sent as the whole pool, and the caller may change the bytes later.
-    const bytes = new Uint8Array(Buffer.concat(parts));
-    this.#bytesWritten += bytes.length;
-    this.#unconfirmedBytes += bytes.length;
-    this.socket._unrefTimer();
-    this.#kernel.emit('send', this.number, bytes);
-    if (this.#unconfirmedBytes < MAX_UNCONFIRMED_BYTES) {
-      done();
-      return;
+    const bytes = new Uint8Array(size);
+    let offset = 0;
+    for (const part of parts) {
+      bytes.set(part, offset);
+      offset += part.length;
     }
+    this.#unconfirmedBytes += size;
+    this.#kernel.emit('send', this.number, bytes);
+    const before = this.#writer;
+    if (before === undefined && this.#unconfirmedBytes < MAX_UNCONFIRMED_BYTES) return 0;
     this.#unconfirmedBytes = 0;
-    this.#resumeWriter = done;
+    const both: Done = (status) => {
+      before?.done(status);
+      done(status);
+    };
+    this.#writer = { size: size + this.waitingBytes, done: both };
     this.#kernel.emit('drain', this.number);
+    return this.#count();
   }
 
-  #defineCounters(): void {
-    const { socket } = this;
-    const getters = {
-      bytesRead: () => this.#bytesRead,
-      bytesWritten: () => this.#bytesWritten,
-      pending: () => socket.connecting || socket.destroyed,
-    };
-    for (const [name, get] of Object.entries(getters)) Object.defineProperty(socket, name, { get, configurable: true });
+  onDrained(): void {
+    this.#finishWrite(0);
+  }
+
+  #finishWrite(status: number): void {
+    const writer = this.#writer;
+    this.#writer = undefined;
+    this.#count();
+    if (writer !== undefined) this.run(() => writer.done(status));
+  }
+
+  shutdown(done: Done): number {
+    if (this.#state !== 'connected' || this.#shutdown !== 'none') return errorNumber('ENOTCONN');
+    this.#shutdown = 'pending';
+    // As in libuv, a socket that is closed right after this call sends no FIN of its own.
+    this.#kernel.afterCallbacks(() => {
+      if (this.#state === 'connected') this.#kernel.emit('finish', this.number);
+      this.#shutdown = 'done';
+      this.run(() => done(0));
+    });
+    return 0;
+  }
+
+  /** Ends the connection at once. libuv refuses that during a shutdown, and leaves the socket open. */
+  reset(done?: () => void): number {
+    if (this.#shutdown === 'pending') return errorNumber('EINVAL');
+    this.close(done, true);
+    return 0;
+  }
+
+  /** Linux resets a connection whose data was not read. */
+  close(done?: () => void, isReset = this.#unread.length > 0): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    this.#isReading = false;
+    this.#options.forget();
+    this.#kernel.emit('close', this.number, isReset);
+    this.#count();
+    const cancelled = errorNumber('ECANCELED');
+    if (this.#onConnected !== undefined) this.#kernel.afterCallbacks(() => this.#finishConnecting(cancelled));
+    if (this.#writer !== undefined) this.#kernel.afterCallbacks(() => this.#finishWrite(cancelled));
+    if (done !== undefined) this.#kernel.afterCallbacks(() => this.run(done));
   }
 }

@@ -3,20 +3,20 @@
  * Node.js.
  */
 import { AsyncResource } from 'node:async_hooks';
-import dgram from 'node:dgram';
-import net from 'node:net';
 import { constants } from 'node:os';
+import { EPHEMERAL_PORTS } from '../bindings.ts';
 import type { SocketAddress } from '../protocol.ts';
+import { describeEnd, type Hosts, unmapped } from './addresses.ts';
 import type { ProcessKernel } from './process-kernel.ts';
-import { replace } from './replace.ts';
-import { NotSimulated } from './unsupported.ts';
+import { internalBinding, replace } from './replace.ts';
+import { refuseCall } from './unsupported.ts';
 
-const { EADDRINUSE, EADDRNOTAVAIL, EMSGSIZE, ENETUNREACH, ECONNREFUSED } = constants.errno;
-/** The flag of libuv for the option `reuseAddr`. */
-const REUSE_ADDRESS = 4;
+const { EADDRINUSE, EADDRNOTAVAIL, EINVAL, EMSGSIZE, ENETUNREACH, ECONNREFUSED } = constants.errno;
 const MAX_PAYLOAD = 65_507;
+/** The default of Linux, and the most that a program can ask for. It gets twice what it asks for. */
 const BUFFER_SIZE = 212_992;
-const EPHEMERAL_PORTS = { first: 32_768, count: 28_000 } as const;
+const MIN_BUFFER_SIZES = { receive: 2_304, send: 4_608 } as const;
+const MAX_TTL = 255;
 const GROUP = /^(?:22[4-9]|23\d)\.|^255\.255\.255\.255$|^10\.255\.255\.255$|^ff/i;
 
 /** The native object, which has the same methods in Node.js 20 to 26. */
@@ -25,26 +25,29 @@ interface NativeSocket {
   close(done?: () => void): void;
 }
 
-interface Names {
-  /** The address of the host of this process. */
-  self(): string | undefined;
-  addressOf(name: string): string | undefined;
-}
+const { UDP, constants: FLAGS } = internalBinding<{
+  readonly UDP: { readonly prototype: NativeSocket };
+  readonly constants: {
+    readonly UV_UDP_IPV6ONLY: number;
+    readonly UV_UDP_REUSEADDR: number;
+    readonly UV_UDP_REUSEPORT?: number;
+  };
+}>('udp_wrap');
 
-export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
+export function simulateDatagrams(kernel: ProcessKernel, hosts: Hosts): void {
   const sockets = new Map<number, DatagramSocket>();
   const known = new WeakMap<NativeSocket, DatagramSocket>();
   let created = 0;
   const socketOf = (native: NativeSocket): DatagramSocket => {
     let socket = known.get(native);
     if (socket === undefined) {
-      socket = new DatagramSocket(kernel, names, { number: ++created, native });
+      socket = new DatagramSocket(kernel, hosts, { number: ++created, native });
       known.set(native, socket);
       sockets.set(socket.number, socket);
     }
     return socket;
   };
-  const prototype = prototypeOfNativeSocket();
+  const { prototype } = UDP;
   const { close } = prototype;
   const methods: { readonly [name: string]: (socket: DatagramSocket, ...values: never[]) => unknown } = {
     bind: (socket, address: string, port: number, flags: number) => socket.open(address, port, flags),
@@ -56,6 +59,7 @@ export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
     recvStop: (socket) => socket.setReading(false),
     ref: (socket) => socket.setReferenced(true),
     unref: (socket) => socket.setReferenced(false),
+    bufferSize: (socket, size: number, isReceive: boolean) => socket.bufferSize(size, isReceive ? 'receive' : 'send'),
     hasRef: (socket) => socket.isReferenced,
     getsockname: (socket, out: object) => socket.describe(socket.local, out),
     getpeername: (socket, out: object) => socket.describe(socket.remote, out),
@@ -67,10 +71,7 @@ export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
     },
   ]);
   const succeed = (): number => 0;
-  const refuse = (): never => {
-    kernel.emit('unsupported', 'dgram: multicast');
-    throw new NotSimulated('multicast');
-  };
+  const refuse = (): never => refuseCall(kernel, 'dgram: multicast');
   replace(prototype, {
     ...Object.fromEntries(replacements),
     close(this: NativeSocket, done?: () => void) {
@@ -78,17 +79,19 @@ export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
       sockets.delete(socketOf(this).number);
       close.call(this, done);
     },
-    bufferSize: (size: number) => size || BUFFER_SIZE,
     getSendQueueSize: succeed,
     getSendQueueCount: succeed,
+    // All hosts are one hop away. The other settings concern datagrams to groups, which `send` refuses.
+    setTTL: (ttl: number) => (ttl >= 1 && ttl <= MAX_TTL ? 0 : -EINVAL),
     setBroadcast: succeed,
-    setTTL: succeed,
     setMulticastTTL: succeed,
     setMulticastLoopback: succeed,
     setMulticastInterface: succeed,
     addMembership: refuse,
     addSourceSpecificMembership: refuse,
-    open: refuse,
+    dropMembership: refuse,
+    dropSourceSpecificMembership: refuse,
+    open: () => refuseCall(kernel, 'dgram: the option fd'),
   });
   for (const name of ['bind', 'connect', 'send']) replace(prototype, { [`${name}6`]: Reflect.get(prototype, name) });
   kernel.onReset(() => {
@@ -100,19 +103,6 @@ export function simulateDatagrams(kernel: ProcessKernel, names: Names): void {
     sockets.get(number)?.receive(bytes, remote),
   );
   kernel.on('unreachable', (number: number, remote: SocketAddress) => sockets.get(number)?.fail(remote));
-}
-
-/** The native object is a property of each socket, under a symbol that Node.js does not export. */
-function prototypeOfNativeSocket(): NativeSocket {
-  const socket = dgram.createSocket('udp4');
-  const states = Object.getOwnPropertySymbols(socket).map((symbol) => Reflect.get(socket, symbol) as unknown);
-  const state = states.find((one): one is { readonly handle: NativeSocket } => {
-    return typeof one === 'object' && one !== null && 'handle' in one && 'bindState' in one;
-  });
-  if (state === undefined) throw new Error('this version of Node.js has another class dgram.Socket');
-  const prototype = Object.getPrototypeOf(state.handle) as NativeSocket;
-  socket.close();
-  return prototype;
 }
 
 interface SocketParts {
@@ -128,57 +118,80 @@ class DatagramSocket extends AsyncResource {
   local: SocketAddress | undefined;
   remote: SocketAddress | undefined;
   readonly #kernel: ProcessKernel;
-  readonly #names: Names;
+  readonly #hosts: Hosts;
   readonly native: NativeSocket;
   #isReading = false;
+  #isIpv6 = false;
+  readonly #bufferSizes = { receive: BUFFER_SIZE, send: BUFFER_SIZE };
 
-  constructor(kernel: ProcessKernel, names: Names, { number, native }: SocketParts) {
+  constructor(kernel: ProcessKernel, hosts: Hosts, { number, native }: SocketParts) {
     super('UDPWRAP');
     this.#kernel = kernel;
-    this.#names = names;
+    this.#hosts = hosts;
     this.number = number;
     this.native = native;
   }
 
   /** Gives the socket a port. */
-  open(address: string, port: number, flags: number): number {
-    if (this.#names.addressOf(address) !== this.#names.self()) return -EADDRNOTAVAIL;
-    const isShared = (flags & REUSE_ADDRESS) !== 0;
+  open(given: string, port: number, flags = 0): number {
+    const address = unmapped(given);
+    if (!this.#hosts.canBind(address)) return -EADDRNOTAVAIL;
+    // Linux would spread the datagrams over the sockets.
+    if ((flags & (FLAGS.UV_UDP_REUSEPORT ?? 0)) !== 0) refuseCall(this.#kernel, 'dgram: the option reusePort');
+    this.#isIpv6 = given.includes(':');
+    const options = {
+      isShared: (flags & FLAGS.UV_UDP_REUSEADDR) !== 0,
+      isIpv6Only: (flags & FLAGS.UV_UDP_IPV6ONLY) !== 0,
+    };
     const client = this.#kernel.currentClient();
     const take = (chosen: number): boolean => {
-      if (this.#kernel.block(['bind', this.number, chosen, isShared, client]) !== undefined) return false;
+      const binding = { address, port: chosen, ...options };
+      if (this.#kernel.block(['bind', this.number, binding, client]) !== undefined) return false;
       this.local = { address, port: chosen };
       return true;
     };
-    if (port !== 0) return take(port) ? 0 : -EADDRINUSE;
+    if (port) return take(Number(port)) ? 0 : -EADDRINUSE;
     while (!take(EPHEMERAL_PORTS.first + Math.floor(Math.random() * EPHEMERAL_PORTS.count)));
     return 0;
   }
 
   connect(remote: SocketAddress | undefined): number {
-    this.remote = remote;
+    const path = remote && this.#hosts.pathTo(remote.address, this.local?.address);
+    if (typeof path === 'number') return path;
+    this.remote = remote && path && { address: path.to, port: remote.port };
     return 0;
+  }
+
+  /** Sets the size, unless it is 0, and returns it. */
+  bufferSize(size: number, buffer: 'receive' | 'send'): number {
+    if (size === 0) return this.#bufferSizes[buffer];
+    this.#bufferSizes[buffer] = Math.max(2 * Math.min(size, BUFFER_SIZE), MIN_BUFFER_SIZES[buffer]);
+    this.#kernel.emit('receiveBuffer', this.number, this.#bufferSizes.receive);
+    return size;
   }
 
   /** Returns the size and 1, which means that the datagram has left. */
   send(bytes: Buffer, to = this.remote): number {
     if (bytes.length > MAX_PAYLOAD) return -EMSGSIZE;
     if (to === undefined) return -ENETUNREACH;
-    if (GROUP.test(to.address)) {
-      this.#kernel.emit('unsupported', 'dgram: broadcast and multicast');
-      throw new NotSimulated('broadcast and multicast');
-    }
-    const address = this.#names.addressOf(to.address);
-    if (address === undefined) return -ENETUNREACH;
+    if (GROUP.test(to.address)) refuseCall(this.#kernel, 'dgram: broadcast and multicast');
+    const path = this.#hosts.pathTo(to.address, this.local?.address);
+    if (typeof path === 'number') return path;
     // A copy, because a view of a pool would be sent as the whole pool.
-    this.#kernel.emit('sendDatagram', this.number, new Uint8Array(bytes), { address, port: to.port });
+    this.#kernel.emit(
+      'sendDatagram',
+      this.number,
+      new Uint8Array(bytes),
+      { address: path.host, port: to.port },
+      path.route,
+    );
     return bytes.length + 1;
   }
 
   receive(bytes: Uint8Array, remote: SocketAddress): void {
     if (!this.#isReading || !this.#isFromPeer(remote)) return;
     const buffer = Buffer.from(bytes);
-    const sender = { ...remote, family: 'IPv4' };
+    const sender = describeEnd(remote, this.#isIpv6);
     this.runInAsyncScope(() => this.native.onmessage(buffer.length, this.native, buffer, sender));
   }
 
@@ -190,7 +203,7 @@ class DatagramSocket extends AsyncResource {
 
   #isFromPeer({ address, port }: SocketAddress): boolean {
     const { remote } = this;
-    return remote === undefined || (remote.port === port && this.#names.addressOf(remote.address) === address);
+    return remote === undefined || (remote.port === port && remote.address === address);
   }
 
   /** A socket that receives keeps the process alive. */
@@ -221,7 +234,7 @@ class DatagramSocket extends AsyncResource {
 
   describe(end: SocketAddress | undefined, out: object): number {
     if (end === undefined) return -constants.errno.EBADF;
-    Object.assign(out, end, { family: net.isIPv6(end.address) ? 'IPv6' : 'IPv4' });
+    Object.assign(out, describeEnd(end, this.#isIpv6));
     return 0;
   }
 }

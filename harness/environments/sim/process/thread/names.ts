@@ -1,66 +1,89 @@
-/** Replaces `node:dns`. It knows only the hosts of the cluster. Everything else would ask the real network. */
+/**
+ * Replaces the native part of `node:dns`. It knows only the hosts of the cluster, which have IPv4 addresses. Every answer
+ * takes time.
+ */
 import dns from 'node:dns';
 import net from 'node:net';
 import { promisify } from 'node:util';
-import { replace } from './replace.ts';
-import { notFound } from './system-error.ts';
+import { LOOPBACK } from '../bindings.ts';
+import { errorNumber, type Hosts } from './addresses.ts';
+import type { ProcessKernel } from './process-kernel.ts';
+import { internalBinding, replace } from './replace.ts';
+import { refuseCall } from './unsupported.ts';
 
-export const LOOPBACK = '127.0.0.1';
-export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.');
+/** The result of `getaddrinfo` for a name that does not exist (UV_EAI_NONAME). */
+const NO_NAME = -3008;
+const TTL_SECONDS = 600;
 
-type Callback = (...parameters: unknown[]) => void;
-
-interface LookupOptions {
-  readonly all?: boolean;
+interface Request {
+  oncomplete(error: number | string, ...values: unknown[]): void;
 }
 
-/** The names that c-ares gives to its queries, where they differ from the name of the function. */
-const QUERIES: { readonly [name: string]: string } = {
-  resolve: 'queryA',
-  resolve4: 'queryA',
-  resolve6: 'queryAaaa',
-  reverse: 'getHostByAddr',
-};
+const binding = internalBinding<{ readonly ChannelWrap: { readonly prototype: object } }>('cares_wrap');
 
-export function replaceLookups(addressOf: (name: string) => string | undefined): void {
-  const lookup = async (name: string, options?: LookupOptions) => {
-    const address = addressOf(name);
-    if (address === undefined) throw notFound('getaddrinfo', name);
-    const found = { address, family: net.isIP(address) };
-    return options?.all ? [found] : found;
-  };
-  replace(dns, {
-    lookup(name: string, ...rest: unknown[]) {
-      const done = rest.at(-1) as Callback;
-      const options = typeof rest[0] === 'object' ? (rest[0] as LookupOptions) : undefined;
-      // Not from the promise itself, which would turn an error of the callback into a rejection.
-      lookup(name, options).then(
-        (found) => process.nextTick(done, null, ...(Array.isArray(found) ? [found] : [found.address, found.family])),
-        (error: unknown) => process.nextTick(done, error),
-      );
+export function replaceLookups(kernel: ProcessKernel, hosts: Hosts): void {
+  const later = (callback: () => void): void => kernel.pending.callLater(callback, []);
+  replace(binding, {
+    getaddrinfo(request: Request, name: string, family: number, hints: number) {
+      const address = addressOf(hosts.addressOf(name) ?? numericAddress(name), family, hints);
+      later(() => (address === undefined ? request.oncomplete(NO_NAME) : request.oncomplete(0, [address])));
+      return 0;
     },
   });
-  Object.assign(dns.lookup, { [promisify.custom]: lookup });
-  replace(dns.promises, { lookup });
-  for (const name of Object.keys(dns).filter((one) => /^(?:resolve|reverse)/.test(one))) {
-    const query = QUERIES[name] ?? name.replace('resolve', 'query');
-    const answer = (host: string): string[] => {
-      const address = /^resolve4?$/.test(name) ? addressOf(host) : undefined;
-      if (address === undefined) throw notFound(query, host);
-      return [address];
-    };
-    const withCallback = {
-      [name](host: string, ...rest: unknown[]) {
-        const done = rest.at(-1) as Callback;
-        try {
-          process.nextTick(done, null, answer(host));
-        } catch (error) {
-          process.nextTick(done, error);
-        }
+  // The module of the promises has taken the native function already.
+  replace(dns.promises, { lookup: promisify(dns.lookup) });
+  replaceQueries(kernel, hosts, later);
+}
+
+/** The C library reads a name such as `127.1` as an address. */
+function numericAddress(name: string): string | undefined {
+  if (!/^\d+(?:\.\d+){0,2}$/.test(name) || !URL.canParse(`http://${name}`)) return undefined;
+  return new URL(`http://${name}`).hostname;
+}
+
+function addressOf(ipv4: string | undefined, family: number, hints: number): string | undefined {
+  if (ipv4 === undefined || family !== 6) return ipv4;
+  if (ipv4 === LOOPBACK) return '::1';
+  return (hints & dns.V4MAPPED) === 0 ? undefined : `::ffff:${ipv4}`;
+}
+
+/** `dns.resolve` and its relatives. Their name server always answers, so the options `timeout` and `tries` do not matter. */
+function replaceQueries(kernel: ProcessKernel, hosts: Hosts, later: (callback: () => void) => void): void {
+  const { prototype } = binding.ChannelWrap;
+  const pending = new Map<Request, object>();
+  let withOwnServers = new WeakSet<object>();
+  kernel.onReset(() => {
+    pending.clear();
+    withOwnServers = new WeakSet();
+  });
+  const answerTo = (query: string, name: string): Parameters<Request['oncomplete']> => {
+    const found = query === 'getHostByAddr' ? hosts.nameOf(name) : hosts.addressOf(name);
+    if (found === undefined) return ['ENOTFOUND'];
+    if (query === 'queryA') return [0, [found], [TTL_SECONDS]];
+    if (query === 'queryAny') return [0, [{ address: found, ttl: TTL_SECONDS, type: 'A' }]];
+    return query === 'getHostByAddr' ? [0, [found]] : ['ENODATA'];
+  };
+  for (const query of Object.getOwnPropertyNames(prototype).filter((name) => /^query|^getHostByAddr$/.test(name))) {
+    replace(prototype, {
+      [query](this: object, request: Request, name: string) {
+        if (withOwnServers.has(this)) refuseCall(kernel, 'dns.setServers');
+        if (query === 'getHostByAddr' && net.isIP(name) === 0) return errorNumber('EINVAL');
+        pending.set(request, this);
+        later(() => pending.delete(request) && request.oncomplete(...answerTo(query, name)));
+        return 0;
       },
-    };
-    const withPromise = { [name]: async (host: string) => answer(host) };
-    for (const owner of [dns, dns.Resolver.prototype]) replace(owner, withCallback);
-    for (const owner of [dns.promises, dns.promises.Resolver.prototype]) replace(owner, withPromise);
+    });
   }
+  const setServers = Reflect.get(prototype, 'setServers') as (servers: unknown) => number;
+  replace(prototype, {
+    setServers(this: object, servers: unknown) {
+      withOwnServers.add(this);
+      return setServers.call(this, servers);
+    },
+    cancel(this: object) {
+      for (const [request, channel] of pending) {
+        if (channel === this && pending.delete(request)) kernel.setImmediate(() => request.oncomplete('ECANCELLED'));
+      }
+    },
+  });
 }

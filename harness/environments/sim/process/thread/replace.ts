@@ -4,6 +4,10 @@ import { createRequire } from 'node:module';
 /** Loads a module of `node:internal`. The threads of simulated processes may do that, because of `--expose-internals`. */
 export const internalModule = <T>(name: string): T => createRequire(import.meta.url)(`internal/${name}`) as T;
 
+/** Loads a native part of Node.js. */
+export const internalBinding = <T>(name: string): T =>
+  internalModule<{ internalBinding(name: string): T }>('test/binding').internalBinding(name);
+
 /** Replaces properties of Node's own modules and globals, which the compiler believes to be constant. */
 export function replace(owner: object, replacements: { readonly [name: string]: unknown }): void {
   for (const [name, value] of Object.entries(replacements)) {

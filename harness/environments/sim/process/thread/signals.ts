@@ -5,10 +5,13 @@
 import os from 'node:os';
 import type { Kernel } from './kernel.ts';
 import { replace } from './replace.ts';
+import { refuseCall } from './unsupported.ts';
 
 const { signals } = os.constants;
-/** What they do without a handler: nothing. All other signals end the process. */
-const IGNORED = new Set(['SIGCHLD', 'SIGURG', 'SIGWINCH', 'SIGCONT']);
+/** What they do in Node.js without a handler: nothing that the program sees. Most other signals end the process. */
+const IGNORED = new Set(['SIGCHLD', 'SIGURG', 'SIGWINCH', 'SIGCONT', 'SIGPIPE', 'SIGXFSZ', 'SIGUSR1']);
+/** They would stop one process of a node. */
+const STOPPING = new Set(['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU']);
 
 interface SignalKernel extends Kernel {
   exit(code: number, error?: string): never;
@@ -16,18 +19,31 @@ interface SignalKernel extends Kernel {
 
 /** `processIds`: the processes that run on the node. */
 export function simulateSignals(kernel: SignalKernel, processIds: readonly number[]): void {
+  const emit = (name: string, ...values: unknown[]): boolean => Reflect.apply(process.emit, process, [name, ...values]);
   const receive = (name: NodeJS.Signals): void => {
     // As in Node.js, SIGKILL has no handlers.
-    if (name !== 'SIGKILL' && process.emit(name, name)) return;
+    if (name !== 'SIGKILL' && emit(name, name, signals[name])) return;
     if (!IGNORED.has(name)) kernel.exit(128 + signals[name], `the process was ended by the signal ${name}`);
   };
   kernel.on('signal', (name: string) => receive(name as NodeJS.Signals));
   replace(process, {
-    kill(processId: number, signal: NodeJS.Signals | number = 'SIGTERM') {
+    kill(given: number | string, chosen?: NodeJS.Signals | number) {
+      // The number often comes from a file, as a text.
+      const processId = Number(given ?? Number.NaN);
+      if (!Number.isInteger(processId)) {
+        throw Object.assign(new TypeError('The "pid" argument must be of type number.'), {
+          code: 'ERR_INVALID_ARG_TYPE',
+        });
+      }
+      const signal = chosen === 0 ? 0 : chosen || 'SIGTERM';
       const name = typeof signal === 'number' ? nameOf(signal) : signal;
       if (signal !== 0 && (name === undefined || signals[name] === undefined)) {
         throw Object.assign(new TypeError(`Unknown signal: ${signal}`), { code: 'ERR_UNKNOWN_SIGNAL' });
       }
+      const isOutside = processId <= 0 || processId === process.ppid;
+      if (isOutside && name === undefined && processId >= -1) return true;
+      if (isOutside) refuseCall(kernel, 'process.kill for a process group or the parent process');
+      if (name !== undefined && STOPPING.has(name)) refuseCall(kernel, `process.kill with ${name}`);
       if (!processIds.includes(processId)) {
         throw Object.assign(new Error('kill ESRCH'), {
           errno: -os.constants.errno.ESRCH,
@@ -35,7 +51,10 @@ export function simulateSignals(kernel: SignalKernel, processIds: readonly numbe
           syscall: 'kill',
         });
       }
-      if (name !== undefined) kernel.emit('signal', processId, name);
+      if (name === undefined) return true;
+      // A process that ends itself does not return from this call.
+      if (processId === process.pid && (name === 'SIGKILL' || process.listenerCount(name) === 0)) receive(name);
+      else kernel.emit('signal', processId, name);
       return true;
     },
   });

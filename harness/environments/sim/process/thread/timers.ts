@@ -4,10 +4,15 @@ import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { ProcessKernel } from './process-kernel.ts';
-import { replace } from './replace.ts';
+import { internalModule, replace } from './replace.ts';
 import { type QueuedTimer, TimerQueue } from './timer-queue.ts';
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
+
+const validators =
+  internalModule<
+    Record<`validate${'AbortSignal' | 'Boolean' | 'Object' | 'Uint32'}`, (value: unknown, name: string) => void>
+  >('validators');
 
 type Callback = (...parameters: unknown[]) => void;
 
@@ -57,6 +62,10 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
       this.#parameters = parameters;
       if (callback.name === 'onTick' && callerOf(setTimeout) === FETCH) fetchTimer = this;
       this.refresh();
+    }
+
+    get _destroyed(): boolean {
+      return this.#running === undefined;
     }
 
     refresh(): this {
@@ -162,6 +171,9 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
       return this.#isReferenced;
     }
   }
+  if ('dispose' in Symbol) {
+    Object.defineProperty(Immediate.prototype, Symbol.dispose as symbol, { value: Immediate.prototype.clear });
+  }
   const setImmediate = (callback: Callback, ...parameters: unknown[]) => new Immediate(callback, parameters);
   const clearImmediate = (immediate: unknown): void => {
     if (immediate instanceof Immediate) immediate.clear();
@@ -176,8 +188,31 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
     return { stop: () => immediate.clear(), unref: () => undefined };
   });
   const immediatePromise = (value?: unknown, options?: SleepOptions) => afterImmediate(0, value, options);
-  async function* intervals(ms?: number, value?: unknown, options?: SleepOptions): AsyncGenerator<unknown> {
-    for (;;) yield await afterTimeout(ms, value, options);
+  /** The timer runs while the consumer works, and no tick is lost. */
+  async function* intervals(ms?: number, value?: unknown, options: SleepOptions = {}): AsyncGenerator<unknown> {
+    let ticks = 0;
+    let wake: (() => void) | undefined;
+    const tick = promised((resolve) => {
+      wake = resolve;
+      return { stop: () => undefined, unref: () => undefined };
+    });
+    const timer = setInterval(() => {
+      ticks++;
+      wake?.();
+    }, ms);
+    if (options.ref === false) timer.unref();
+    const stop = () => timer.close();
+    try {
+      checkSleep(options);
+      options.signal?.addEventListener('abort', stop, { once: true });
+      for (;;) {
+        if (ticks === 0) await tick(0, undefined, options);
+        for (; ticks > 0; ticks--) yield value;
+      }
+    } finally {
+      stop();
+      options.signal?.removeEventListener('abort', stop);
+    }
   }
   Object.defineProperty(setTimeout, promisify.custom, { value: afterTimeout });
   Object.defineProperty(setImmediate, promisify.custom, { value: immediatePromise });
@@ -191,6 +226,7 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
   });
   replace(AbortSignal, {
     timeout(ms: number): AbortSignal {
+      validators.validateUint32(ms, 'delay');
       const controller = new AbortController();
       const reason = () => new DOMException('The operation was aborted due to timeout', 'TimeoutError');
       setTimeout(() => controller.abort(reason()), ms).unref();
@@ -261,10 +297,18 @@ interface SleepOptions {
 
 type Start = (resolve: () => void, ms: unknown) => { stop(): void; unref(): void };
 
+function checkSleep(options: SleepOptions): void {
+  validators.validateObject(options, 'options');
+  validators.validateAbortSignal(options.signal, 'options.signal');
+  if (options.ref !== undefined) validators.validateBoolean(options.ref, 'options.ref');
+}
+
 /** The form of a timer that returns a promise and can be aborted. */
 function promised(start: Start) {
-  return (ms?: unknown, value?: unknown, { signal, ref = true }: SleepOptions = {}): Promise<unknown> =>
+  return (ms?: unknown, value?: unknown, options: SleepOptions = {}): Promise<unknown> =>
     new Promise((resolve, reject) => {
+      checkSleep(options);
+      const { signal, ref = true } = options;
       const abort = (): void => {
         timer?.stop();
         const error = new Error('The operation was aborted', { cause: signal?.reason });

@@ -1,20 +1,21 @@
 /**
- * Lets TLS and HTTP/2 run over simulated connections. Node.js can do this for any stream, but expects a connection to
- * have a native object, and opens a native connection unless it gets one.
+ * Lets TLS and HTTP/2 run over simulated connections. Their native code reads from a native stream, so it gets one that
+ * passes everything to the simulated socket.
  */
-import net, { type Socket } from 'node:net';
 import { constants } from 'node:os';
-import tls, { type ConnectionOptions } from 'node:tls';
-import { internalModule, replace } from './replace.ts';
+import tls from 'node:tls';
+import { END_OF_DATA } from './connection.ts';
+import type { ProcessKernel } from './process-kernel.ts';
+import { internalBinding, internalModule, replace } from './replace.ts';
+import { type NativeStream, readerOf, type TcpHandles } from './tcp-handles.ts';
 
-interface InternalTlsSocket extends tls.TLSSocket {
-  connecting: boolean;
-  _init(socket: Socket | null | undefined, wrap: unknown): void;
+/** A native stream whose methods are written in JavaScript. */
+interface JsStream {
+  readBuffer(bytes: Uint8Array): void;
+  emitEOF(): void;
+  finishWrite(request: object, status: number): void;
+  finishShutdown(request: object, status: number): void;
 }
-
-const { _normalizeArgs: normalizeArguments } = net as unknown as {
-  _normalizeArgs(parameters: readonly unknown[]): readonly [ConnectionOptions, (() => void) | null];
-};
 
 /** The class of Node.js that makes a native object from any stream. */
 interface StreamWrap {
@@ -22,19 +23,45 @@ interface StreamWrap {
   doShutdown(request: object): number;
 }
 
-export function runTlsOverSockets(): void {
-  replaceConnect();
+export function runTlsOverSockets(kernel: ProcessKernel, handles: TcpHandles): void {
   refuseWritesAfterEnd();
-  const prototype = tls.TLSSocket.prototype as InternalTlsSocket;
-  const { _init: init } = prototype;
-  replace(prototype, {
-    _init(this: InternalTlsSocket, socket: Socket | null | undefined, wrap: unknown) {
-      init.call(this, socket, wrap);
-      if (!(socket instanceof net.Socket)) return;
-      // TLS believes that a socket without a native object is not connected yet.
-      this.connecting = socket.connecting;
-      // TLS ends the connection itself, after its own last message.
-      socket.allowHalfOpen = true;
+  const wrapHandle = Reflect.get(tls.TLSSocket.prototype, '_wrapHandle') as (...values: unknown[]) => unknown;
+  replace(tls.TLSSocket.prototype, {
+    _wrapHandle(this: tls.TLSSocket, ...values: unknown[]) {
+      return handles.asNativeStreams(() => wrapHandle.apply(this, values));
+    },
+  });
+  const { JSStream } = internalBinding<{ readonly JSStream: new () => JsStream }>('js_stream');
+  const binding = internalBinding<{ wrap(stream: object, ...rest: unknown[]): NativeStream }>('tls_wrap');
+  const { wrap } = binding;
+  replace(binding, {
+    wrap(below: object, ...rest: unknown[]) {
+      if (!handles.isHandle(below)) return wrap(below, ...rest);
+      const connection = handles.connectionOf(below);
+      const stream = new JSStream();
+      Object.assign(stream, {
+        isClosing: () => false,
+        onreadstart: () => connection.setReading(true),
+        onreadstop: () => connection.setReading(false),
+        onshutdown: (request: object) => connection.shutdown((status) => stream.finishShutdown(request, status)),
+        onwrite(request: object, parts: readonly Uint8Array[]) {
+          const done = (status: number): void => stream.finishWrite(request, status);
+          const status = connection.write(parts, done);
+          if (status === 0 && connection.waitingBytes === 0) kernel.afterCallbacks(() => done(0));
+          return status;
+        },
+      });
+      const secured = wrap(stream, ...rest);
+      const { end, destroy } = readerOf(secured);
+      connection.reader = {
+        data(bytes) {
+          stream.readBuffer(bytes);
+          return bytes.length;
+        },
+        end: (status) => (status === END_OF_DATA ? stream.emitEOF() : end(status)),
+        destroy,
+      };
+      return secured;
     },
   });
 }
@@ -54,25 +81,6 @@ function refuseWritesAfterEnd(): void {
     doShutdown(this: StreamWrap, request: object) {
       ended.add(this);
       return doShutdown.call(this, request);
-    },
-  });
-}
-
-function replaceConnect(): void {
-  const { connect } = tls;
-  replace(tls, {
-    connect(...parameters: unknown[]) {
-      const [given, listener] = normalizeArguments(parameters);
-      // The options may follow the port, or the port and the host.
-      const more = parameters.slice(1, 3).find((one) => typeof one === 'object' && one !== null);
-      const options: ConnectionOptions = { ...given, ...more };
-      if (options.socket !== undefined) return connect(options, listener ?? undefined);
-      const { host = 'localhost', port, lookup, timeout } = options;
-      const socket = net.connect({ host, port: Number(port), ...(lookup === undefined ? {} : { lookup }) });
-      const secured = connect({ ...options, socket }, listener ?? undefined);
-      socket.once('ready', () => secured.emit('ready'));
-      if (timeout) secured.setTimeout(timeout);
-      return secured;
     },
   });
 }

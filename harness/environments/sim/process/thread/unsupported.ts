@@ -5,7 +5,7 @@
 import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
 import dns from 'node:dns';
-import os from 'node:os';
+import timers from 'node:timers';
 import workerThreads from 'node:worker_threads';
 import type { Kernel } from './kernel.ts';
 import { replace } from './replace.ts';
@@ -18,14 +18,17 @@ export class NotSimulated extends Error {
   }
 }
 
+export function refuseCall(kernel: Kernel, call: string): never {
+  kernel.emit('unsupported', call);
+  throw new NotSimulated(call);
+}
+
 export function refuseUnsupported(kernel: Kernel): void {
   const refuse = (owner: object, module: string, names: readonly string[]): void => {
     for (const name of names) {
-      const call = `${module}.${name}`;
       // Some callers use `new`, which an arrow function does not allow.
       const refused = function refused(): never {
-        kernel.emit('unsupported', call);
-        throw new NotSimulated(call);
+        return refuseCall(kernel, `${module}.${name}`);
       };
       replace(owner, { [name]: refused });
     }
@@ -36,6 +39,10 @@ export function refuseUnsupported(kernel: Kernel): void {
   refuse(workerThreads, 'worker_threads', ['Worker']);
   refuse(process, 'process', ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups', 'execve']);
   for (const owner of [dns, dns.promises]) refuse(owner, 'dns', ['lookupService']);
+  // Not every version of Node.js has these. The functions of `timers` would start real timers.
+  const present = (owner: object, names: readonly string[]) => names.filter((name) => name in owner);
+  refuse(timers, 'timers', present(timers, ['enroll', 'active', '_unrefActive']));
+  refuse(process, 'process', present(process, ['addUncaughtExceptionCaptureCallback']));
   // These use real files. Not every version of Node.js has them.
   const native = { sqlite: ['DatabaseSync', 'backup'], ffi: ['DynamicLibrary', 'dlopen'], wasi: ['WASI'] };
   for (const [name, functions] of Object.entries(native))
@@ -64,36 +71,5 @@ function refuseAddons(kernel: Kernel): void {
       kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated`);
       throw Object.assign(new NotSimulated(`the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
     },
-  });
-}
-
-/** What differs between machines and runs, and does not matter: memory, load, the number of processors. */
-export function hideMachine(hostName: string, address: string): void {
-  const memory = { rss: 5e7, heapTotal: 3e7, heapUsed: 2e7, external: 2e6, arrayBuffers: 1e5 };
-  const cpu = { model: 'simulated', speed: 2000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } };
-  replace(process, {
-    memoryUsage: Object.assign(() => ({ ...memory }), { rss: () => memory.rss }),
-    cpuUsage: () => ({ user: 0, system: 0 }),
-  });
-  replace(os, {
-    hostname: () => hostName,
-    cpus: () => [cpu],
-    availableParallelism: () => 1,
-    loadavg: () => [0, 0, 0],
-    totalmem: () => 8e9,
-    freemem: () => 4e9,
-    uptime: () => process.uptime(),
-    networkInterfaces: () => ({
-      eth0: [
-        {
-          address,
-          netmask: '255.255.0.0',
-          family: 'IPv4',
-          mac: '00:00:00:00:00:00',
-          internal: false,
-          cidr: `${address}/16`,
-        },
-      ],
-    }),
   });
 }

@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { datagrams } from './datagrams.mjs';
 import { network } from './network.mjs';
+import { options } from './options.mjs';
 import { system } from './system.mjs';
 import { time } from './time.mjs';
 
@@ -14,7 +15,7 @@ const isSimulated = process.env.HARNESS_NODE !== undefined;
 const LIMIT_MS = isSimulated ? 2_000 : 120_000;
 
 const seen = {};
-for (const [name, observe] of Object.entries({ ...network, datagrams, ...time, ...system })) {
+for (const [name, observe] of Object.entries({ ...network, ...options, datagrams, ...time, ...system })) {
   let timer;
   const limit = new Promise((resolve) => {
     timer = setTimeout(resolve, LIMIT_MS, 'never ended');
