@@ -102,7 +102,10 @@ export interface ClockFaults {
   drift(node: NodeId, ppm: number): Promise<void>;
   /** Switches the wall clock between the true time and the true time + deltaMs, once per period. */
   strobe(node: NodeId, deltaMs: number, periodMs: number): Promise<void>;
-  /** Restores the true time and rate. */
+  /**
+   * Restores the true time and rate. A monotonic clock never jumps: it keeps what it has gained or lost, or, in a real
+   * service, drifts back to true time no faster than it drifted away.
+   */
   reset(node: NodeId): Promise<void>;
 }
 

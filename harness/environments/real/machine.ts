@@ -91,7 +91,7 @@ export abstract class Machine {
   /** Called before the clock is set, so that it is set in all processes. A program has only one. */
   findClocks(): void {}
 
-  /** Makes the monotonic clock run fast or slow, if that is possible. */
+  /** Makes the monotonic clock run fast or slow. */
   abstract drift(ppm: number): Promise<void>;
 
   /** Kills the node, and takes away un-synced writes. */
@@ -294,9 +294,8 @@ export function findMachine(machines: ReadonlyMap<NodeId, Machine>, id: NodeId):
 }
 
 /**
- * The wall clock of one node's machine. It survives restarts: a new process gets the same wrong time. Processes are
- * modified only when there is an offset to apply. For programs, the runtime also makes the monotonic clock drift; for
- * services the monotonic clock cannot be changed.
+ * The clocks of one node's machine. They survive restarts: a new process gets the same wrong time. Processes are
+ * modified only when there is an offset to apply. The monotonic clock of a program drifts in its runtime, not here.
  */
 export class MachineClock {
   readonly #method: ClockMethod;
@@ -305,6 +304,9 @@ export class MachineClock {
   #pids: readonly number[] = [];
   #bumpMs = 0;
   #ppm = 0;
+  #monotonicPpm = 0;
+  #hasBeenWrong = false;
+  #hasDrifted = false;
   #strobe: readonly [deltaMs: number, periodMs: number] | undefined;
   /** Offset accumulated by drift until the last change of rate, and the time of that change. */
   #driftedMs = 0;
@@ -324,9 +326,12 @@ export class MachineClock {
   attach(pids: readonly number[]): void {
     this.detach();
     this.#pids = pids;
-    if (this.#bumpMs === 0 && this.#ppm === 0 && this.#strobe === undefined) return;
+    this.#keepDrift(this.#ppm);
+    const offsetMs = this.#bumpMs + this.#driftedMs;
+    if (offsetMs === 0 && this.#ppm === 0 && this.#strobe === undefined) return;
     for (const control of this.#openControls()) {
-      if (this.#bumpMs !== 0) control.bump(this.#bumpMs);
+      if (offsetMs !== 0) control.bump(offsetMs);
+      if (this.#monotonicPpm !== 0) control.driftMonotonic(this.#monotonicPpm);
       if (this.#ppm !== 0) control.drift(this.#ppm);
       if (this.#strobe !== undefined) control.strobe(...this.#strobe);
     }
@@ -356,6 +361,17 @@ export class MachineClock {
     for (const control of this.#openControls()) control.drift(ppm);
   }
 
+  driftMonotonic(ppm: number): void {
+    this.#monotonicPpm = ppm;
+    this.#hasDrifted ||= ppm !== 0;
+    for (const control of ppm === 0 ? this.#controls : this.#openControls()) control.driftMonotonic(ppm);
+  }
+
+  /** Which clocks have been wrong during the run. */
+  get disturbed(): { readonly wall: boolean; readonly monotonic: boolean } {
+    return { wall: this.#hasBeenWrong, monotonic: this.#hasDrifted };
+  }
+
   strobe(deltaMs: number, periodMs: number): void {
     this.#strobe = [deltaMs, periodMs];
     for (const control of this.#openControls()) control.strobe(deltaMs, periodMs);
@@ -375,6 +391,7 @@ export class MachineClock {
   }
 
   #openControls(): readonly ClockControl[] {
+    this.#hasBeenWrong = true;
     if (this.#controls.length === 0) this.#controls = this.#pids.flatMap((pid, i) => this.#control(pid, i === 0));
     return this.#controls;
   }

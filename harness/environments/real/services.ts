@@ -245,8 +245,9 @@ export class ServiceMachine extends Machine {
     if (this.isUp && others.length > 0) this.clock?.attach([...children, ...others]);
   }
 
-  /** Does nothing: the monotonic clock of a service cannot be changed. */
-  async drift(): Promise<void> {}
+  async drift(ppm: number): Promise<void> {
+    this.clock?.driftMonotonic(ppm);
+  }
 
   /** The page cache of a node is lost even if no process runs. */
   powerFailure(kind: PowerFailure): Promise<LostWrites> {
