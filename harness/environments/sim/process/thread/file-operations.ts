@@ -28,7 +28,12 @@ export function replaceOperations(core: Core, tree: FileTree, kernel: Kernel): v
     },
     write(fd, ...rest) {
       checkAccess(fd, O_RDONLY, 'EBADF', 'write');
-      return write.call(core, fd, ...rest);
+      const file = core.getFileByFdOrThrow(fd, 'write');
+      const { position } = file;
+      const written = write.call(core, fd, ...rest);
+      // A write at a position does not move the position of the file, also if Linux appends it.
+      if (typeof rest[3] === 'number' && rest[3] >= 0) file.position = position;
+      return written;
     },
     read(fd, ...rest) {
       checkAccess(fd, O_WRONLY, 'EBADF', 'read');
@@ -160,11 +165,15 @@ class NameOperations {
         if (!found.value.node.isDirectory()) throw systemError(code, 'mkdir', file);
         break;
       }
+      if (!found.ok && found.err.code === 'ELOOP') throw systemError('ELOOP', 'mkdir', file);
       missing.push(existing);
       existing = path.dirname(existing);
     }
+    const first = missing.at(-1);
+    // The name is taken by a symlink that leads nowhere.
+    if (first !== undefined && this.find(first, 'mkdir') !== undefined) throw systemError('ENOENT', 'mkdir', file);
     for (const directory of missing.toReversed()) this.mkdir(directory, mode);
-    return missing.at(-1);
+    return first;
   }
 
   rmdir(file: string, isRecursive = false): void {

@@ -83,6 +83,8 @@ export class FileSteps {
       const [source, target] = open;
       if (isCopy) await this.#pending.endLater(() => this.#now('write', target, this.#now('readFile', source)));
     } catch (error) {
+      // libuv removes a copy that has failed.
+      if (open.length === 2) this.#now('rm', to, { force: true });
       const { errno, code = '' } = error as NodeJS.ErrnoException;
       throw errno === undefined ? error : systemError(code, 'copyfile', nameOf(from), nameOf(to));
     } finally {
