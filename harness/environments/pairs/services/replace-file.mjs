@@ -1,0 +1,15 @@
+// One file for each key, replaced by a rename. Mistakes: the file is written in place; all writes share a temporary file.
+import fs from 'node:fs/promises';
+import { isFaulty, serve } from './kit.mjs';
+
+const mistake = isFaulty ? process.argv[2] : undefined;
+let writes = 0;
+serve({
+  read: async ({ key }) => JSON.parse((await fs.readFile(`key-${key}`, 'utf8').catch(() => '')) || 'null'),
+  async write({ key, value }) {
+    if (mistake === 'in-place') return fs.writeFile(`key-${key}`, String(value));
+    const temporary = mistake === 'shared-name' ? `next-${key}` : `next-${writes++}`;
+    await fs.writeFile(temporary, String(value));
+    await fs.rename(temporary, `key-${key}`);
+  },
+});
