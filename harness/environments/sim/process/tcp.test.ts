@@ -193,6 +193,17 @@ describe('keep-alive', () => {
     expect(client.seen).toEqual(['connected', 'ECONNRESET']);
   });
 
+  test('ends a half-open connection a minute after its peer was closed', () => {
+    const { net, client, connection, serverSide } = connected();
+    connection.setKeepAlive(times);
+    net.run(1);
+    serverSide().close();
+    net.run(59);
+    expect(client.seen).toEqual(['connected', 'ended']);
+    net.run(3);
+    expect(client.seen).toEqual(['connected', 'ended', 'ECONNRESET']);
+  });
+
   test.each(['is turned off', 'has data to send'])('does not end a connection that %s', (how) => {
     const { net, client, connection } = connected();
     connection.setKeepAlive(times);

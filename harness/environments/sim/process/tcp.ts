@@ -22,6 +22,8 @@ const DELAYED_ACK_NS = msToNs(40);
 const MIN_TIMEOUT_MS = 200;
 const CONNECT_TIMEOUT_MS = 1_000;
 const MAX_TIMEOUT_MS = 120_000;
+/** Linux forgets a closed connection after this time, even if the peer keeps its side open (tcp_fin_timeout). */
+const ORPHAN_NS = secondsToNs(60);
 /** The defaults of Linux (tcp_syn_retries, tcp_retries2). */
 const MAX_RETRIES = { connecting: 6, connected: 15 } as const;
 
@@ -237,6 +239,7 @@ class Connection implements TcpConnection {
   #onEstablished: (() => void) | undefined;
   /** The process has closed the connection or has ended. */
   #isAbandoned = false;
+  #closedNs = Number.POSITIVE_INFINITY;
   #isOver = false;
   #hasSentFin = false;
   #hasReceivedFin = false;
@@ -319,6 +322,12 @@ class Connection implements TcpConnection {
     }
   }
 
+  #answerProbe(): void {
+    const isForgotten = this.#inFlight.length === 0 && this.#options.scheduler.now > this.#closedNs + ORPHAN_NS;
+    if (isForgotten) this.reset();
+    else this.#sendAck();
+  }
+
   finish(): void {
     if (this.#hasSentFin || this.#isOver) return;
     this.#hasSentFin = true;
@@ -329,6 +338,8 @@ class Connection implements TcpConnection {
   close(): void {
     if (this.#isAbandoned) return;
     this.#isAbandoned = true;
+    this.#closedNs = this.#options.scheduler.now;
+    this.#keepAlive?.cancel();
     this.#onDrained = undefined;
     if (!this.#isConnected) this.#forget();
     // Linux resets the connection if the process has not read everything that arrived.
@@ -362,7 +373,7 @@ class Connection implements TcpConnection {
     this.#removeAcknowledged(acknowledged);
     if (acknowledged > 0) this.#establish();
     if (this.#isOver) return;
-    if (type === 'KEEP-ALIVE') this.#sendAck();
+    if (type === 'KEEP-ALIVE') this.#answerProbe();
     if (type === 'ACK' || type === 'KEEP-ALIVE') {
       this.#sendWaiting();
       this.#forgetIfDone();

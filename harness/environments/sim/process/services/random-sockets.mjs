@@ -47,9 +47,21 @@ class Sequence {
     }
     const index = this.sockets.length - 1 - this.int(Math.min(this.sockets.length, 4));
     const { socket, events } = this.sockets[index];
+    if (kind === 4 && this.#isFlowing(socket)) {
+      const entry = this.sockets[index];
+      socket.write(Buffer.alloc(100_000 + this.int(400_000), 'large'), noteResult(entry, 'large write'));
+      return `socket ${index}: large write`;
+    }
     // If the other side may have closed, it depends on time whether a second write knows that the first was refused.
     const maxCalls = socket.readableFlowing && !events.includes('end') ? 3 : 1;
     return `socket ${index}: ${this.#use(this.sockets[index], 1 + this.int(maxCalls))}`;
+  }
+
+  /** Whether the other side reads all that is sent. Otherwise the sizes of buffers would matter. */
+  #isFlowing(socket) {
+    const isPeer = (other) => other.localPort === socket.remotePort && other.remotePort === socket.localPort;
+    const open = this.sockets.map((entry) => entry.socket).filter(({ readyState }) => readyState === 'open');
+    return open.includes(socket) && open.some((other) => other.readableFlowing && isPeer(other));
   }
 
   #listen() {
@@ -173,7 +185,7 @@ for (let index = 0; index < Number(SEQUENCES) && differences < Number(MAX_DIFFER
   states.push([]);
   for (let step = 0; step < STEPS; step++) {
     calls.push(sequence.step());
-    if (expected === undefined) states[index].push(await sleep(10).then(() => sequence.state()));
+    if (expected === undefined) states[index].push(await sleep(200).then(() => sequence.state()));
     else if (!(await reaches(sequence, expected[index][step]))) {
       const [real, simulated] = [sequence.state(), expected[index][step]].map((state) => state.split('\n'));
       const only = (lines, others) => lines.filter((line, i) => line !== others[i]);

@@ -12,6 +12,8 @@ import type { ProcessKernel } from './process-kernel.ts';
 const MAX_UNCONFIRMED_BYTES = 131_072;
 /** The defaults of Linux (tcp_keepalive_time, tcp_keepalive_intvl, tcp_keepalive_probes). */
 const SYSTEM_KEEP_ALIVE: KeepAlive = { idleSeconds: 7_200, intervalSeconds: 75, probes: 9 };
+/** Before version 1.52, libuv reports the end of the data if it finds a connection broken after a read. */
+const HIDES_ERROR_AFTER_DATA = process.versions.uv.localeCompare('1.52', 'en', { numeric: true }) < 0;
 /** The result of a read at the end of the data. */
 export const END_OF_DATA = -4095;
 
@@ -244,6 +246,7 @@ export class Connection {
   #readChunk(bytes: Uint8Array): void {
     this.#unread.shift();
     this.bytesRead += bytes.length;
+    if (this.#isBroken && HIDES_ERROR_AFTER_DATA) this.#end = 'arrived';
     this.run(() => {
       const taken = this.reader.data(bytes);
       if (taken === bytes.length) return;

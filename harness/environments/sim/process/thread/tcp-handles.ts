@@ -1,6 +1,6 @@
 /**
  * Replaces the methods of the native object of `net.Socket` and `net.Server` by those of a simulated socket. The object
- * never gets a file descriptor. The methods are the same in Node.js 20 to 26.
+ * never gets a file descriptor. It has these methods in Node.js 20 to 26.
  */
 import type { Server, Socket } from 'node:net';
 import type { SocketAddress, SocketEnds } from '../protocol.ts';
@@ -31,6 +31,7 @@ interface NativeHandle extends NativeStream {
 }
 
 interface Request {
+  readonly writeStatus?: null;
   oncomplete?(...values: unknown[]): void;
 }
 
@@ -43,7 +44,10 @@ const { TCP, constants } = internalBinding<{
 /** Native streams pass the results of reads and writes in an array. */
 const streams = internalBinding<
   { readonly streamBaseState: Int32Array } & Readonly<
-    Record<'kReadBytesOrError' | 'kArrayBufferOffset' | 'kBytesWritten' | 'kLastWriteWasAsync', number>
+    Record<
+      'kReadBytesOrError' | 'kArrayBufferOffset' | 'kBytesWritten' | 'kLastWriteWasAsync' | 'kLastWriteErr',
+      number
+    >
   >
 >('stream_wrap');
 const { streamBaseState: results } = streams;
@@ -173,12 +177,16 @@ export function readerOf(stream: NativeStream, buffer?: Uint8Array): Reader {
   };
 }
 
-function write(connection: Connection, request: Request, parts: readonly Uint8Array[]): number {
+/** Newer versions of Node.js pass no request. They expect one as the result if the write has to wait. */
+function write(connection: Connection, given: Request | null, parts: readonly Uint8Array[]): number | Request {
+  const request: Request = given ?? { writeStatus: null };
   const before = connection.bytesWritten;
   const status = connection.write(parts, (later) => request.oncomplete?.(later));
+  const waits = status === 0 && connection.waitingBytes > 0;
   results[streams.kBytesWritten] = connection.bytesWritten - before;
-  results[streams.kLastWriteWasAsync] = Number(status === 0 && connection.waitingBytes > 0);
-  return status;
+  if (given === null) results[streams.kLastWriteErr] = 0;
+  else results[streams.kLastWriteWasAsync] = Number(waits);
+  return given === null && waits ? request : status;
 }
 
 function bind(connection: Connection, address: string, port: number | undefined, flags = 0): number {
