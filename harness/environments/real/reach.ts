@@ -28,6 +28,8 @@ export interface ProcessControl {
 
 export interface TcpSocket {
   readonly localPort: number;
+  /** The local address, if it is a loopback address. Only Linux tells it. */
+  readonly loopback?: string | undefined;
   /** 0 for a listening socket. */
   readonly remotePort: number;
   readonly isListening: boolean;
@@ -69,6 +71,7 @@ export function parseTcpTable(text: string): readonly TcpSocket[] {
       const [, local, remote, state, queues, , , , , inode = '0'] = line.trim().split(/\s+/);
       return {
         localPort: portOf(local),
+        loopback: loopbackOf(local),
         remotePort: portOf(remote),
         isListening: state === LISTEN,
         isEstablished: state === ESTABLISHED,
@@ -76,6 +79,14 @@ export function parseTcpTable(text: string): readonly TcpSocket[] {
         holder: inode,
       };
     });
+}
+
+/** Linux writes addresses as hexadecimal words of 32 bits, whose lowest byte is the first of the address. */
+function loopbackOf(local = ''): string | undefined {
+  const bytes = Buffer.from(local.slice(0, local.indexOf(':')), 'hex').swap32();
+  if (bytes.toString('hex') === '1'.padStart(32, '0')) return '::1';
+  const isIpv4 = bytes.length === 4 || bytes.toString('hex').startsWith('ffff'.padStart(24, '0'));
+  return isIpv4 && bytes.at(-4) === 127 ? bytes.subarray(-4).join('.') : undefined;
 }
 
 const portOf = (address = ''): number => Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16);

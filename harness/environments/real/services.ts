@@ -18,9 +18,10 @@ import {
 } from '../../../targets/target.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { DeployRequest } from '../environment.ts';
-import { findBinary, problemWith, startTimeoutMessage } from '../executables.ts';
+import { findBinary, loopbackComplaint, problemWith, startTimeoutMessage } from '../executables.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
+import { tcpSockets } from './reach.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 const START_TIMEOUT_S = 30;
@@ -84,7 +85,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         const [crash] = deployment.crashes;
         if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
         if (performance.now() > deadline) {
-          const complaint = await service.complaint?.(inquiry);
+          const complaint = complaintAboutLoopback(service, machines, inquiry) ?? (await service.complaint?.(inquiry));
           throw new StartFailure(startTimeoutMessage(timeoutSeconds, complaint));
         }
         await sleep(POLL_MS);
@@ -97,6 +98,23 @@ export function serviceSoftware(service: Service): NodeSoftware {
       for (const machine of services) void machine.watch();
     },
   };
+}
+
+/** Behind proxies, nodes are meant to listen on a loopback address. */
+function complaintAboutLoopback(
+  { ports }: Service,
+  machines: readonly Machine[],
+  inquiry: Inquiry,
+): string | undefined {
+  for (const { id, pids } of machines) {
+    const sockets = pids.slice(0, 1).flatMap((pid) => tcpSockets(pid));
+    for (const { host, port } of ports.map((given) => inquiry.listen(id, given))) {
+      const servers = sockets.filter(({ isListening, localPort }) => isListening && localPort === port);
+      const address = servers.every(({ loopback }) => loopback !== undefined) ? servers[0]?.loopback : undefined;
+      if (address !== undefined && !host.startsWith('127.')) return loopbackComplaint(id, address, port);
+    }
+  }
+  return undefined;
 }
 
 const inquiryOf = ({ request, fabric }: DeploymentBase): Inquiry => ({
