@@ -2,11 +2,16 @@
  * A server that changes the state of Node.js, and leaves work unfinished. Its answers tell what it found at its start and
  * what has happened since, so a run differs if a thread has kept something of an earlier process.
  */
+import buffer from 'node:buffer';
 import diagnostics from 'node:diagnostics_channel';
+import dns from 'node:dns';
+import events from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import net from 'node:net';
 import querystring from 'node:querystring';
+import stream from 'node:stream';
+import { inspect } from 'node:util';
 import { handle } from './registers.mjs';
 
 const owners = [globalThis, Array.prototype, fs, querystring, Response.prototype, process.env, http.globalAgent];
@@ -15,8 +20,19 @@ const seen = [
   [process.listenerCount('SIGTERM'), process.exitCode, process.cwd(), process.umask(0), process.uptime()],
   [fs.existsSync('/tmp/untidy-file'), fs.openSync('/tmp/untidy-file', 'w'), performance.getEntries().length],
   [Math.random(), crypto.randomUUID(), Number(setInterval(() => seen.push(Math.random()), 400))],
+  [events.defaultMaxListeners, events.captureRejections, buffer.INSPECT_MAX_BYTES, inspect.defaultOptions.depth],
+  [stream.getDefaultHighWaterMark(true), stream.getDefaultHighWaterMark(false), dns.getDefaultResultOrder()],
+  [net.getDefaultAutoSelectFamilyAttemptTimeout(), http.globalAgent.maxSockets],
 ];
 for (const owner of owners) owner.untidy = 'yes';
+events.setMaxListeners(77);
+events.captureRejections = true;
+buffer.INSPECT_MAX_BYTES = 7;
+inspect.defaultOptions = { depth: 7 };
+for (const isForObjects of [true, false]) stream.setDefaultHighWaterMark(isForObjects, 777);
+dns.setDefaultResultOrder('ipv4first');
+net.setDefaultAutoSelectFamilyAttemptTimeout(77);
+http.globalAgent = new http.Agent({ maxSockets: 7 });
 process.on('SIGTERM', () => undefined);
 process.exitCode = 3;
 process.chdir('/tmp');

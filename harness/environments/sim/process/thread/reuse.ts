@@ -7,9 +7,11 @@ import asyncHooks, { AsyncLocalStorage } from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
 import http from 'node:http';
 import Module from 'node:module';
+import { inspect } from 'node:util';
 import { DISPATCHER_PROPERTIES, renewGlobalDispatcher } from './fetch-connections.ts';
 import { watchModules } from './module-caches.ts';
 import type { SimulatedNetwork } from './network.ts';
+import { NodeSettings } from './node-settings.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { internalModule, replace } from './replace.ts';
 import { Snapshot } from './snapshot.ts';
@@ -21,6 +23,12 @@ const MAX_GROWTH_BYTES = 96 * 2 ** 20;
 const MAX_CLOSING_ROUNDS = 5;
 /** Modules that change the state of Node.js where a snapshot does not see it. */
 const LASTING_MODULES = /^(?:domain|repl|test|trace_events)(?:\/|$)/;
+/** Functions of modules that change a setting which cannot be read, and so cannot be restored. */
+const LASTING_SETTERS: { readonly [module: string]: readonly string[] } = {
+  http: ['setMaxIdleHTTPParsers', 'setGlobalProxyFromEnv'],
+  tls: ['setDefaultCACertificates'],
+  worker_threads: ['setEnvironmentData'],
+};
 
 interface ThreadParts {
   readonly kernel: ProcessKernel;
@@ -51,7 +59,8 @@ async function prepareCleaning(parts: ThreadParts): Promise<() => Promise<boolea
   watchLastingChanges(onLastingChange);
   disableContextsOnReset(kernel);
   const forgetModules = watchModules();
-  const snapshot = snapshotOfNode(onLastingChange);
+  const settings = new NodeSettings();
+  const snapshot = snapshotOfNode(settings, onLastingChange);
   const maxBytes = usedBytes() + MAX_GROWTH_BYTES;
   return async () => {
     if (hasLastingChange || usedBytes() > maxBytes || !(await closeConnections(parts))) return false;
@@ -59,6 +68,7 @@ async function prepareCleaning(parts: ThreadParts): Promise<() => Promise<boolea
     performance.clearMarks();
     performance.clearMeasures();
     performance.clearResourceTimings();
+    settings.restore();
     if (hasLastingChange || !snapshot.restore()) return false;
     forgetModules();
     return renewGlobalDispatcher();
@@ -91,11 +101,17 @@ interface BuiltinModule {
 }
 
 /** Node.js loads most of its parts on demand. Each is recorded when a program gets it for the first time. */
-function snapshotOfNode(onLastingChange: () => void): Snapshot {
+function snapshotOfNode(settings: NodeSettings, onLastingChange: () => void): Snapshot {
   const snapshot = new Snapshot(DISPATCHER_PROPERTIES);
+  const recorded = new Set<string>();
   const record = ({ id, exports }: BuiltinModule): void => {
     if (LASTING_MODULES.test(id)) onLastingChange();
-    if (!id.startsWith('internal/')) snapshot.add(exports);
+    if (id.startsWith('internal/') || recorded.has(id)) return;
+    recorded.add(id);
+    for (const name of LASTING_SETTERS[id] ?? []) beforeCall(exports, name, onLastingChange);
+    if (id in LASTING_SETTERS) Module.syncBuiltinESMExports();
+    settings.addModule(id, exports);
+    snapshot.add(exports);
   };
   const helpers = internalModule<{ loadBuiltinModule(id: string): BuiltinModule }>('modules/helpers');
   const { map, prototype } = helpers.loadBuiltinModule('fs').constructor;
@@ -109,6 +125,9 @@ function snapshotOfNode(onLastingChange: () => void): Snapshot {
     if (get === undefined || !configurable || name === 'process' || name === 'Buffer') continue;
     Object.defineProperty(globalThis, name, { get: () => snapshot.add(get.call(globalThis)) });
   }
+  settings.watchSetters(globalThis);
+  settings.watchSetters(process);
+  snapshot.add(inspect.defaultOptions);
   snapshot.add([globalThis, process, Buffer, performance, process.stdout, process.stderr, http.globalAgent]);
   for (const module of map.values()) if (module.exportKeys !== undefined) record(module);
   return snapshot;
@@ -124,6 +143,7 @@ function watchLastingChanges(onChange: () => void): void {
     [Module, 'register', 'registerHooks'],
     [PerformanceObserver.prototype, 'observe'],
     [BroadcastChannel.prototype, 'postMessage'],
+    [Object.getPrototypeOf(performance), 'setResourceTimingBufferSize'],
   ];
   for (const [owner, ...names] of lasting) for (const name of names) beforeCall(owner, name, onChange);
   Module.syncBuiltinESMExports();
