@@ -16,7 +16,7 @@ import { findHolders, isLinux, type ProcessControl, socketInodes, tcpSockets } f
 
 /** Criteria that identify the processes of a node. */
 export interface ProcessCriteria {
-  /** Environment variable that they inherit, with its value: `HARNESS_NODE=run/n1`. */
+  /** Environment variable that they inherit, with its value: `HARNESS_MARK=run/n1`. */
   readonly mark: string;
   /** The process that keeps the network namespace of the node open, if the node has one. */
   readonly namespaceHolder?: number | undefined;
@@ -24,7 +24,7 @@ export interface ProcessCriteria {
   readonly ports?: readonly number[];
 }
 
-export const MARK_VARIABLE = 'HARNESS_NODE';
+export const MARK_VARIABLE = 'HARNESS_MARK';
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1;
 
@@ -243,7 +243,7 @@ function rowOf(pid: number): ProcessRow | undefined {
   }
 }
 
-/** The processes that inherited this variable. `HARNESS_NODE=run/n1` is not n10, and `HARNESS_NODE=run/` is every node. */
+/** The processes that inherited this variable. `HARNESS_MARK=run/n1` is not n10, and `HARNESS_MARK=run/` is every node. */
 function markedBy(mark: string, pids: readonly number[]): ReadonlySet<number> {
   const between = (separator: string): string => `${separator}${mark}${mark.endsWith('/') ? '' : separator}`;
   if (isLinux) return new Set(pids.filter((pid) => environmentOf(pid).includes(between('\0'))));

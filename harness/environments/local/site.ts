@@ -46,7 +46,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   deployment.processes.set(id, processes);
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
-    environment: { ...childSetup.environment, [MARK_VARIABLE]: mark },
+    environment: { HARNESS_NODE: id, ...childSetup.environment, [MARK_VARIABLE]: mark },
   });
   const register = <T extends Child>(child: T): T => {
     if (child.pid !== undefined) processes.add(child.pid);

@@ -195,6 +195,8 @@ async function killProcesses(entry: RegistryEntry | undefined): Promise<readonly
   const names = new Map(processes.map(({ pid, name }) => [pid, name]));
   const runProcesses = new NodeProcesses({ mark: `${MARK_VARIABLE}=${run}/` });
   for (const process of processes) if (isAlive(process) === true) runProcesses.add(process.pid);
+  // Releases up to 0.2.0 had the mark in this variable.
+  for (const pid of new NodeProcesses({ mark: `HARNESS_NODE=${run}/` }).pids()) runProcesses.add(pid);
   const left = runProcesses.find();
   // Kill first: a folder cannot be removed while a process writes to it.
   await runProcesses.kill();
