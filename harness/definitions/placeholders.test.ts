@@ -61,6 +61,16 @@ test('finds placeholders, and braces without a valid name', () => {
 
 test('splits a command at its spaces, but not inside placeholders, and keeps a list', () => {
   expect(wordsOf(' node  {{folder}}/a.js --x={{ port }} ')).toEqual(['node', '{{folder}}/a.js', '--x={{ port }}']);
+  expect(wordsOf(`node "{{folder}}/a b.js" '' --x="a \\"b\\"" '{"a": 1}' "a b"/c --json={"a":1} it's`)).toEqual([
+    'node',
+    '{{folder}}/a b.js',
+    '',
+    '--x=a "b"',
+    '{"a": 1}',
+    'a b/c',
+    '--json={"a":1}',
+    "it's",
+  ]);
   expect(wordsOf(['a b', 'c'])).toEqual(['a b', 'c']);
 });
 

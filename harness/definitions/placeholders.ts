@@ -196,8 +196,20 @@ export function singlePlaceholder(text: string): string | undefined {
 export const fill = (text: string, resolve: (name: string) => string): string =>
   text.replaceAll(PLACEHOLDER, (_, name: string) => resolve(name));
 
+/** Quotes count at the beginning of a word and after `--name=`. Others are text, as in `--options={"a":1}`. */
+const WORD = /(?=\S)(?:([\w.-]+=)?(?:"((?:\\.|[^"\\])*)"|'([^']*)'))?((?:\{\{.*?\}\}|\S)*)/gs;
+
 /**
- * Splits a command at its spaces. Call this before `fill`, because values can contain spaces. A list stays as it is.
+ * Splits a command at the spaces outside of quotes. Call this before `fill`, because values can contain spaces. A list
+ * stays as it is.
  */
 export const wordsOf = (command: string | readonly string[]): readonly string[] =>
-  typeof command === 'string' ? (command.match(/(?:\{\{.*?\}\}|\S)+/g) ?? []) : command;
+  typeof command === 'string'
+    ? [...command.matchAll(WORD)].map(
+        ([, name = '', double, single = '', rest]) =>
+          `${name}${double?.replaceAll(/\\(["\\])/g, '$1') ?? single}${rest}`,
+      )
+    : command;
+
+export const hasOpenQuote = (command: string): boolean =>
+  [...command.matchAll(WORD)].some(([word, , , , rest = '']) => word === rest && /^(?:[\w.-]+=)?["']/.test(rest));
