@@ -4,18 +4,28 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeCommandOf } from './node-command.ts';
 
-const plain = { parameters: [], preloads: [], environmentFiles: [] };
+const plain = { parameters: [], preloads: [], environmentFiles: [], flags: [] };
+const typescript = { name: 'tsx' };
 
 test.each([
   ['node server.js', { ...plain, program: 'server.js' }],
   [
     '/usr/bin/node --enable-source-maps server.js --port 1',
-    { ...plain, program: 'server.js', parameters: ['--port', '1'] },
+    { ...plain, program: 'server.js', parameters: ['--port', '1'], flags: ['--enable-source-maps'] },
   ],
-  ['tsx server.ts', { ...plain, program: 'server.ts' }],
+  ['tsx server.ts', { ...plain, program: 'server.ts', typescript }],
+  ['ts-node -P a.json a.ts', { ...plain, program: 'a.ts', typescript: { name: 'ts-node', tsconfig: 'a.json' } }],
+  ['node --loader ts-node/esm a.ts', { ...plain, program: 'a.ts', typescript: { name: 'ts-node' } }],
+  ['node --loader ./own.mjs a.js', undefined],
   [
     'node --import tsx -r ./a.cjs --env-file=.env server.ts',
-    { ...plain, program: 'server.ts', preloads: ['./a.cjs'], environmentFiles: [{ path: '.env', isOptional: false }] },
+    {
+      ...plain,
+      typescript,
+      program: 'server.ts',
+      preloads: ['./a.cjs'],
+      environmentFiles: [{ path: '.env', isOptional: false }],
+    },
   ],
   ['node -e 1', undefined],
   ['node', undefined],

@@ -3,15 +3,18 @@
  * such a program without starting a process.
  */
 import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, isAbsolute, resolve } from 'node:path';
 
 export interface NodeCommand {
   /** The path of the program. */
   readonly program: string;
   readonly parameters: readonly string[];
-  /** Modules of `--import` and `--require`. */
+  /** Modules of `--import` and `--require`, without loaders of TypeScript. */
   readonly preloads: readonly string[];
   readonly environmentFiles: readonly EnvironmentFile[];
+  /** Options of Node.js that change what a program does, and that a thread can have. */
+  readonly flags: readonly string[];
+  readonly typescript?: TypeScriptTool | undefined;
 }
 
 /** A file of `--env-file`, or an optional one of `--env-file-if-exists`. */
@@ -20,46 +23,114 @@ export interface EnvironmentFile {
   readonly isOptional: boolean;
 }
 
-const RUNTIMES = new Set(['node', 'nodejs', 'tsx', 'ts-node']);
-
-/** Returns undefined if the command runs something else, or if the program is not a file (`node -e`). */
-export function nodeCommandOf([first = '', ...words]: readonly string[]): NodeCommand | undefined {
-  if (RUNTIMES.has(basename(first))) return parsedWords(words);
-  if (!isNodeScript(first)) return undefined;
-  return { program: first, parameters: words, preloads: [], environmentFiles: [] };
+/** The tool that compiles TypeScript in a real process. The simulation follows its rules. */
+export interface TypeScriptTool {
+  readonly name: 'tsx' | 'ts-node' | 'swc';
+  /** Undefined if the command does not name one. */
+  readonly tsconfig?: string | undefined;
 }
 
-const PRELOAD = new Set(['--import', '--require', '-r']);
-const ENVIRONMENT_FILE = new Set(['--env-file', '--env-file-if-exists']);
-/** Other options whose value is the next word. They do not matter in the simulation. */
-const WITH_VALUE = new Set(['--conditions', '-C', '--title', '--tsconfig', '--project', '-P', '--stack-trace-limit']);
-const CODE = new Set(['-e', '--eval', '-p', '--print', '-', '--test', '--run']);
-/** Loaders for TypeScript, which the simulation does not need. */
-const TYPESCRIPT_LOADER = /^(?:tsx|ts-node|@swc-node|@swc\/register|esbuild-register)(?:\/|$)/;
+/** The variable in which each tool looks for the path of its tsconfig.json. */
+export const TSCONFIG_VARIABLES = { tsx: 'TSX_TSCONFIG_PATH', 'ts-node': 'TS_NODE_PROJECT', swc: 'TS_NODE_PROJECT' };
 
-function parsedWords(words: readonly string[]): NodeCommand | undefined {
-  const preloads: string[] = [];
-  const environmentFiles: EnvironmentFile[] = [];
+/** The programs that compile TypeScript and run it. */
+export const TYPESCRIPT_RUNTIMES: ReadonlyMap<string, TypeScriptTool['name']> = new Map([
+  ['tsx', 'tsx'],
+  ['ts-node', 'ts-node'],
+  ['ts-node-esm', 'ts-node'],
+  ['ts-node-transpile-only', 'ts-node'],
+]);
+
+interface Surroundings {
+  /** The words of the variable NODE_OPTIONS. */
+  readonly nodeOptions?: readonly string[];
+  readonly workingDirectory?: string | undefined;
+}
+
+/** Returns undefined if the command runs something else, or if the program is not a file (`node -e`). */
+export function nodeCommandOf(
+  [first = '', ...words]: readonly string[],
+  { nodeOptions = [], workingDirectory }: Surroundings = {},
+): NodeCommand | undefined {
+  if (isRuntime(basename(first))) {
+    // Nobody changes the code during a run, so `tsx watch` has nothing to do.
+    const rest = basename(first) === 'tsx' && words[0] === 'watch' ? words.slice(1) : words;
+    return parsedWords([...nodeOptions, ...rest], TYPESCRIPT_RUNTIMES.get(basename(first)));
+  }
+  if (!first.includes('/')) return undefined;
+  const program = workingDirectory === undefined || isAbsolute(first) ? first : resolve(workingDirectory, first);
+  const runtime = interpreterOf(program);
+  return runtime === undefined
+    ? undefined
+    : parsedWords([...nodeOptions, program, ...words], TYPESCRIPT_RUNTIMES.get(runtime));
+}
+
+export const isRuntime = (name: string): boolean =>
+  name === 'node' || name === 'nodejs' || TYPESCRIPT_RUNTIMES.has(name);
+
+/** The options whose value is a module. */
+export const MODULE_OPTIONS: ReadonlySet<string> = new Set([
+  '--import',
+  '--require',
+  '-r',
+  '--loader',
+  '--experimental-loader',
+]);
+const ENVIRONMENT_FILE = new Set(['--env-file', '--env-file-if-exists']);
+const TSCONFIG = new Set(['--tsconfig', '--project', '-P']);
+const CONDITIONS = new Set(['--conditions', '-C']);
+const THREAD_FLAGS = new Set([
+  '--enable-source-maps',
+  '--experimental-vm-modules',
+  '--insecure-http-parser',
+  '--preserve-symlinks',
+  '--preserve-symlinks-main',
+]);
+/** Other options whose value is the next word. They do not matter in the simulation. */
+const WITH_VALUE = ['--title', '--stack-trace-limit', '--disable-warning', '--watch-path', '--include', '--exclude'];
+const TAKES_VALUE = new Set([...MODULE_OPTIONS, ...ENVIRONMENT_FILE, ...TSCONFIG, ...CONDITIONS, ...WITH_VALUE]);
+const CODE = new Set(['-e', '--eval', '-p', '--print', '-', '--test', '--run']);
+
+const LOADERS: readonly (readonly [TypeScriptTool['name'], RegExp])[] = [
+  ['tsx', /(?:^|\/node_modules\/)(?:tsx|esbuild-register)(?:\/|$)/],
+  ['ts-node', /(?:^|\/node_modules\/)ts-node(?:\/|$)/],
+  ['swc', /(?:^|\/node_modules\/)(?:@swc-node|@swc\/register)(?:\/|$)/],
+];
+
+function parsedWords(words: readonly string[], runtime: TypeScriptTool['name'] | undefined): NodeCommand | undefined {
+  const [preloads, flags, environmentFiles]: [string[], string[], EnvironmentFile[]] = [[], [], []];
+  let name = runtime;
+  let tsconfig: string | undefined;
   for (let i = 0; i < words.length; i++) {
     const word = words[i] ?? '';
-    if (CODE.has(word)) return undefined;
-    if (!word.startsWith('-')) return { program: word, parameters: words.slice(i + 1), preloads, environmentFiles };
+    if (!word.startsWith('-')) {
+      const typescript = name && { name, tsconfig };
+      return { program: word, parameters: words.slice(i + 1), preloads, environmentFiles, flags, typescript };
+    }
     const [option = '', given] = word.startsWith('--') ? word.split(/=(.*)/s) : [word];
-    const takesValue = PRELOAD.has(option) || ENVIRONMENT_FILE.has(option) || WITH_VALUE.has(option);
-    const value = given ?? (takesValue ? (words[++i] ?? '') : '');
-    if (PRELOAD.has(option) && !TYPESCRIPT_LOADER.test(value)) preloads.push(value);
+    if (CODE.has(option)) return undefined;
+    const value = given ?? (TAKES_VALUE.has(option) ? (words[++i] ?? '') : '');
+    if (MODULE_OPTIONS.has(option)) {
+      const [loader] = LOADERS.find(([, pattern]) => pattern.test(value)) ?? [];
+      // Other loaders run in a thread of their own.
+      if (loader === undefined && option.endsWith('loader')) return undefined;
+      if (loader === undefined) preloads.push(value);
+      name = loader ?? name;
+    }
     if (ENVIRONMENT_FILE.has(option)) environmentFiles.push({ path: value, isOptional: option !== '--env-file' });
+    if (TSCONFIG.has(option)) tsconfig = value;
+    if (CONDITIONS.has(option)) flags.push(`--conditions=${value}`);
+    if (THREAD_FLAGS.has(option)) flags.push(option);
   }
   return undefined;
 }
 
-/** Whether a file is JavaScript that the shell starts with Node.js, such as those in `node_modules/.bin`. */
-function isNodeScript(path: string): boolean {
-  if (!path.includes('/')) return false;
+/** The runtime with which the shell starts a script, such as those in `node_modules/.bin`. */
+function interpreterOf(path: string): string | undefined {
   try {
     const [line = ''] = readFileSync(path, 'latin1').slice(0, 200).split('\n');
-    return /^#!.*\b(?:node|tsx)\b/.test(line);
+    return /^#!.*?\b(ts-node|node|tsx)(?:\s|$)/.exec(line)?.[1];
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -4,25 +4,32 @@
  */
 import { fileURLToPath } from 'node:url';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { answerCompiler, type CompilerChannel } from './compiler-channel.ts';
 import type { HostState, ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
+import { countedMs, type ThreadUsage, usageOf } from './thread-time.ts';
 
 /** What a thread runs: the program of a service, or the clients of a target. */
 export type ThreadKind = 'service' | 'clients';
 
 /** The data that a new thread gets. */
 export interface ThreadData {
-  /** Counts the turns that were given to the thread, and those that it has finished. */
+  /** Counts the turns that were given to the thread, and those that it has finished. Then comes its id. */
   readonly turns: Int32Array;
   readonly port: MessagePort;
+  readonly compiler: CompilerChannel;
   /** Whether the thread may be asked to run another process after its first one. */
   readonly isReusable: boolean;
 }
 
 export const GIVEN = 0;
 export const FINISHED = 1;
+export const THREAD_ID = 2;
 
-/** Real time after which a turn counts as endless. */
+/** Processor time after which a turn counts as endless. */
 const TURN_TIMEOUT_MS = 20_000;
+
+/** How often the time of a long turn is measured. */
+const MEASURE_MS = 500;
 
 /** A thread that needs longer to clean itself is replaced by a new one. */
 const RESET_TIMEOUT_MS = 5_000;
@@ -35,10 +42,16 @@ export class EndlessTurn extends Error {
   override readonly name = 'EndlessTurn';
 }
 
+interface ThreadOptions extends Pick<ThreadData, 'isReusable'> {
+  /** Options of Node.js from the command of the process. */
+  readonly flags?: readonly string[] | undefined;
+}
+
 export class ProcessThread {
   readonly #worker: Worker;
   readonly #port: MessagePort;
-  readonly #turns = new Int32Array(new SharedArrayBuffer(8));
+  readonly #turns = new Int32Array(new SharedArrayBuffer(12));
+  readonly #compiler: CompilerChannel;
   /** The number of turns that were given. */
   #given = 0;
   #isEnded = false;
@@ -48,15 +61,18 @@ export class ProcessThread {
   /** Infinite as soon as a debugger can stop the thread. */
   #timeoutMs = TURN_TIMEOUT_MS;
 
-  constructor(kind: ThreadKind, { isReusable }: Pick<ThreadData, 'isReusable'>) {
+  constructor(kind: ThreadKind, { isReusable, flags = [] }: ThreadOptions) {
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
-    const workerData: ThreadData = { turns: this.#turns, port: port2, isReusable };
+    const calls = new MessageChannel();
+    this.#compiler = { port: calls.port1, answers: new Int32Array(new SharedArrayBuffer(4)) };
+    const compiler = { ...this.#compiler, port: calls.port2 };
+    const workerData: ThreadData = { turns: this.#turns, port: port2, compiler, isReusable };
     this.#worker = new Worker(bundleOf(kind), {
       workerData,
-      transferList: [port2],
+      transferList: [port2, calls.port2],
       env: {},
-      execArgv: ['--no-warnings', '--expose-internals'],
+      execArgv: ['--no-warnings', '--expose-internals', ...flags],
       resourceLimits: { maxYoungGenerationSizeMb: MAX_YOUNG_GENERATION_MB },
       stdin: false,
       stdout: true,
@@ -102,8 +118,16 @@ export class ProcessThread {
 
   #resultWithin(timeoutMs: number): TurnResult | undefined {
     this.#state = 'stuck';
+    let spentMs = 0;
+    let usage: ThreadUsage | undefined;
     for (let finished = this.#finished; finished !== this.#given; finished = this.#finished) {
-      if (Atomics.wait(this.#turns, FINISHED, finished, timeoutMs) === 'timed-out') return undefined;
+      if (Atomics.wait(this.#turns, FINISHED, finished, MEASURE_MS) === 'timed-out') {
+        const before = usage;
+        usage = usageOf(Atomics.load(this.#turns, THREAD_ID));
+        if (before !== undefined) spentMs += countedMs(before, usage, MEASURE_MS);
+        if (spentMs >= timeoutMs) return undefined;
+      }
+      if (this.#finished !== this.#given) answerCompiler(this.#compiler);
     }
     const received = receiveMessageOnPort(this.#port) as { readonly message: ResultMessage } | undefined;
     if (received === undefined) throw new Error('a simulated process finished its turn without a result');
@@ -120,6 +144,7 @@ export class ProcessThread {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#port.close();
+    this.#compiler.port.close();
     await this.#worker.terminate();
   }
 }

@@ -3,7 +3,7 @@
  * that the process handles now. The thread answers with everything that the process did in this turn, as effects.
  */
 import type { Json } from '../../../core/json.ts';
-import type { EnvironmentFile } from '../../../definitions/node-command.ts';
+import type { EnvironmentFile, TypeScriptTool } from '../../../definitions/node-command.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import type { Stop } from '../stop-in-code.ts';
 import type { Binding, Route } from './bindings.ts';
@@ -180,6 +180,11 @@ export interface StartOptions {
   readonly preloads: readonly string[];
   /** Files with environment variables, as with `node --env-file`. */
   readonly environmentFiles: readonly EnvironmentFile[];
+  /** Options of Node.js for the thread. */
+  readonly flags?: readonly string[];
+  readonly typescript?: TypeScriptTool | undefined;
+  /** Where the process starts, if not in `directory`. */
+  readonly workingDirectory?: string | undefined;
   readonly environment: { readonly [name: string]: string };
   readonly hostName: string;
   /** The addresses of all hosts, by name. */

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
-import { nodeCommandOf } from '../../../definitions/node-command.ts';
+import { type NodeStep, nodeStepsOf } from '../../../definitions/node-steps.ts';
 import type { HostedNode, Incarnation } from '../host.ts';
 import type { StartOptions } from './protocol.ts';
 import { type ProcessEnvironment, type ProcessHost, SimulatedProcess } from './simulated-process.ts';
@@ -100,21 +100,31 @@ export class SimulatedService {
     const upgraded = this.#upgraded.has(node) ? service.upgraded?.(context) : undefined;
     const processes = upgraded?.map((process) => ({ ...process, files: [] })) ?? service.processes(context);
     const running = new Map<number, SimulatedProcess>();
+    const finished: Promise<void>[] = [];
     const run = (together: readonly ServiceProcess[], exited: (name: string) => ProcessEnvironment['exited']): void => {
       this.#writeFiles(incarnation, together);
       const numbered = together.map((process) => [this.#nextProcessId++, process] as const);
       const processIds = numbered.map(([processId]) => processId);
       const signal = (processId: number, name: string): void =>
         incarnation.handleAfter(0, () => running.get(processId)?.deliver(['signal', name]));
-      for (const [processId, process] of numbered) {
+      // The programs of a script such as `node migrate.js && node server.js` run one after the other.
+      const runSteps = (processId: number, name: string, [step, ...later]: readonly NodeStep[]): void => {
+        if (step === undefined) return;
+        const onExit: ProcessEnvironment['exited'] = (code, error) => {
+          if (code !== 0 || later.length === 0) exited(name)(code, error);
+          else incarnation.handleAfter(0, () => runSteps(processId, name, later));
+        };
         const started = new SimulatedProcess(
-          { ...this.#startOptions(incarnation, process), processId, processIds },
-          { ...this.#environmentOf(incarnation), signal, exited: exited(process.name) },
-          incarnation.runtime.random.fork(process.name),
+          { ...this.#startOptions(incarnation, step), processId, processIds },
+          { ...this.#environmentOf(incarnation), signal, exited: onExit },
+          incarnation.runtime.random.fork(name),
         );
+        const before = running.get(processId);
+        if (before !== undefined) finished.push(before.end());
         running.set(processId, started);
         started.start();
-      }
+      };
+      for (const [processId, process] of numbered) runSteps(processId, process.name, stepsOf(node, process));
     };
     const runAll = (): void =>
       run(processes, (name) => (code, error) => {
@@ -142,7 +152,9 @@ export class SimulatedService {
         for (const process of running.values()) process.stop = stop;
       },
       end: async () => {
-        const ended = Promise.all([...running.values()].map((process) => process.end())).then(() => undefined);
+        const ended = Promise.all([...finished, ...[...running.values()].map((process) => process.end())]).then(
+          () => undefined,
+        );
         this.#ending.add(ended);
         await ended;
         this.#ending.delete(ended);
@@ -173,16 +185,12 @@ export class SimulatedService {
     };
   }
 
-  #startOptions(incarnation: Incarnation, process: ServiceProcess): Omit<StartOptions, 'processId' | 'processIds'> {
+  #startOptions(incarnation: Incarnation, step: NodeStep): Omit<StartOptions, 'processId' | 'processIds'> {
     const { addresses, hostOf } = this.#options;
     const { host, runtime } = incarnation;
-    const command = nodeCommandOf(process.command);
-    if (command === undefined) {
-      throw new StartFailure(`${process.command.join(' ')} is no Node.js program: choose --env local`);
-    }
     return {
-      ...command,
-      environment: { HARNESS_NODE: host.id, ...process.environment },
+      ...step,
+      environment: { HARNESS_NODE: host.id, ...step.environment },
       hostName: host.id,
       hosts: addresses.all(),
       seed: runtime.random.int(2 ** 31),
@@ -195,6 +203,12 @@ export class SimulatedService {
   async stop(): Promise<void> {
     await Promise.all(this.#ending);
   }
+}
+
+function stepsOf(node: NodeId, process: ServiceProcess): readonly NodeStep[] {
+  const found = nodeStepsOf(process);
+  if ('steps' in found) return found.steps;
+  throw new StartFailure(`${node} runs ${process.command.join(' ')}, ${found.obstacle}: choose --env local`);
 }
 
 /** Frames of Node.js and of the simulated process, which say nothing about the service. */

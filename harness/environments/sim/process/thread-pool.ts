@@ -28,13 +28,23 @@ export class RunThreads {
     this.#onReuse = onReuse;
   }
 
-  take({ hostName, program, parameters, preloads, environment, target }: StartOptions): ProcessThread {
+  take(options: StartOptions): ProcessThread {
+    const { hostName, program, parameters, preloads, environment, target, flags, workingDirectory } = options;
     const kind = program === undefined ? 'clients' : 'service';
-    if (this.#onReuse === undefined) return new ProcessThread(kind, { isReusable: false });
-    const command = stringifyJson([hostName, program, parameters, preloads, environment, target]);
+    if (this.#onReuse === undefined) return new ProcessThread(kind, { isReusable: false, flags });
+    const command = stringifyJson([
+      hostName,
+      program,
+      parameters,
+      preloads,
+      environment,
+      target,
+      flags,
+      workingDirectory,
+    ]);
     const used = takeIdle(command);
     if (used !== undefined) this.#onReuse();
-    const thread = used ?? new ProcessThread(kind, { isReusable: true });
+    const thread = used ?? new ProcessThread(kind, { isReusable: true, flags });
     this.#commands.set(thread, command);
     return thread;
   }

@@ -50,7 +50,7 @@ function forgetImports(): void {
   const { loadCache } = internalModule<{
     getOrInitializeCascadedLoader(): { readonly loadCache: Map<string, unknown> };
   }>('modules/esm/loader').getOrInitializeCascadedLoader();
-  // These stay loaded: Node.js, the harness, and its compiler for TypeScript.
+  // These stay loaded: Node.js and the harness. The clients also need its compiler for TypeScript.
   const kept = ['node:', new URL('../../../../../bundles/', import.meta.url).href, import.meta.resolve('jiti')];
   for (const url of [...loadCache.keys()]) {
     if (!kept.some((start) => url.startsWith(start))) Map.prototype.delete.call(loadCache, url);

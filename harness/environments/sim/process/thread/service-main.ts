@@ -1,34 +1,57 @@
 /** The thread of a simulated service: runs its program as `node FILE` would. */
 
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { extname, isAbsolute, resolve } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import Module, { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { workerData } from 'node:worker_threads';
+import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
+import { ownThreadId } from '../thread-time.ts';
 import { boot } from './boot.ts';
+import { runLogTransportsInThread } from './log-transports.ts';
+import { isPath, ModuleHooks } from './module-hooks.ts';
+import { declaredFormat, fileAt, isTypeScript, TypeScriptModules } from './typescript-modules.ts';
 
-const require = createRequire(import.meta.url);
-const TYPESCRIPT = ['.ts', '.mts', '.cts'];
+Atomics.store((workerData as ThreadData).turns, THREAD_ID, ownThreadId());
+const hooks = new ModuleHooks();
+hooks.install();
+runLogTransportsInThread();
+boot(runProgram).run();
 
-/** Finds a module as Node.js does: a path from the working directory, or a package beside the program. */
-function preloadPath(preload: string, program: string): string {
-  if (isAbsolute(preload) || preload.startsWith('.')) return resolve(preload);
-  return createRequire(program).resolve(preload);
-}
-
-boot(async ({ program = '', parameters, preloads, environmentFiles }: StartOptions) => {
+async function runProgram(options: StartOptions): Promise<void> {
+  const { parameters, preloads, environmentFiles, workingDirectory, flags = [] } = options;
+  hooks.language = undefined;
+  if (workingDirectory !== undefined) process.chdir(workingDirectory);
+  const program = resolve(options.program ?? '');
   process.argv = [process.argv[0] ?? 'node', program, ...parameters];
   // As in Node.js, the last file wins.
   for (const { path, isOptional } of environmentFiles.toReversed()) {
     if (!isOptional || existsSync(path)) process.loadEnvFile(path);
   }
-  for (const preload of preloads) await import(pathToFileURL(preloadPath(preload, program)).href);
-  if (TYPESCRIPT.includes(extname(program))) {
-    // Node.js 20 does not run TypeScript, and a run must be the same in every version.
-    const { createJiti } = await import('jiti');
-    await createJiti(pathToFileURL(program).href, { fsCache: false }).import(program);
-    return;
+  const hasTypeScript = options.typescript !== undefined || [program, ...preloads].some(isTypeScript);
+  const typescript = hasTypeScript ? new TypeScriptModules(options.typescript) : undefined;
+  hooks.language = typescript;
+  process.setSourceMapsEnabled(hasTypeScript || flags.includes('--enable-source-maps'));
+  const require = createRequire(workingDirectory === undefined ? program : join(workingDirectory, 'package.json'));
+  for (const preload of [...(typescript?.preloads ?? []), ...preloads]) {
+    const isUrl = /^(?:file|data|node):/.test(preload);
+    await import(isUrl ? preload : pathToFileURL(require.resolve(isPath(preload) ? resolve(preload) : preload)).href);
   }
-  const module = require('node:module') as { runMain(path: string): void };
-  module.runMain(program);
-}).run();
+  await runMain(program, typescript);
+}
+
+/** Node.js cannot tell the format of TypeScript, or of a file that is not on the real disk. */
+async function runMain(program: string, typescript: TypeScriptModules | undefined): Promise<void> {
+  const loader = Module as unknown as {
+    _findPath(path: string, paths: null, isMain: true): string | false;
+    _load(path: string, parent: null, isMain: true): void;
+  };
+  const isForNode = typescript === undefined && loader._findPath(program, null, true) !== false;
+  const found = isForNode ? undefined : fileAt(program, false);
+  if (found === undefined) return Module.runMain(program);
+  const file = realpathSync(found);
+  const format = isTypeScript(file) ? typescript?.compiled(file).format : declaredFormat(file);
+  if (format === 'module') await import(pathToFileURL(file).href);
+  else loader._load(file, null, true);
+}

@@ -1,0 +1,55 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { nodeStepsOf } from './node-steps.ts';
+import { shellWords } from './shell-words.ts';
+
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'harness-steps-')));
+afterAll(() => rmSync(folder, { recursive: true }));
+mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
+writeFileSync(join(folder, 'node_modules/.bin/serve'), '#!/usr/bin/env node\n');
+
+/** Each step as `directory A program parameters`, with the value of the variable A; or the obstacle. */
+function steps(command: string, scripts: object): readonly string[] | string {
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
+  const [first = '', ...words] = command.split(' ');
+  const found = nodeStepsOf({ command: [first, ...words], environment: { A: '0' }, workingDirectory: folder });
+  const short = (text: string): string => text.replaceAll(folder, '.');
+  if ('obstacle' in found) return short(found.obstacle);
+  return found.steps.map((step) =>
+    short([step.workingDirectory, step.environment.A, step.program, ...step.parameters].join(' ')),
+  );
+}
+
+const around = { prestart: 'node pre', start: 'node a', poststart: 'node post' };
+
+test.each([
+  ['npm start -- x', around, ['. 0 pre', '. 0 a x', '. 0 post']],
+  ['node --run start', around, ['. 0 a']],
+  ['pnpm run dev --x', { dev: 'A=1 node a && node b' }, ['. 1 a', '. 0 b --x']],
+  ['yarn dev', { dev: 'cross-env A=1 npm run -s inner', inner: 'exec node a $A' }, ['. 1 a 1']],
+  ['npm start', { start: 'echo go && export A=2 && cd api && tsx watch a.ts' }, ['./api 2 a.ts']],
+  ['npm start', { start: 'serve "a && b"' }, ['. 0 ./node_modules/.bin/serve a && b']],
+  ['pnpm exec serve -p 1', {}, ['. 0 ./node_modules/.bin/serve -p 1']],
+  ['npm run dev', {}, 'which finds no script dev in ./package.json'],
+  ['npm start', { start: 'node a | pino-pretty' }, 'whose script start uses |, which needs a shell'],
+  ['npm start', { start: 'node a $(date)' }, 'whose script start uses (, which needs a shell'],
+  ['npm start', { start: 'nest start' }, 'whose script start uses nest, which starts child processes'],
+  ['npm start', { ...around, prestart: 'rm -r a' }, 'whose script prestart uses rm, which is no Node.js program'],
+  ['npm start', { start: 'npm start' }, 'whose script start uses the script start, which calls itself'],
+  ['npm start -w api', {}, 'which has the option -w (local.workingDirectory can name the package)'],
+])('%s with %j', (command, scripts, expected) => {
+  expect(steps(command, scripts)).toEqual(expected);
+});
+
+test.each([
+  `a  'b c' "d e"f '' \\ g`,
+  `$A "$A" '$A' x$A.y $NONE "$NONE" $EMPTY`,
+  `\${A} \${NONE:-8080} \${EMPTY:-x} \${EMPTY-x} "\\$A \\" \\n" a#b --x=$A`,
+])('reads %s as sh does', (text) => {
+  const env = { A: '1 2', EMPTY: '' };
+  const printed = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${text}`], { env, encoding: 'utf8' });
+  expect(shellWords(`printf ${text}`, env).slice(1)).toEqual(printed.split('\0').slice(0, -1));
+});

@@ -1,0 +1,196 @@
+/**
+ * Finds the Node.js programs that a command runs one after the other. It follows `npm start` and its relatives into the
+ * scripts of package.json, because the simulation has neither a shell nor child processes.
+ */
+import { readFileSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { isRuntime, type NodeCommand, nodeCommandOf, TSCONFIG_VARIABLES } from './node-command.ts';
+import { wordsOf } from './placeholders.ts';
+import { findTool, findUp, type Launch, PACKAGE_MANAGERS, withoutNpxOptions } from './project.ts';
+import { ASSIGNMENT, commandsIn, NeedsShell, shellWords } from './shell-words.ts';
+
+export interface NodeStep extends NodeCommand {
+  readonly environment: Launch['environment'];
+  /** Undefined for the directory of the node. */
+  readonly workingDirectory?: string | undefined;
+}
+
+/** `obstacle` goes on after the command in a sentence: `which is no Node.js program`. */
+export type NodeSteps = { readonly steps: readonly NodeStep[] } | { readonly obstacle: string };
+
+export function nodeStepsOf({ command, environment, workingDirectory }: Launch): NodeSteps {
+  try {
+    const steps = stepsOf(command, { environment, workingDirectory, scripts: [] });
+    return steps.length > 0 ? { steps } : { obstacle: 'which starts no program' };
+  } catch (error) {
+    if (error instanceof Obstacle) return { obstacle: error.message };
+    throw error;
+  }
+}
+
+class Obstacle extends Error {}
+
+interface Shell {
+  readonly environment: Launch['environment'];
+  readonly workingDirectory: string | undefined;
+  /** The scripts that have led here, the innermost last. */
+  readonly scripts: readonly { readonly name: string; readonly file: string }[];
+}
+
+/** Programs for Node.js that run the service in a child process. */
+const SUPERVISORS = new Set([
+  ...['concurrently', 'dotenv', 'dotenvx', 'env-cmd', 'nest', 'nodemon', 'npm-run-all', 'nx', 'pm2', 'pm2-runtime'],
+  ...['run-p', 'run-s', 'ts-node-dev', 'tsnd', 'turbo'],
+]);
+
+function stepsOf(words: readonly string[], shell: Shell): readonly NodeStep[] {
+  const [first = '', ...rest] = words;
+  const name = basename(first);
+  if (PACKAGE_MANAGERS.has(name)) return managerSteps(name, rest, shell);
+  if (name === 'node' && rest[0] === '--run') return managerSteps(name, ['run', ...rest.slice(1)], shell);
+  if (name === 'npx') return toolSteps(withoutNpxOptions(rest), shell);
+  if (name === 'env' || name === 'cross-env') return assignedSteps(rest, shell);
+  if (SUPERVISORS.has(name)) throw obstacle(shell, name, 'starts child processes');
+  const { environment, workingDirectory } = shell;
+  const command = nodeCommandOf(words, { nodeOptions: wordsOf(environment.NODE_OPTIONS ?? ''), workingDirectory });
+  if (command === undefined) {
+    const what = isRuntime(name) ? 'runs no file, or has a loader of its own' : 'is no Node.js program';
+    throw obstacle(shell, isRuntime(name) ? words.join(' ') : name, what);
+  }
+  return [{ ...command, typescript: withTsconfig(command, name, shell), environment, workingDirectory }];
+}
+
+/** The command `ts-node` looks for tsconfig.json beside the program, and all others in the working directory. */
+function withTsconfig({ typescript, program }: NodeCommand, runtime: string, shell: Shell): NodeCommand['typescript'] {
+  if (typescript === undefined) return undefined;
+  const { environment, workingDirectory } = shell;
+  const named = typescript.tsconfig ?? environment[TSCONFIG_VARIABLES[typescript.name]];
+  if (named !== undefined || workingDirectory === undefined) return { ...typescript, tsconfig: named };
+  const from = runtime.startsWith('ts-node') ? dirname(resolve(workingDirectory, program)) : workingDirectory;
+  return { ...typescript, tsconfig: findUp('tsconfig.json', from) };
+}
+
+function obstacle({ scripts }: Shell, subject: string, what: string): Obstacle {
+  const script = scripts.at(-1);
+  return new Obstacle(script ? `whose script ${script.name} uses ${subject}, which ${what}` : `which ${what}`);
+}
+
+/** A command after assignments such as `PORT=80`. */
+function assignedSteps([first = '', ...rest]: readonly string[], shell: Shell): readonly NodeStep[] {
+  const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
+  if (name === undefined) return toolSteps(first === 'exec' ? rest : [first, ...rest], shell);
+  return assignedSteps(rest, { ...shell, environment: { ...shell.environment, [name]: value } });
+}
+
+/** A command whose program may be in `node_modules/.bin`. */
+function toolSteps([name = '', ...words]: readonly string[], shell: Shell): readonly NodeStep[] {
+  const tool = shell.workingDirectory === undefined ? undefined : findTool(name, shell.workingDirectory);
+  return stepsOf([tool ?? name, ...words], shell);
+}
+
+const DIRECTORY_OPTIONS = new Set(['--prefix', '-C', '--dir', '--cwd']);
+const QUIET_OPTIONS = new Set(['--silent', '-s', '--quiet', '-q']);
+
+/** npm takes options anywhere before `--`. The others give all words after the name of the script to the script. */
+function managerSteps(manager: string, words: readonly string[], shell: Shell): readonly NodeStep[] {
+  let { workingDirectory } = shell;
+  const plain: string[] = [];
+  for (let i = 0; i < words.length; i++) {
+    const word = words[i] ?? '';
+    const hasName = plain.length > (/^(?:run|run-script|exec)$/.test(plain[0] ?? '') ? 1 : 0);
+    if (word === '--' || (hasName && manager !== 'npm')) {
+      plain.push(...words.slice(word === '--' && manager !== 'pnpm' ? i + 1 : i));
+      break;
+    }
+    const [option = '', given] = word.split(/=(.*)/s);
+    if (DIRECTORY_OPTIONS.has(option)) workingDirectory = resolve(workingDirectory ?? '', given ?? words[++i] ?? '');
+    else if (!word.startsWith('-')) plain.push(word);
+    else if (!QUIET_OPTIONS.has(word)) {
+      throw obstacle(shell, manager, `has the option ${option} (local.workingDirectory can name the package)`);
+    }
+  }
+  const [action = '', ...rest] = plain;
+  const moved = { ...shell, workingDirectory };
+  if (action === 'exec') return toolSteps(rest, moved);
+  const isRun = action === 'run' || action === 'run-script';
+  if (manager === 'npm' && !isRun && action !== 'start' && action !== 'test') {
+    throw obstacle(shell, `npm ${action}`, 'runs no script');
+  }
+  return packageSteps(manager, isRun ? rest : plain, moved);
+}
+
+interface Package {
+  readonly name?: unknown;
+  readonly version?: unknown;
+  readonly packageManager?: unknown;
+  readonly scripts?: { readonly [name: string]: unknown };
+}
+
+function packageSteps(manager: string, [name = '', ...words]: readonly string[], shell: Shell): readonly NodeStep[] {
+  const from = shell.workingDirectory;
+  const file = from === undefined || !isAbsolute(from) ? undefined : findUp('package.json', from);
+  if (file === undefined) throw obstacle(shell, manager, `finds no package.json in ${from ?? 'its directory'}`);
+  const { scripts, name: packageName = '', version = '', packageManager } = packageIn(file, manager, shell);
+  const workingDirectory = realpathSync(dirname(file));
+  const stepsOfScript = (script: string, text: unknown, more: readonly string[]): readonly NodeStep[] => {
+    if (typeof text !== 'string') return [];
+    if (shell.scripts.some((outer) => outer.name === script && outer.file === file)) {
+      throw obstacle(shell, `the script ${script}`, 'calls itself');
+    }
+    const environment = {
+      ...shell.environment,
+      npm_lifecycle_event: script,
+      npm_package_json: file,
+      npm_package_name: String(packageName),
+      npm_package_version: String(version),
+    };
+    return scriptSteps(text, more, {
+      environment,
+      workingDirectory,
+      scripts: [...shell.scripts, { name: script, file }],
+    });
+  };
+  const hasServer =
+    name === 'start' && findUp('server.js', workingDirectory) === resolve(workingDirectory, 'server.js');
+  const text = scripts?.[name] ?? (hasServer ? 'node server.js' : undefined);
+  if (typeof text !== 'string') {
+    if (manager !== 'npm' && findTool(name, workingDirectory) !== undefined) return toolSteps([name, ...words], shell);
+    throw obstacle(shell, manager, `finds no script ${name} in ${file}`);
+  }
+  // `node --run` and Yarn 2 run only the script itself.
+  const isAlone = manager === 'node' || (manager === 'yarn' && /^yarn@(?!1\.)/.test(String(packageManager)));
+  const around = (script: string) => (isAlone ? [] : stepsOfScript(script, scripts?.[script], []));
+  return [...around(`pre${name}`), ...stepsOfScript(name, text, words), ...around(`post${name}`)];
+}
+
+function packageIn(file: string, manager: string, shell: Shell): Package {
+  try {
+    return Object(JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')));
+  } catch {
+    throw obstacle(shell, manager, `cannot read ${file} as JSON`);
+  }
+}
+
+/** `more` are the words that the caller adds to the last command. */
+function scriptSteps(script: string, more: readonly string[], outer: Shell): readonly NodeStep[] {
+  let shell = outer;
+  return commandsIn(script).flatMap((command, i, all) => {
+    const words = [...wordsIn(command, shell), ...(i === all.length - 1 ? more : [])];
+    const [first, ...rest] = words;
+    const assigned = rest.map((word) => ASSIGNMENT.exec(word)?.slice(1) ?? []);
+    if (first === 'cd' && rest.length === 1) {
+      shell = { ...shell, workingDirectory: resolve(shell.workingDirectory ?? '', ...rest) };
+    } else if (first === 'export' && assigned.every((pair) => pair.length > 0)) {
+      shell = { ...shell, environment: { ...shell.environment, ...Object.fromEntries(assigned) } };
+    } else if (first !== 'echo') return assignedSteps(words, shell);
+    return [];
+  });
+}
+
+function wordsIn(command: string, shell: Shell): readonly string[] {
+  try {
+    return shellWords(command, { PWD: shell.workingDirectory ?? '', ...shell.environment });
+  } catch (error) {
+    throw error instanceof NeedsShell ? obstacle(shell, error.message, 'needs a shell') : error;
+  }
+}

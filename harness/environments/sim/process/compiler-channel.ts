@@ -1,0 +1,37 @@
+/**
+ * Lets the thread of a process call the compiler of the simulation in the middle of a turn. The simulation answers while
+ * it waits for the end of that turn, so a call takes no virtual time.
+ */
+import { MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { answerCompilerCall, type CompilerCall } from './typescript-compiler.ts';
+
+export interface CompilerChannel {
+  readonly port: MessagePort;
+  /** Its one element counts the answers. */
+  readonly answers: Int32Array;
+}
+
+/** The simulation misses a call that comes just before it begins to wait, so the thread wakes it again. */
+const WAKE_MS = 10;
+
+// The thread replaces these later.
+const { postMessage } = MessagePort.prototype;
+const { wait } = Atomics;
+
+/** For the thread. Returns the text of the answer. */
+export function callCompiler({ port, answers }: CompilerChannel, call: CompilerCall, wake: () => void): string {
+  const before = Atomics.load(answers, 0);
+  postMessage.call(port, call);
+  do wake();
+  while (wait(answers, 0, before, WAKE_MS) === 'timed-out');
+  return receiveMessageOnPort(port)?.message;
+}
+
+/** For the simulation. Does nothing if no call waits. */
+export function answerCompiler({ port, answers }: CompilerChannel): void {
+  const received = receiveMessageOnPort(port);
+  if (received === undefined) return;
+  port.postMessage(answerCompilerCall(received.message));
+  Atomics.add(answers, 0, 1);
+  Atomics.notify(answers, 0);
+}

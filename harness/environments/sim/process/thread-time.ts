@@ -1,0 +1,40 @@
+/**
+ * Measures how long a thread has been in its turn. Time in which it waited for a processor does not count, so a busy
+ * machine ends no turn. Time in which it sleeps counts, because it may never wake up.
+ */
+import { readFileSync, readlinkSync } from 'node:fs';
+
+/** Linux counts processor time in these units. */
+const TICK_MS = 10;
+
+/** The number under which Linux knows the calling thread, or 0 on other systems. */
+export function ownThreadId(): number {
+  try {
+    return Number(readlinkSync('/proc/thread-self').split('/').at(-1));
+  } catch {
+    return 0;
+  }
+}
+
+export interface ThreadUsage {
+  readonly processorMs: number;
+  readonly isSleeping: boolean;
+}
+
+/** Without an id, this is the usage of the whole process, which is at least that of the thread. */
+export function usageOf(threadId: number): ThreadUsage {
+  try {
+    const stat = readFileSync(`/proc/self/task/${threadId}/stat`, 'latin1');
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return { processorMs: (Number(fields[11]) + Number(fields[12])) * TICK_MS, isSleeping: fields[0] === 'S' };
+  } catch {
+    const { user, system } = process.cpuUsage();
+    return { processorMs: (user + system) / 1000, isSleeping: true };
+  }
+}
+
+/** How much of the real time between two measurements counts. */
+export function countedMs(before: ThreadUsage, after: ThreadUsage, realMs: number): number {
+  const usedMs = after.processorMs - before.processorMs;
+  return usedMs < TICK_MS && before.isSleeping && after.isSleeping ? realMs : Math.min(usedMs, realMs);
+}
