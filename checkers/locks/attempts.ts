@@ -1,6 +1,6 @@
 /**
  * Reads the history of a lock service as attempts: each invocation with its outcome. Failed operations are included,
- * because a refused request shows that the lock was taken. Also builds the witnesses and texts that the checkers of
+ * because a refusal shows that the lock was taken. Also builds the witnesses and texts that the checkers of
  * this folder share.
  */
 
@@ -55,6 +55,11 @@ export function attemptsOf<V extends Vocabulary>(history: readonly Op<V>[]): rea
 export function isOk<A extends Attempt>(attempt: A): attempt is Extract<A, { outcome: 'ok' }> {
   return attempt.outcome === 'ok';
 }
+
+const HELD = /(?<!\bnot )\b(?:held|holds|locked|taken)\b/i;
+
+/** Whether the answer was that somebody holds the lock. A request also fails if it times out, or finds no leader. */
+export const isRefusal = (attempt: Attempt): boolean => attempt.outcome === 'fail' && HELD.test(attempt.error ?? '');
 
 function attempt<V extends Vocabulary>(invoke: Op<V>, completion: Op<V> | undefined): Attempt {
   const { index: id, process, f, value: input, time: callTime } = invoke;
@@ -111,7 +116,9 @@ function textOf(attempt: Attempt): string {
   const { f, input, outcome } = attempt;
   const what = `${f} ${'resource' in input ? input.resource : input.prefix}`;
   if (outcome === 'ok') return `${what} -> ${answer(attempt)}`;
-  if (outcome === 'fail') return `${what} -> refused${attempt.error === undefined ? '' : `: ${attempt.error}`}`;
+  if (outcome === 'fail') {
+    return `${what} -> ${isRefusal(attempt) ? 'refused' : 'failed'}${attempt.error === undefined ? '' : `: ${attempt.error}`}`;
+  }
   return `${what} -> ?`;
 }
 

@@ -6,8 +6,8 @@ import { msToNs, nsToMs, secondsToNs } from '../../harness/core/time.ts';
 import type { Op } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { healedAt } from '../nemesis.ts';
-import { type Attempt, type AttemptOf, at, attemptsOf, witness } from './attempts.ts';
+import { bitesOf, healedAt } from '../nemesis.ts';
+import { type Attempt, type AttemptOf, at, attemptsOf, isOk, isRefusal, witness } from './attempts.ts';
 import { byResource, promisedUntil, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
 
 /** The clocks of nodes run at most 5 % slow. */
@@ -30,8 +30,10 @@ export const expiry: Checker<LockServiceOps> = {
     const evidence = evidenceOf(tenures, successions);
     const early = successions.find(({ before, after }) => after.granted.returnTime < promisedUntil(before));
     if (early !== undefined) return { ...tooEarly(early), evidence };
-    const late = overdue(attempts, history);
-    if (late !== undefined) return { ...late, evidence };
+    const late = overdue(attempts, history, isRefusal);
+    if (late !== undefined) return { ...tooLate(late), evidence };
+    const unclear = overdue(attempts, history, failsForGood(tenures));
+    if (unclear !== undefined) return { valid: 'unknown', because: notGrantedAgain(unclear), evidence };
     if (successions.length > 0) return { valid: true, evidence };
     return {
       valid: 'unknown',
@@ -68,20 +70,45 @@ function tooEarly({ before, after }: Succession): Verdict & { readonly valid: fa
   };
 }
 
+interface Overdue {
+  readonly refused: LeaseRequest;
+  /** The request whose lease may have ended last, and when. */
+  readonly last: LeaseRequest | undefined;
+  readonly bound: number;
+}
+
+/** Selects the failed requests after which their lock was never granted. */
+function failsForGood(tenures: readonly Tenure[]): (request: LeaseRequest) => boolean {
+  const lastGrant = new Map(tenures.map(({ resource, granted }) => [resource, granted.returnTime]));
+  return ({ outcome, input, callTime }) =>
+    outcome === 'fail' && callTime > (lastGrant.get(input.resource) ?? Number.POSITIVE_INFINITY);
+}
+
+function notGrantedAgain({ refused, bound }: Overdue): string {
+  const error = JSON.stringify('error' in refused ? refused.error : '');
+  return (
+    `${refused.input.resource} was not granted again, although every lease of it must have ended by ${at(bound)}. ` +
+    `The error ${error} does not say that somebody holds it. If it means that, let your client say "held".`
+  );
+}
+
 /**
- * Finds a request that was refused although every lease must have ended. A possible holder got or renewed the lock by
+ * Finds a selected request that failed although every lease must have ended. A possible holder got or renewed the lock by
  * an operation that did not fail. Its lease began at the latest when that operation returned, or after the last
  * failover. It ends after the TTL, measured by the slowest allowed clock.
  */
 function overdue(
   attempts: readonly Attempt[],
   history: readonly Op<LockServiceOps>[],
-): (Verdict & { valid: false }) | undefined {
+  isSelected: (request: LeaseRequest) => boolean,
+): Overdue | undefined {
   const healthySince = healthyFrom(history);
   if (healthySince === undefined) return undefined;
+  const startedAt = attempts.reduce((first, one) => (isOk(one) ? Math.min(first, one.returnTime) : first), Infinity);
+  const freeAfter = (request: LeaseRequest): number => leaseEndOf(request, startedAt);
   for (const requests of leaseRequestsByResource(attempts).values()) {
     const refusals = requests.filter(
-      ({ f, outcome, callTime }) => f !== 'renew' && outcome === 'fail' && callTime > healthySince,
+      (request) => request.f !== 'renew' && request.callTime > healthySince && isSelected(request),
     );
     let [next, last] = [0, undefined as LeaseRequest | undefined];
     for (const refused of refusals.sort((a, b) => a.returnTime - b.returnTime)) {
@@ -93,17 +120,13 @@ function overdue(
         if (request.outcome !== 'fail' && (last === undefined || freeAfter(request) > freeAfter(last))) last = request;
       }
       const bound = Math.max(healthySince, last === undefined ? 0 : freeAfter(last));
-      if (refused.callTime > bound) return tooLate(refused, last, bound);
+      if (refused.callTime > bound) return { refused, last, bound };
     }
   }
   return undefined;
 }
 
-function tooLate(
-  refused: LeaseRequest,
-  last: LeaseRequest | undefined,
-  bound: number,
-): Verdict & { readonly valid: false } {
+function tooLate({ refused, last, bound }: Overdue): Verdict & { readonly valid: false } {
   const because =
     `A lock did not become free: ${refused.input.resource} was still refused to client ${refused.process} at ` +
     `${at(refused.callTime)}, although every lease of it must have ended by ${at(bound)}.`;
@@ -112,10 +135,10 @@ function tooLate(
 
 type LeaseRequest = AttemptOf<'tryAcquire' | 'acquire' | 'renew'>;
 
-/** Time by which the lease of this operation must have ended. */
-function freeAfter({ outcome, returnTime, input }: LeaseRequest): number {
-  // The request of a client that gave up may arrive a moment later.
-  const latestStart = outcome === 'info' ? returnTime + SLACK_NS : returnTime;
+/** Time by which the lease of this operation must have ended. `startedAt` is the first success of the run. */
+function leaseEndOf({ outcome, returnTime, input }: LeaseRequest, startedAt: number): number {
+  // The request of a client that gave up may arrive a moment later, or wait until a new cluster has a leader.
+  const latestStart = outcome === 'info' ? Math.max(returnTime, startedAt) + SLACK_NS : returnTime;
   return latestStart + msToNs(input.ttlMs) / SLOWEST_CLOCK + SLACK_NS;
 }
 
@@ -124,7 +147,9 @@ function freeAfter({ outcome, returnTime, input }: LeaseRequest): number {
  * elected, and one TTL has passed. Undefined if the faults were never healed.
  */
 function healthyFrom(history: readonly Op<LockServiceOps>[]): number | undefined {
-  const hasFaults = history.some(({ process, f }) => process === 'nemesis' && f.startsWith('start-'));
+  const hasFaults =
+    history.some(({ process, f }) => process === 'nemesis' && f.startsWith('start-')) ||
+    bitesOf(history).some(({ bites }) => bites > 0);
   const healed = healedAt(history);
   if (!hasFaults) return 0;
   if (healed === undefined) return undefined;

@@ -4,11 +4,15 @@
  */
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { type AttemptOf, at, attemptsOf, isOk, witness } from './attempts.ts';
+import { type Attempt, type AttemptOf, at, attemptsOf, isOk, witness } from './attempts.ts';
 import { byResource } from './tenures.ts';
 
 type Grant = Extract<AttemptOf<'tryAcquire' | 'acquire'>, { outcome: 'ok' }>;
 type Write = Extract<AttemptOf<'store'>, { outcome: 'ok' }>;
+
+/** A write also fails if it times out before it is sent. */
+const isFencedOff = (attempt: Attempt): boolean =>
+  attempt.f === 'store' && attempt.outcome === 'fail' && /\b(?:token|held|lease)\b/.test(attempt.error ?? '');
 
 export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>> = {
   name: 'fenced-writes',
@@ -17,7 +21,7 @@ export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>>
     const attempts = attemptsOf(history);
     const grants = attempts.filter(({ f }) => f === 'tryAcquire' || f === 'acquire').filter(isOk) as readonly Grant[];
     const writes = attempts.filter((attempt) => attempt.f === 'store').filter(isOk);
-    const refused = attempts.filter(({ f, outcome }) => f === 'store' && outcome === 'fail').length;
+    const refused = attempts.filter(isFencedOff).length;
     const evidence = { grants: grants.length, writes: writes.length, refused };
     if (writes.length === 0) return { valid: 'unknown', because: 'No write under a lock succeeded.', evidence };
     const grantsOf = byResource(grants.map((grant) => ({ resource: grant.input.resource, grant })));

@@ -28,17 +28,18 @@ function unanswered(
   [call, end]: Times,
   input: object,
   type: 'fail' | 'info',
+  error = 'because',
 ): Lines {
   return [
     [call, process, 'invoke', f, input],
-    [end, process, type, f, input, 'because'],
+    [end, process, type, f, input, error],
   ];
 }
 
 export const got = (process: number, times: Times, token: number, waitedMs = 0): Lines =>
   operation('tryAcquire', process, times, leased(process), { token, waitedMs });
-export const refused = (process: number, times: Times): Lines =>
-  unanswered('tryAcquire', process, times, leased(process), 'fail');
+export const refused = (process: number, times: Times, error = 'lock-1 is held by another client'): Lines =>
+  unanswered('tryAcquire', process, times, leased(process), 'fail', error);
 export const maybeGot = (process: number, times: Times): Lines =>
   unanswered('tryAcquire', process, times, leased(process), 'info');
 export const renewed = (process: number, times: Times, token: number): Lines =>

@@ -212,6 +212,30 @@ describe('expiry', () => {
       [got(A, [0, 5], 5), lost(A, [300, 310]), got(B, [500, 505], 6)],
     ],
     [
+      'a request times out at the start of the run',
+      true,
+      '',
+      [refused(B, [0, 1], 'no answer'), refused(B, [1, 2], 'no answer'), got(A, [3, 5], 5), got(B, [1_000, 1_005], 6)],
+    ],
+    [
+      'a request without an answer waits for the first leader',
+      true,
+      '',
+      [
+        maybeGot(9, [0, 1]),
+        seen(8, [0, 4_000], null),
+        refused(B, [4_100, 4_105]),
+        got(A, [5_100, 5_105], 5),
+        got(B, [7_000, 7_005], 6),
+      ],
+    ],
+    [
+      'a lock is never granted again, and the error does not say why',
+      'unknown',
+      'The error "no leader" does not say that somebody holds it.',
+      [...crashedHolder, refused(B, [9_000, 9_005], 'no leader')],
+    ],
+    [
       'a lock never becomes free',
       false,
       'lock-1 was still refused to client 7 at 9.000 s, although every lease of it must have ended by 2.058 s.',
