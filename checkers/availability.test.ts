@@ -19,13 +19,13 @@ test('measures gaps between successes, and latencies by function', async () => {
   expect(await availability.check(history, signal)).toEqual({
     valid: true,
     evidence: {
-      longestGapMs: 3_000,
-      longestOutageMs: 3_000,
+      longestGapMs: 2_910,
+      longestOutageMs: 2_910,
       gapsOverOneSecond: 1,
-      gaps: [{ fromMs: 110, lengthMs: 3_000 }],
+      gaps: [{ fromMs: 200, lengthMs: 2_910 }],
       loadMs: 3_900,
       outages: 1,
-      outageMs: 3_000,
+      outageMs: 2_910,
       latencyMs: {
         read: { count: 2, p50: 10, p95: 30, p99: 30, max: 30 },
         write: { count: 1, p50: 2_910, p95: 2_910, p99: 2_910, max: 2_910 },
@@ -41,7 +41,7 @@ test.each([
   const history = historyFrom([
     [0, 0, 'invoke', 'read'],
     [10, 0, 'ok', 'read'],
-    [3_000, 0, 'invoke', 'read'],
+    [10, 0, 'invoke', 'read'],
     [3_010, 0, 'ok', 'read'],
   ]);
   const load = { seconds: 4, rate, contacts: { nodes: ['n1'], contactOf: () => 'n1' } };
@@ -78,4 +78,16 @@ test('measures the clients of each zone', async () => {
     eu: { read: { count: 1, p50: 3 }, write: { count: 1, p50: 5 } },
     us: { read: { count: 1, p50: 90 } },
   });
+});
+
+test('time in which nothing was asked is no gap', async () => {
+  const history = historyFrom([
+    [0, 0, 'invoke', 'read'],
+    [10, 0, 'ok', 'read'],
+    [8_000, 0, 'invoke', 'read'],
+    [8_020, 0, 'ok', 'read'],
+    [20_000, 'nemesis', 'info', 'heal-all'],
+  ]);
+  const { evidence } = await availability.check(history, signal);
+  expect(evidence).toMatchObject({ longestGapMs: 20, gapsOverOneSecond: 0, loadMs: 20_000, outageMs: 0 });
 });

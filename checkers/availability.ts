@@ -65,7 +65,11 @@ function outageEvidence(gaps: readonly Gap[], rate = Number.POSITIVE_INFINITY) {
   const overNs = Math.max(GAP_NS, secondsToNs(OPERATIONS_PER_OUTAGE / rate));
   const outages = gaps.length === 1 ? gaps : gaps.filter(({ lengthNs }) => lengthNs > overNs);
   const totalMs = (some: readonly Gap[]): number => nsToMs(some.reduce((sum, { lengthNs }) => sum + lengthNs, 0));
-  return { loadMs: totalMs(gaps), outages: outages.length, outageMs: totalMs(outages) };
+  return {
+    loadMs: nsToMs(gaps.reduce((sum, { idleNs, lengthNs }) => sum + idleNs + lengthNs, 0)),
+    outages: outages.length,
+    outageMs: totalMs(outages),
+  };
 }
 
 /** Both kinds of sides in total, and the sides with the longest gaps. */
@@ -93,20 +97,33 @@ function sideEvidence(sides: readonly Side[]) {
 interface Gap {
   /** Whether nothing had succeeded before. */
   readonly isFirst: boolean;
+  /** The time before the gap in which nothing was asked. */
+  readonly idleNs: number;
   readonly fromNs: number;
   readonly lengthNs: number;
 }
 
-/** The times between successes, from the first invocation to the end of the load. The longest comes first. */
+/**
+ * The times between successes, from the first invocation to the end of the load. A gap begins when somebody asks. The
+ * longest comes first.
+ */
 function gapsOf<V extends Vocabulary>(history: readonly Op<V>[], firstNs: number, loadEndsNs: number): Gap[] {
-  const last = history.at(-1)?.time ?? firstNs;
-  const successes = history.filter((op) => isSuccess(op) && op.time <= loadEndsNs).map(({ time }) => time);
   const gaps: Gap[] = [];
-  let fromNs = firstNs;
-  for (const end of [...successes, Math.min(last, loadEndsNs)]) {
-    gaps.push({ isFirst: gaps.length === 0, fromNs, lengthNs: end - fromNs });
-    fromNs = end;
+  let [servedNs, open] = [firstNs, 0];
+  let askedNs: number | undefined;
+  const endGap = (endNs: number): void => {
+    const fromNs = askedNs ?? endNs;
+    gaps.push({ isFirst: gaps.length === 0, idleNs: fromNs - servedNs, fromNs, lengthNs: endNs - fromNs });
+    servedNs = endNs;
+    askedNs = open > 0 ? endNs : undefined;
+  };
+  for (const { process, type, time } of history) {
+    if (process === 'nemesis' || time > loadEndsNs) continue;
+    open += type === 'invoke' ? 1 : -1;
+    if (type === 'invoke') askedNs ??= time;
+    if (type === 'ok') endGap(time);
   }
+  endGap(Math.min(history.at(-1)?.time ?? firstNs, loadEndsNs));
   return gaps.sort((a, b) => b.lengthNs - a.lengthNs);
 }
 
