@@ -6,7 +6,10 @@ import type { Json } from '../harness/core/json.ts';
 import type { Vocabulary } from './op.ts';
 
 /** Returns whether a value has this shape. */
-export type Shape = (value: Json | undefined) => boolean;
+export type Shape = ((value: Json | undefined) => boolean) & {
+  /** For objects: names the first field that is wrong. */
+  readonly complaintAbout?: (value: Json | undefined) => string | undefined;
+};
 
 /** The shapes of input and output for each function of a vocabulary. */
 export type ShapesOf<V extends Vocabulary> = { readonly [F in keyof V & string]: ShapePair };
@@ -38,12 +41,21 @@ export const listOf =
 export function object(fields: { readonly [field: string]: Shape }): Shape {
   const shapes = Object.entries(fields);
   const known = new Set(Object.keys(fields));
-  return (value) => {
+  const isValid: Shape = (value) => {
     if (!isObject(value)) return false;
     for (const [field, fits] of shapes) if (!fits(value[field])) return false;
     for (const field in value) if (!known.has(field)) return false;
     return true;
   };
+  const complaintAbout = (value: Json | undefined): string | undefined => {
+    const all = `the fields are ${[...known].join(', ')}`;
+    if (!isObject(value)) return `it is no object (${all})`;
+    const extra = Object.keys(value).find((field) => !known.has(field));
+    if (extra !== undefined) return `the field ${JSON.stringify(extra)} does not belong to it (${all})`;
+    const [wrong] = shapes.find(([field, fits]) => !fits(value[field])) ?? [];
+    return wrong && `the field ${wrong} ${value[wrong] === undefined ? 'is missing' : 'has the wrong type'}`;
+  };
+  return Object.assign(isValid, { complaintAbout });
 }
 
 function isObject(value: Json | undefined): value is { readonly [field: string]: Json | undefined } {

@@ -93,8 +93,10 @@ export class UserClient implements AnyClient {
     }
     const pair = model === undefined ? undefined : shapes[model]?.[f];
     if (output !== undefined && (pair === undefined || pair.output(output))) return output;
-    const expected = (model !== undefined && isRegister(model) && EXPECTED[f]) || 'see the vocabulary of the workload';
-    throw new ClientMistake(`${prefix} ${excerptOf(output)}, which is no answer to it: ${expected}`);
+    const complaint = output === undefined ? undefined : pair?.output.complaintAbout?.(output);
+    const expected = model !== undefined && isRegister(model) ? EXPECTED[f] : undefined;
+    const advice = [complaint, expected].filter(Boolean).join('; ') || 'see the vocabulary of the workload';
+    throw new ClientMistake(`${prefix} ${excerptOf(output)}, which is no answer to it: ${advice}`);
   }
 
   #call<T>(work: () => T): T {
