@@ -50,6 +50,22 @@ function verdictOnAnswers(groups: readonly Group[]): Verdict {
   return { valid: 'unknown', because };
 }
 
+const MOST_QUOTED = 200;
+
+/** A sentence that quotes the most frequent error of these events, with a space before it. Empty if there is no error. */
+export function mostFrequentError<V extends Vocabulary>(events: readonly Op<V>[]): string {
+  const errors = new Map<string, { count: number; readonly example: string }>();
+  for (const { error, count, example } of groupsOf(events)) {
+    const known = errors.get(error);
+    if (known === undefined) errors.set(error, { count, example });
+    else known.count += count;
+  }
+  const [most] = [...errors.values()].sort((a, b) => b.count - a.count);
+  if (most === undefined) return '';
+  const times = most.count === 1 ? 'once' : `${most.count} times`;
+  return ` The most frequent error (${times}): ${JSON.stringify(most.example.slice(0, MOST_QUOTED))}.`;
+}
+
 type Group = {
   readonly f: string;
   readonly type: 'fail' | 'info';

@@ -8,7 +8,7 @@ const healed: EventLine = [1_000, 'nemesis', 'info', 'heal-all', { phase: 'done'
 const over: EventLine = [9_000, 'nemesis', 'info', 'recovery-over', { phase: 'done' }];
 const attempt = (process: number, outcome: 'ok' | 'fail' | 'info', f = 'read'): EventLine[] => [
   [1_100, process, 'invoke', f],
-  [2_500, process, outcome, f],
+  [1_500, process, outcome, f],
 ];
 
 const ended = (nemesis: string): EventLine => [
@@ -50,6 +50,33 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
     'unknown',
     'every request of 1 of 2 clients was refused: client 1 (read)',
     [healed, ...attempt(0, 'ok'), ...attempt(1, 'fail'), over],
+  ],
+  [
+    'every read of one client fails by a timeout',
+    false,
+    'client 1 (read) never succeeded in the 8.0 s after all faults were healed. The most frequent error (once): "late".',
+    [healed, ...attempt(0, 'ok'), [1_600, 1, 'invoke', 'read'], [2_600, 1, 'fail', 'read', null, 'late'], over],
+  ],
+  [
+    'the answers to a client were not understood',
+    'unknown',
+    'the answers were not understood',
+    [healed, [1_100, 1, 'invoke', 'write'], [1_200, 1, 'info', 'write', null, 'unexplained: answered 302'], over],
+  ],
+  [
+    'an overloaded cluster serves one client after the other until the end',
+    'unknown',
+    'more and more clients were served',
+    [
+      healed,
+      ...attempt(0, 'ok'),
+      [1_600, 1, 'invoke', 'read'],
+      [1_600, 2, 'invoke', 'read'],
+      [1_600, 3, 'invoke', 'read'],
+      [6_000, 1, 'ok', 'read'],
+      [8_000, 2, 'ok', 'read'],
+      over,
+    ],
   ],
   [
     'a client continues as another process and succeeds',

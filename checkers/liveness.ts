@@ -2,13 +2,14 @@
  * Checks that the cluster recovered: after all faults were healed, every client must be served again. It reads only
  * events after the last `heal-all`. A client thread that keeps trying a function and never succeeds is a violation.
  * There are three exceptions: every request was refused, which can be correct (another client holds the lock), the run
- * ended early, or the node of the client has ended because its files were damaged.
+ * ended early, or the node of the client has ended because its files were damaged. A timeout is no refusal.
  */
-import { nsToSeconds } from '../harness/core/time.ts';
+import { UNEXPLAINED } from '../harness/core/errors.ts';
+import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
-import { errorsOutside, isCrash } from './exceptions.ts';
-import { type EndedNodes, endedAfterDamage, healedAt, isRecoveryOver, latenessIn } from './nemesis.ts';
+import { errorsOutside, isCrash, mostFrequentError } from './exceptions.ts';
+import { type EndedNodes, endedAfterDamage, healedAt, isRecoveryOver, latenessIn, nemesisValue } from './nemesis.ts';
 
 export interface LivenessOptions {
   /**
@@ -26,6 +27,12 @@ export interface LivenessOptions {
  */
 const MOST_LATENESS = 0.1;
 
+/** After this share of the time for recovery, a success counts as late. */
+const LATE_SHARE = 0.5;
+
+/** After healing, clients wait at least a second, because the question is whether the cluster serves, not how fast. */
+export const recoveryTimeoutSeconds = (opTimeoutSeconds: number): number => Math.max(opTimeoutSeconds, 1);
+
 export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'After all faults were healed, every client is served again.',
@@ -34,17 +41,29 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions)
     if (healed === undefined) {
       return { valid: 'unknown', because: 'The run has no final phase: nothing records that all faults were healed.' };
     }
-    const attempts = attemptsAfter(history.slice(healed + 1), concurrency);
+    const timeoutSeconds = recoveryTimeoutSeconds(opTimeoutSeconds);
+    const attempts = attemptsAfter(history.slice(healed + 1), concurrency, secondsToNs(timeoutSeconds));
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     const verdict = verdictOf(attempts, nsToSeconds(spanNs), {
       isOver: isRecoveryOver(history),
       ended: endedAfterDamage(history),
     });
+    if (verdict.valid === true) return withUnreadKeys(verdict, history, attempts);
     if (verdict.valid !== false) return verdict;
+    if (attempts.some(({ succeeded, errors }) => succeeded === 0 && errors.every(isUnexplained) && errors.length > 0)) {
+      return inDoubt(verdict, 'But the cluster has answered, and the answers were not understood (see exceptions).');
+    }
+    const lateNs = (history[healed]?.time ?? 0) + spanNs * LATE_SHARE;
+    if (isCatchingUp(attempts, lateNs)) {
+      return inDoubt(
+        verdict,
+        'But until the end, more and more clients were served: raise --recovery or --op-timeout, or lower --concurrency.',
+      );
+    }
     if (hasBrokenClient(history)) {
       return inDoubt(verdict, 'The client itself had errors (see exceptions), so this may be its fault.');
     }
-    const [lateMs, timeoutMs] = [latenessIn(history), opTimeoutSeconds * 1_000];
+    const [lateMs, timeoutMs] = [latenessIn(history), timeoutSeconds * 1_000];
     if (lateMs < timeoutMs * MOST_LATENESS) return verdict;
     return inDoubt(
       verdict,
@@ -53,6 +72,37 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions)
     );
   },
 });
+
+/** Nobody has seen whether the last writes to a key have survived, if no read of it succeeded after the last fault. */
+function withUnreadKeys(verdict: Verdict, history: readonly Op[], attempts: readonly Attempts[]): Verdict {
+  const [first, ...others] = unreadIn(history);
+  if (first === undefined) return verdict;
+  const more = others.length === 0 ? '' : ` and ${others.length} more reads`;
+  const because = `The last writes were not checked: ${first}${more} did not succeed after all faults were healed.`;
+  return {
+    ...verdict,
+    valid: 'unknown',
+    because: because + mostFrequentError(attempts.flatMap(({ errors }) => errors)),
+  };
+}
+
+/** The event that lists the reads of keys in use that had not succeeded when the time for recovery was over. */
+export const unreadKeys = (reads: readonly string[]) => ({ f: UNREAD, value: { reads } });
+
+const UNREAD = 'keys-not-read';
+
+function unreadIn(history: readonly Op[]): readonly string[] {
+  const event = history.findLast(({ f }) => f === UNREAD);
+  const reads = event && nemesisValue(event)?.reads;
+  return Array.isArray(reads) ? reads.map(String) : [];
+}
+
+/** Whether several clients had their first success so late: the cluster is overloaded, and works off its clients. */
+const isCatchingUp = (attempts: readonly Attempts[], lateNs: number): boolean =>
+  threadsOf(attempts.filter(({ firstSuccessNs = 0 }) => firstSuccessNs > lateNs)).length > 1 &&
+  attempts.some(({ firstSuccessNs = lateNs }) => firstSuccessNs < lateNs);
+
+const isUnexplained = (op: Op): boolean => 'error' in op && op.error?.startsWith(UNEXPLAINED) === true;
 
 /** A crashed client can look like a cluster that does not recover. */
 function hasBrokenClient<V extends Vocabulary>(history: readonly Op<V>[]): boolean {
@@ -72,7 +122,12 @@ interface Attempts {
   readonly f: string;
   tried: number;
   succeeded: number;
+  firstSuccessNs?: number;
+  /** How many certainly did not happen, and how many of those ended before the timeout. */
+  failed: number;
   refused: number;
+  /** The completions that are not `ok`. */
+  readonly errors: Op[];
 }
 
 interface Recovery {
@@ -94,55 +149,66 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
   if (!isOver) return unknown('The run ended before every client had the time to be served again.');
   // Nodes that have ended refuse their clients, and all others must be served. If nobody is served, all clients may belong
   // to one such node.
-  const isExcused = hanging.length === 0 || succeeded > 0 || !ended.isMinority;
+  const haveAllFailed = unserved.every((one) => one.failed === one.tried);
+  const isExcused = haveAllFailed || succeeded > 0 || !ended.isMinority;
   if (ended.nodes.length > 0 && isExcused) {
-    if (succeeded > 0 && hanging.length === 0) return { valid: true, evidence: { ...evidence, ended: ended.nodes } };
+    if (succeeded > 0 && haveAllFailed) return { valid: true, evidence: { ...evidence, ended: ended.nodes } };
     return unknown(
       `${tried - succeeded} of ${tried} operations did not succeed after all faults were healed, but ` +
         `${ended.nodes.join(' and ')} had ended because of damaged files, which is right.`,
     );
   }
+  const errorOf = (some: readonly Attempts[]): string => mostFrequentError(some.flatMap(({ errors }) => errors));
   if (succeeded === 0) {
     const because =
       `The cluster did not recover: none of ${tried} operations by ${clients} clients ` +
-      `succeeded in the ${seconds.toFixed(1)} s after all faults were healed.`;
+      `succeeded in the ${seconds.toFixed(1)} s after all faults were healed.${errorOf(unserved)}`;
     return { valid: false, because, evidence };
   }
   if (hanging.length > 0) {
     const because =
       `The cluster did not recover for ${threadsOf(hanging).length} of ${clients} clients: ${listed(hanging)} ` +
-      `never succeeded in the ${seconds.toFixed(1)} s after all faults were healed.`;
+      `never succeeded in the ${seconds.toFixed(1)} s after all faults were healed.${errorOf(hanging)}`;
     return { valid: false, because, evidence };
   }
   return unknown(
-    `After all faults were healed, every request of ${threadsOf(refused).length} of ${clients} clients was refused: ${listed(refused)}.`,
+    `After all faults were healed, every request of ${threadsOf(refused).length} of ${clients} clients was refused: ${listed(refused)}.${errorOf(refused)}`,
   );
 }
 
 /** Counts operations that were invoked after healing. */
-function attemptsAfter<V extends Vocabulary>(events: readonly Op<V>[], concurrency: number): readonly Attempts[] {
+function attemptsAfter(events: readonly Op[], concurrency: number, timeoutNs: number): readonly Attempts[] {
   const found = new Map<string, Attempts>();
-  const open = new Map<Op['process'], Attempts>();
-  for (const { process, type, f } of events) {
+  const open = new Map<Op['process'], { readonly attempts: Attempts; readonly sinceNs: number }>();
+  for (const op of events) {
+    const { process, type, f, time } = op;
     if (process === 'nemesis') continue;
     if (type === 'invoke') {
       const thread = process % concurrency;
       const key = `${thread} ${f}`;
-      const attempts = found.get(key) ?? { thread, f, tried: 0, succeeded: 0, refused: 0 };
+      const attempts = found.get(key) ?? { thread, f, tried: 0, succeeded: 0, failed: 0, refused: 0, errors: [] };
       found.set(key, attempts);
       attempts.tried++;
-      open.set(process, attempts);
+      open.set(process, { attempts, sinceNs: time });
       continue;
     }
-    const attempts = open.get(process);
+    const begun = open.get(process);
+    if (begun === undefined) continue;
     open.delete(process);
-    if (attempts && type === 'ok') attempts.succeeded++;
-    else if (attempts && type === 'fail') attempts.refused++;
+    const { attempts, sinceNs } = begun;
+    if (type === 'ok') {
+      attempts.succeeded++;
+      attempts.firstSuccessNs ??= time;
+    } else attempts.errors.push(op);
+    if (type !== 'fail') continue;
+    attempts.failed++;
+    // A read without an answer has failed, too, because it changes nothing.
+    if (time - sinceNs < timeoutNs) attempts.refused++;
   }
   return [...found.values()];
 }
 
-const isRefused = ({ tried, refused }: Attempts): boolean => refused === tried;
+const isRefused = ({ tried, failed, refused }: Attempts): boolean => failed === tried && refused > 0;
 const threadsOf = (attempts: readonly Attempts[]): readonly number[] => [
   ...new Set(attempts.map(({ thread }) => thread)),
 ];

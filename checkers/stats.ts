@@ -4,6 +4,7 @@
  */
 import type { Op, OpType, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
+import { mostFrequentError } from './exceptions.ts';
 import { underLoad } from './nemesis.ts';
 
 type Counts = { readonly [type in OpType]: number };
@@ -33,6 +34,10 @@ export const statsWith = ({ minOkRate }: StatsOptions): Checker => ({
       minOkRate,
       isHealed: loaded.length < history.length,
       everSucceeded,
+      errorOf: (fs) =>
+        mostFrequentError(
+          (loaded.some(({ f }) => fs.includes(f)) ? loaded : history).filter(({ f }) => fs.includes(f)),
+        ),
     });
   },
 });
@@ -58,14 +63,17 @@ function countsByF<V extends Vocabulary>(history: readonly Op<V>[]): Map<string,
   return byF;
 }
 
+interface Circumstances extends StatsOptions {
+  readonly isHealed: boolean;
+  readonly everSucceeded: ReadonlySet<string>;
+  /** The sentence about the most frequent error of these functions. */
+  errorOf(fs: readonly string[]): string;
+}
+
 function statsVerdict(
   all: Counts,
   byF: ReadonlyMap<string, Counts>,
-  {
-    minOkRate,
-    isHealed,
-    everSucceeded,
-  }: StatsOptions & { readonly isHealed: boolean; readonly everSucceeded: ReadonlySet<string> },
+  { minOkRate, isHealed, everSucceeded, errorOf }: Circumstances,
 ): Verdict {
   const evidence = { all, byF: Object.fromEntries(byF) };
   const unknown = (because: string): Verdict => ({ valid: 'unknown', because, evidence });
@@ -75,7 +83,7 @@ function statsVerdict(
     return unknown(
       `Only ${all.ok} of ${all.invoke} operations succeeded${when}, fewer than the ${percent(minOkRate)} that a run needs ` +
         'to show anything. Leave the cluster more time between faults (--nemesis-interval) or fault fewer nodes at once; ' +
-        'if you expect so few successes, lower --min-ok-rate.',
+        `if you expect so few successes, lower --min-ok-rate.${errorOf([...byF.keys()])}`,
     );
   }
   const never = [...byF].filter(
@@ -83,7 +91,7 @@ function statsVerdict(
   );
   if (never.length === 0) return { valid: true, evidence };
   const tried = never.map(([f, { invoke, fail, info }]) => `${f} (${invoke} tried, ${fail} failed, ${info} unknown)`);
-  return unknown(`Never succeeded${when}: ${tried.join(', ')}.`);
+  return unknown(`Never succeeded${when}: ${tried.join(', ')}.${errorOf(never.map(([f]) => f))}`);
 }
 
 const percent = (share: number): string => `${Number((share * 100).toPrecision(3))}%`;

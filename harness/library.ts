@@ -89,6 +89,7 @@ const OPTIONS = Object.keys({
   opsPerKey: true,
   opTimeoutSeconds: true,
   rate: true,
+  readBack: true,
   recoverySeconds: true,
   rttMs: true,
   seed: true,

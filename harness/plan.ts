@@ -85,6 +85,8 @@ export interface TestPlan {
    * ends. Left out or 0: every client stays with its node.
    */
   readonly failoverSeconds?: number;
+  /** After each fault and each change of the leader, the keys in use are read before they are changed again. */
+  readonly readBack?: true;
   /** Time that the cluster has to serve every client again after the faults were healed. */
   readonly recoverySeconds: number;
   /** If a smaller share of the operations under load succeeds, the verdict is unknown. */
@@ -120,6 +122,7 @@ export type PlanOptions = Omit<
   | 'latencyMs'
   | 'level'
   | 'failoverSeconds'
+  | 'readBack'
   | 'zones'
   | 'rttMs'
   | 'faultsVersion'
@@ -134,6 +137,8 @@ export type PlanOptions = Omit<
   readonly level?: string | undefined;
   /** Default: half a second with real nodes, and 0 in the simulation. */
   readonly failoverSeconds?: number | undefined;
+  /** Default: true, except for built-in targets in the simulation. */
+  readonly readBack?: boolean | undefined;
   /** A name, the path of a file that has been loaded, or the target itself. */
   readonly target: string | Target;
   /** Default: the first workload of the target. */
@@ -193,6 +198,7 @@ export function planOf(options: PlanOptions): TestPlan {
     latencyMs,
     level,
     failoverSeconds,
+    readBack,
     zones: _zones,
     rttMs,
     faultsVersion = FAULTS_VERSION,
@@ -302,6 +308,9 @@ export function planOf(options: PlanOptions): TestPlan {
     ...latencyOf(environment, latencyMs),
     ...levelOf(workloadOf(target, workload), level),
     ...failoverOf(environment, failoverSeconds),
+    ...((readBack ?? readsBackByDefault(target.file !== undefined || !isBuiltIn(target.name), environment.name)) && {
+      readBack: true,
+    }),
     ...zones,
   };
 }
@@ -389,6 +398,9 @@ function latencyOf({ name }: Environment, latencyMs: number | undefined): { late
  * Campaigns draw both.
  */
 const defaultFailover = (env: string): number => (env === DEFAULTS.env ? 0 : 0.5);
+
+/** The claims and planted bugs of built-in targets name seeds of the simulation, whose runs have to stay as they are. */
+const readsBackByDefault = (isOwnTarget: boolean, env: string): boolean => isOwnTarget || env !== DEFAULTS.env;
 
 /** Returns the plan's field `failoverSeconds`, which is left out if it is the 0 of the simulation. */
 function failoverOf({ name }: Environment, seconds = defaultFailover(name)): { failoverSeconds?: number } {
@@ -504,6 +516,8 @@ export function replayLine(plan: TestPlan): string {
   add('--ops-per-key', plan.opsPerKey, DEFAULTS.opsPerKey);
   add('--op-timeout', plan.opTimeoutSeconds, DEFAULTS.opTimeoutSeconds);
   add('--failover', plan.failoverSeconds ?? 0, defaultFailover(plan.env));
+  const onOrOff = (isOn: boolean | undefined): string => (isOn ? 'on' : 'off');
+  add('--read-back', onOrOff(plan.readBack), onOrOff(readsBackByDefault(targetFile !== undefined, plan.env)));
   add('--recovery', plan.recoverySeconds, DEFAULTS.recoverySeconds);
   add('--min-ok-rate', plan.minOkRate, DEFAULTS.minOkRate);
   if (plan.failFast) parts.push('--fail-fast');
@@ -530,10 +544,11 @@ function libraryOptions(plan: TestPlan): { readonly [option: string]: unknown } 
     bug: null,
     fabric: ANY_FABRIC,
     failoverSeconds: defaultFailover(plan.env),
+    readBack: true,
   };
   const omitted = ['version', 'target', 'inProgram', 'reproduction'];
   return Object.fromEntries(
-    Object.entries(plan).filter(([name, value]) => {
+    Object.entries({ ...plan, readBack: plan.readBack === true }).filter(([name, value]) => {
       const isEmpty = name === 'settings' && Object.keys(plan.settings).length === 0;
       return !omitted.includes(name) && !isEmpty && fallback[name] !== value;
     }),

@@ -40,7 +40,12 @@ export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
       response.on('error', fail);
       response.on('end', () => {
         clearTimeout(timer);
-        const answer = answerOf(response.statusCode ?? 0, chunks, response.headers['content-encoding']);
+        const answer = answerOf(
+          response.statusCode ?? 0,
+          chunks,
+          response.headers['content-encoding'],
+          response.headers.location,
+        );
         if (answer instanceof Error) reject(answer);
         else resolve(answer);
       });
@@ -64,14 +69,20 @@ export function contentOf({ headers, body }: ExchangeRequest) {
 }
 
 /** `encoding` is the header Content-Encoding. A request without Accept-Encoding allows any (RFC 9110, section 12.5.3). */
-export function answerOf(status: number, chunks: readonly Uint8Array[], encoding = ''): ExchangeAnswer | Error {
+export function answerOf(
+  status: number,
+  chunks: readonly Uint8Array[],
+  encoding = '',
+  location?: string,
+): ExchangeAnswer | Error {
   const text = decoded(Buffer.concat(chunks), encoding)?.toString();
   if (text === undefined) {
     const advice = 'send the header accept-encoding: identity';
     return new Error(`${UNEXPLAINED} answered ${status}, but its body cannot be decoded as ${encoding}: ${advice}`);
   }
+  const isRedirect = status >= 300 && status < 400 && location !== undefined;
   // Many answers are empty, and the error of the parser would cost more than all the rest.
-  return { status, text, body: text === '' ? undefined : parsedJson(text) };
+  return { status, text, body: text === '' ? undefined : parsedJson(text), ...(isRedirect && { location }) };
 }
 
 const MAX_DECODED = { maxOutputLength: 64 * 2 ** 20 };

@@ -348,6 +348,8 @@ export interface Service extends NodeStart {
 }
 
 interface HttpOpening extends Pick<Opening, 'node' | 'timeoutMs'>, Pick<Addresses, 'route'> {
+  /** The nodes to which redirects are followed. */
+  readonly nodes?: readonly NodeId[];
   send(request: ExchangeRequest): Promise<ExchangeAnswer>;
 }
 
@@ -366,6 +368,8 @@ export interface ExchangeAnswer {
   readonly text: string;
   /** The parsed JSON, or undefined if the text is not JSON. */
   readonly body: Json | undefined;
+  /** The header `Location` of a redirect. */
+  readonly location?: string;
 }
 
 /**

@@ -112,6 +112,9 @@ function shownAs<V extends Vocabulary>(operation: Operation<V>, text: string): J
   return { ...shown, returnTime, return: operation.completion ?? id };
 }
 
+/** A history cannot tell a loss from a delivery after its end. */
+export const LATER = 'If your system may deliver even later, raise --recovery.';
+
 export const unknown = (because: string): Undecided => ({ valid: 'unknown', because });
 
 /** Values of failed writes, by key and value. They were certainly not written, so finding one is a violation. */

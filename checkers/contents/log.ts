@@ -16,6 +16,7 @@ import {
   failedValues,
   type Judgement,
   judgeKeys,
+  LATER,
   ofKey,
   otherType,
   type Undecided,
@@ -228,7 +229,7 @@ function truncatedRecord({ polls, acknowledged, of }: Partition, records: readon
   // An empty answer before the last record is not the end: some systems return nothing when they are slow.
   const end = final
     .filter(({ input, output }) => output.records.length === 0 && input.from > last)
-    .sort((a, b) => a.input.from - b.input.from)[0];
+    .sort((a, b) => a.input.from - b.input.from || b.call - a.call)[0];
   let unread: KnownRecord | undefined;
   for (const record of records) {
     if (end === undefined || record.offset < end.input.from) {
@@ -236,7 +237,7 @@ function truncatedRecord({ polls, acknowledged, of }: Partition, records: readon
       continue;
     }
     if (!precedes(record.by, end)) continue;
-    const because = `Offset ${record.offset}${of} is lost: ${holds(record)}, but client ${end.process}'s poll from offset ${end.input.from} found the end of the log there at ${at(end.returnTime)}.`;
+    const because = `Offset ${record.offset}${of} is lost: ${holds(record)}, but client ${end.process}'s poll from offset ${end.input.from} found the end of the log there at ${at(end.returnTime)}. ${LATER}`;
     return violation(because, describeLogOperation, record.by, end);
   }
   if (unread === undefined) return undefined;

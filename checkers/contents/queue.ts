@@ -5,6 +5,7 @@
  * An enqueue of unknown outcome may or may not have added its value. A dequeue of unknown outcome may have removed one
  * value that no client received. So values are lost only if more are missing than there are such dequeues.
  */
+import { nsToMs } from '../../harness/core/time.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, Key, QueueOps } from '../../histories/vocabularies.ts';
@@ -17,6 +18,7 @@ import {
   failedValues,
   type Judgement,
   judgeKeys,
+  LATER,
   listValues,
   ofKey,
   otherType,
@@ -117,8 +119,22 @@ function judge(queue: Queue, redelivers: boolean): Judgement {
     ...(redelivers ? { redelivered: again } : {}),
     missing: missing.length,
     dequeuesOfUnknownOutcome: open,
+    ...waitedFor(queue, acknowledged, delivered),
   };
   return { verdict, counts };
+}
+
+/** If the queue seemed empty at the end and delivered later: the time from the last enqueue to the last new value. */
+function waitedFor(
+  { empties }: Queue,
+  acknowledged: readonly Enqueue[],
+  delivered: ReadonlyMap<Element, Dequeue>,
+): { readonly completeAfterMs?: number } {
+  const empty = empties.find(afterAll<QueueOps>(acknowledged));
+  const last = [...delivered.values()].at(-1);
+  if (empty === undefined || last === undefined || !precedes(empty, last)) return {};
+  const lastEnqueueNs = acknowledged.reduce((latest, { returnTime }) => Math.max(latest, returnTime), 0);
+  return { completeAfterMs: Math.round(nsToMs(last.returnTime - lastEnqueueNs)) };
 }
 
 function inventedBy(queue: Queue, value: Element, by: Dequeue): Violation | Undecided | undefined {
@@ -180,7 +196,7 @@ function lossOf(
   const openDequeues =
     open === 0 ? '' : ` The ${open} dequeues of unknown outcome can have taken no more than ${open} values.`;
   return violation(
-    `${lost}no dequeue returned ${missing.length === 1 ? 'it' : 'them'}, and at ${at(drained.returnTime)} the queue was empty.${openDequeues}`,
+    `${lost}no dequeue returned ${missing.length === 1 ? 'it' : 'them'}, and at ${at(drained.returnTime)} the queue was empty.${openDequeues} ${LATER}`,
     describeQueueOperation,
     first,
     drained,

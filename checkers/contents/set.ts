@@ -6,6 +6,7 @@
  * An add of unknown outcome may appear at any later time or never. Once a read has returned its element, the element
  * must stay.
  */
+import { nsToMs } from '../../harness/core/time.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
@@ -18,6 +19,7 @@ import {
   failedValues,
   type Judgement,
   judgeKeys,
+  LATER,
   ofKey,
   otherType,
   type Undecided,
@@ -67,7 +69,12 @@ function judge(set: ReadSet): Judgement {
   const acknowledged = [...set.acknowledged.values()];
   const isAtTheEnd = afterAll<GrowOnlySetOps>(acknowledged);
   const final = set.reads.filter(isAtTheEnd);
-  const counts = { acknowledged: acknowledged.length, reads: set.reads.length, finalReads: final.length };
+  const counts = {
+    acknowledged: acknowledged.length,
+    reads: set.reads.length,
+    finalReads: final.length,
+    ...waitedFor(acknowledged, final),
+  };
   const wrong = firstOf(set.reads, (read) => oddElementIn(set, read)) ?? lostIn(set, acknowledged, final);
   if (wrong !== undefined) return { verdict: wrong, counts };
   if (acknowledged.length === 0) {
@@ -78,6 +85,17 @@ function judge(set: ReadSet): Judgement {
     return { verdict: unknown(because), counts };
   }
   return { verdict: undefined, counts };
+}
+
+/** If a read at the end lacked elements that came later: the time from the last add to the first complete read. */
+function waitedFor(acknowledged: readonly Add[], final: readonly Read[]): { readonly completeAfterMs?: number } {
+  const complete = final.find(({ output }) => {
+    const elements = new Set(output.elements);
+    return acknowledged.every(({ input }) => elements.has(input.element));
+  });
+  if (complete === undefined || complete === final[0]) return {};
+  const lastAddNs = acknowledged.reduce((latest, { returnTime }) => Math.max(latest, returnTime), 0);
+  return { completeAfterMs: Math.round(nsToMs(complete.returnTime - lastAddNs)) };
 }
 
 function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | undefined {
@@ -112,7 +130,8 @@ function oddElementIn(set: ReadSet, read: Read): Violation | Undecided | undefin
 function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read[]): Violation | undefined {
   if (final.length === 0) return undefined;
   const [firstReadOf, lastReadOf] = [firstReads(set.reads), lastReads(set.reads)];
-  for (const read of final) {
+  // The latest first, because it shows how long the element was missing.
+  for (const read of final.toReversed()) {
     const elements = new Set(read.output.elements);
     const isFound = (element: Element): boolean => {
       const last = lastReadOf.get(element);
@@ -123,7 +142,8 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
       const { element } = add.input;
       if (isFound(element)) continue;
       const lost = `Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${at(add.returnTime)}`;
-      return violation(`${lost}, ${lacks}`, gSet.describe, add, read);
+      const advice = firstReadOf.has(element) || final.length === 1 ? '' : ` ${LATER}`;
+      return violation(`${lost}, ${lacks}${advice}`, gSet.describe, add, read);
     }
     for (const [element, earlier] of firstReadOf) {
       if (isFound(element) || !precedes(earlier, read)) continue;

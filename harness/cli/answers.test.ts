@@ -58,3 +58,15 @@ test.each([
   const because = expect.stringContaining('target.ts:2: the function status has never returned');
   expect(checkers.exceptions).toMatchObject(valid === true ? { valid } : { valid, because });
 });
+
+test.each([
+  [503, '{{first}}', true, /^$/],
+  [307, '{{first}}', true, /^$/],
+  [307, 'elsewhere.invalid', 'unknown', /redirects to http:..elsewhere.invalid.*, which is no node/],
+])('followers that answer %d with the location %s: valid is %s', async (FOLLOWERS, LEADER, valid, because) => {
+  const local = { command: ['node', fileOf('services/one-leader.mjs')] };
+  const line = targetWith({ nodes: [2, 2], local, environment: { NODE: '{{node}}', FOLLOWERS, LEADER } });
+  const { result } = await sandbox.json(`${line} --rate 40`);
+  expect(result.valid).toBe(valid);
+  expect({ because: '', ...result.checkers.exceptions }.because).toMatch(because);
+});

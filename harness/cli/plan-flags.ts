@@ -13,7 +13,7 @@ import { findTarget, loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { ANY_FABRIC, type Environment } from '../environments/environment.ts';
 import { environments } from '../environments/index.ts';
-import { isBuiltIn, targetNamed, targets } from '../names.ts';
+import { isBuiltIn, lookUp, targetNamed, targets } from '../names.ts';
 import { DEFAULTS, defaultsFor, type PlanOptions, planOf, replayLine, type TestPlan } from '../plan.ts';
 import { parseLimits } from '../runner/limits.ts';
 import { knownSettings, type OwnedSetting } from '../settings.ts';
@@ -73,6 +73,11 @@ function descriptions(owned: readonly OwnedSetting[]): string {
   }
   return [...byText].map(([text, names]) => `${text} (${names.join(', ')})`).join('; ');
 }
+
+const ON_OR_OFF = { on: true, off: false };
+
+const isOn = (flag: string, word: string | undefined): boolean | undefined =>
+  word === undefined ? undefined : lookUp(`value of ${flag}`, ON_OR_OFF, word);
 
 const what = (describe: string, fallback: string, values: () => readonly string[]): Flag => {
   return { group: 'What to test:', describe, fallback, values };
@@ -147,6 +152,12 @@ export const PLAN_FLAGS: Flags = {
     'Seconds after which clients leave a node that does not answer; 0: they stay',
     '0.5, in the simulation 0',
   ),
+  'read-back': {
+    group: 'Time:',
+    describe: 'on or off: after each fault, read the keys in use before they are written again',
+    fallback: 'on, for built-in targets in the simulation off',
+    values: () => Object.keys(ON_OR_OFF),
+  },
   recovery: number(
     'Time:',
     'Seconds that the cluster has to recover after the last fault is healed',
@@ -220,6 +231,7 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
     opsPerKey: values.number('ops-per-key') ?? DEFAULTS.opsPerKey,
     opTimeoutSeconds: values.number('op-timeout') ?? DEFAULTS.opTimeoutSeconds,
     failoverSeconds: values.number('failover'),
+    readBack: isOn('--read-back', values.text('read-back')),
     recoverySeconds: values.number('recovery') ?? DEFAULTS.recoverySeconds,
     minOkRate: values.number('min-ok-rate') ?? DEFAULTS.minOkRate,
     failFast: values.isOn('fail-fast'),

@@ -65,6 +65,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     opTimeoutSeconds: number('opTimeoutSeconds'),
     // Clients of older versions stayed with their nodes.
     failoverSeconds: plan.failoverSeconds === undefined ? 0 : number('failoverSeconds'),
+    readBack: plan.readBack !== undefined && field('readBack', 'boolean') === true,
     recoverySeconds: number('recoverySeconds'),
     // Plans of older versions have no minOkRate. They get today's default.
     minOkRate: plan.minOkRate === undefined ? DEFAULTS.minOkRate : number('minOkRate'),

@@ -116,10 +116,10 @@ describe('answers to reads', () => {
     ],
     [500, 'oh\nno', undefined, 'fail: answered 500: oh'],
     [
-      307,
+      302,
       '',
       undefined,
-      'fail: unexplained: answered 307, but the target file does not list this status: add it to operations.read.absent if the key has no value, or to fail if the node does not serve reads',
+      'fail: unexplained: answered 302, but the target file does not list this status: add it to operations.read.absent if the key has no value, or to fail if the node does not serve reads',
     ],
   ])('status %d with body %j and value at %s', async (status, text, value, expected) => {
     answer = [status, text];
@@ -131,6 +131,49 @@ describe('answers to reads', () => {
   });
 });
 
+describe('redirects', () => {
+  const definition = { name: 'it', ports: 80 };
+  /** Clients reach n2 on port 2, n1 reaches it on port 12, and it listens on port 22. */
+  const route = (from: string, to: string) => ({
+    host: '127.0.0.1',
+    port: (from === 'client' ? 0 : 10 * Number(from[1])) + Number(to[1]),
+  });
+
+  async function redirectedTo(location: string, operations = OPERATIONS) {
+    const sent: string[] = [];
+    const client = new HttpClient({ nodes: ['n1', 'n2'], route }, 'n1', {
+      definition,
+      operations,
+      timeoutMs: 1,
+      async send({ method, url, body }) {
+        sent.push(`${method} ${url} ${body}`);
+        return { status: sent.length === 1 ? 308 : 204, text: '', body: undefined, location };
+      },
+    });
+    const outcome = await client.invoke(write(7)).then(() => client.answeredBy, String);
+    return [outcome, ...sent.slice(1)];
+  }
+
+  test.each(['127.0.0.1:2', '127.0.0.1:12', 'localhost:22', 'n2'])(
+    'to %s lead to n2, as clients reach it',
+    async (host) => {
+      expect(await redirectedTo(`http://${host}/new?a=1`)).toEqual(['n2', 'PUT http://127.0.0.1:2/new?a=1 7']);
+    },
+  );
+
+  test.each(['http://127.0.0.1:3/', '//other.invalid:2/', 'https://127.0.0.1:2/', 'http://['])(
+    'to %s are not followed',
+    async (location) => {
+      expect(await redirectedTo(location)).toEqual([expect.stringMatching(/unexplained: .* which is no node/)]);
+    },
+  );
+
+  test('that the file lists keep their meaning', async () => {
+    const operations = { ...OPERATIONS, write: { ...OPERATIONS.write, fail: 308 } };
+    expect(await redirectedTo('http://n2/', operations)).toEqual(['DidNotHappen: answered 308']);
+  });
+});
+
 describe('answers to changes', () => {
   test.each<[Invocation<RegisterOps>, number, unknown]>([
     [write(7), 200, { key: 1, value: 7 }],
@@ -138,7 +181,8 @@ describe('answers to changes', () => {
     [write(7), 409, 'fail: answered 409'],
     [write(7), 503, 'fail: answered 503'],
     [write(7), 500, 'info: answered 500'],
-    [write(7), 307, expect.stringMatching(/^info: unexplained: answered 307, .* operations.write.ok if/)],
+    [write(7), 302, expect.stringMatching(/^info: unexplained: answered 302, .* operations.write.ok if/)],
+    [write(7), 307, 'info: redirected more than 5 times'],
     [cas(1, 2), 200, { key: 1, from: 1, to: 2, applied: true }],
     [cas(1, 2), 412, { key: 1, from: 1, to: 2, applied: false }],
     [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404, .* operations.cas.refused if/)],

@@ -2,7 +2,7 @@
  * The client of definitions with `operations`: it sends one HTTP request for each operation, and derives the outcome
  * from the status of the answer. If the status is not listed, the outcome of a change is unknown. A read without a
  * usable answer always counts as failed, because it has changed nothing. An answer that is neither listed nor an outage
- * is marked as unexplained.
+ * is marked as unexplained. It follows the redirects 307 and 308, but only to nodes of the cluster.
  */
 
 import type { Invocation, Output } from '../../histories/op.ts';
@@ -21,6 +21,8 @@ import { type Addresses, type Client, type ClientOptions, DidNotHappen, hostAndP
 import { UNEXPLAINED } from '../core/errors.ts';
 import { exactNumber } from '../core/input.ts';
 import type { Json } from '../core/json.ts';
+import { registers } from '../workloads/registers.ts';
+import type { AnyWorkload } from '../workloads/workload.ts';
 import { fill, type OperationValue, operationValues, portNamed, singlePlaceholder } from './placeholders.ts';
 import { meaningOf, patternsOf, valueAt } from './questions.ts';
 
@@ -30,11 +32,19 @@ export const NEEDED_OPERATIONS: { readonly [workload: string]: readonly (keyof O
   'rw-register': ['read', 'write'],
 };
 
-/** The workloads whose operations are all defined. */
-export const workloadsFor = (operations: Operations): readonly string[] =>
-  Object.keys(NEEDED_OPERATIONS).filter((workload) =>
-    NEEDED_OPERATIONS[workload]?.every((operation) => operations[operation] !== undefined),
-  );
+/**
+ * The workloads of a file that names none: those whose operations are all defined. Without `remove` nothing is removed,
+ * because the service may not expect a write of null.
+ */
+export const workloadsFor = (operations: Operations): readonly (string | AnyWorkload)[] =>
+  Object.keys(NEEDED_OPERATIONS)
+    .filter((name) => NEEDED_OPERATIONS[name]?.every((operation) => operations[operation] !== undefined))
+    .map((name) => (name === 'rw-register' && operations.remove === undefined ? WITHOUT_REMOVALS : name));
+
+const WITHOUT_REMOVALS = registers({ cas: false, removals: false });
+
+/** Followers may send a request in circles while they disagree about the leader. */
+const MAX_REDIRECTS = 5;
 
 type Values = { readonly [name: string]: OperationValue };
 
@@ -46,19 +56,21 @@ interface HttpClientOptions extends Pick<ClientOptions, 'timeoutMs'> {
 }
 
 export class HttpClient implements Client<RegisterOps> {
-  readonly #endpoints: Pick<Addresses, 'route'>;
-  readonly answeredBy: NodeId;
+  readonly #endpoints: Pick<Addresses, 'route' | 'nodes'>;
+  readonly #node: NodeId;
+  answeredBy: NodeId;
   readonly #options: HttpClientOptions;
 
-  constructor(endpoints: Pick<Addresses, 'route'>, node: NodeId, options: HttpClientOptions) {
+  constructor(endpoints: Pick<Addresses, 'route' | 'nodes'>, node: NodeId, options: HttpClientOptions) {
     this.#endpoints = endpoints;
+    this.#node = node;
     this.answeredBy = node;
     this.#options = options;
   }
 
   async invoke(invocation: Invocation<RegisterOps>): Promise<Output<RegisterOps>> {
     const { operations } = this.#options;
-    const values = operationValues(invocation, this.answeredBy);
+    const values = operationValues(invocation, this.#node);
     switch (invocation.f) {
       case 'read':
         return { ...invocation.value, value: await this.#read(operations.read, values) };
@@ -115,21 +127,54 @@ export class HttpClient implements Client<RegisterOps> {
     throw unexplained(answer, `${applied} is neither true nor false: correct operations.cas.applied`);
   }
 
-  #send({ request, headers = {}, body, port }: HttpRequest, values: Values): Promise<ExchangeAnswer> {
+  async #send(definitionOfRequest: HttpRequest, values: Values): Promise<ExchangeAnswer> {
+    const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
     const [method = '', path = ''] = request.split(' ');
-    const endpoint = this.#endpoints.route('client', this.answeredBy, portNamed(definition, port));
+    const port = portNamed(definition, definitionOfRequest.port);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
-    return send({
-      url: `http://${hostAndPort(endpoint)}${fill(path, (name) => encodeURIComponent(textOf(values[name])))}`,
+    const content = {
       method,
       headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)])),
       // A body that is a text stays text, even if it is only `{{value}}`. Only inside JSON do values keep their type.
       body: typeof body === 'string' ? text(body) : body === undefined ? undefined : fillBody(body, values),
       timeoutMs,
+    };
+    let next = { node: this.#node, path: fill(path, (name) => encodeURIComponent(textOf(values[name]))) };
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      this.answeredBy = next.node;
+      const url = `http://${hostAndPort(this.#endpoints.route('client', next.node, port))}${next.path}`;
+      const answer = await send({ url, ...content });
+      if (!isFollowed(answer, definitionOfRequest)) return answer;
+      next = this.#destinationOf(answer, url, port);
+    }
+    throw new Error(`redirected more than ${MAX_REDIRECTS} times`);
+  }
+
+  /** A node may name another one as it reaches it, as that one listens, or by its name. */
+  #destinationOf(answer: ExchangeAnswer, base: string, port: number): { node: NodeId; path: string } {
+    const endpoints = this.#endpoints;
+    const { location = '' } = answer;
+    const url = URL.canParse(location, base) ? new URL(location, base) : undefined;
+    const address = `${url?.hostname}:${url?.port || 80}`;
+    const node = endpoints.nodes.find((to) => {
+      const routes = ['client', this.answeredBy, to].map((from) => hostAndPort(endpoints.route(from, to, port)));
+      return [...routes, `${to}:${port}`].some((known) => withoutLocalhost(known) === withoutLocalhost(address));
     });
+    if (url?.protocol === 'http:' && node !== undefined) return { node, path: url.pathname + url.search };
+    const place = location.slice(0, MAX_SHOWN);
+    throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under fail or unknown`);
   }
 }
+
+/** Other redirects allow a client to change the method. A status that the file lists keeps its meaning. */
+function isFollowed({ status, location }: ExchangeAnswer, request: ReadRequest & CasRequest): boolean {
+  if ((status !== 307 && status !== 308) || location === undefined) return false;
+  const { ok, fail, unknown, absent, refused } = request;
+  return meaningOf(status, { ok, fail, unknown, absent, refused }) === undefined;
+}
+
+const withoutLocalhost = (address: string): string => address.replace(/^localhost:/, '127.0.0.1:');
 
 /** Throws DidNotHappen if the operation certainly failed, and another error if its outcome is unknown. */
 function throwUnlessOk(answer: ExchangeAnswer, meaning: 'ok' | 'fail' | 'unknown' | undefined, fields: string): void {

@@ -63,7 +63,8 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     ...(docker && { container: containerOf(definition, options, { docker, other, joining }) }),
     ...(logs && { logs }),
     ...(operations && {
-      httpClient: ({ node, route, ...rest }) => new HttpClient({ route }, node, { ...rest, definition, operations }),
+      httpClient: ({ node, route, nodes = [node], ...rest }) =>
+        new HttpClient({ route, nodes }, node, { ...rest, definition, operations }),
     }),
     ...readiness(definition, options),
     ...(setup && { setup: (inquiry) => setUp(definition, options, inquiry) }),

@@ -49,6 +49,8 @@ export interface DeployRequest {
   readonly fabric?: string | undefined;
   /** The fault kinds that the nemeses of the run need. Faults that cost something are prepared only if they are here. */
   readonly neededFaults?: ReadonlySet<FaultKind> | undefined;
+  /** Called before real nodes start, which can take long. Throws if the run needs a fault that the cluster lacks. */
+  beforeStart?(cluster: Cluster): void;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
   /** Receives each line of a node's log, without the newline. */

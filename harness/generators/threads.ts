@@ -55,7 +55,7 @@ export function eachThread<O>(generator: Generator<O>): Generator<O> {
   return new NeedsThreads(
     (threads) =>
       new EarliestOf(
-        threads.map((thread) => threadGroupOf([thread])),
+        threads.map(groupOfOne),
         threads.map(() => generator),
       ),
   );
@@ -119,8 +119,22 @@ function threadGroupOf(threads: readonly Thread[]): ThreadGroup {
 }
 
 function threadGroup(includes: (thread: Thread) => boolean, weight: number): ThreadGroup {
-  return { weight, includes, restrict: (context) => new RestrictedContext(context, includes) };
+  const select: Selection = (threads) => threads.filter(includes);
+  return { weight, includes, restrict: (context) => new RestrictedContext(context, select) };
 }
+
+/** `eachThread` restricts each context once for every thread, so with 200 threads a filter would take most of a run. */
+function groupOfOne(thread: Thread): ThreadGroup {
+  const [own, none] = [[thread], []];
+  const select: Selection = (threads) => (threads.includes(thread) ? own : none);
+  return {
+    weight: 1,
+    includes: (other) => other === thread,
+    restrict: (context) => new RestrictedContext(context, select),
+  };
+}
+
+type Selection = (threads: readonly Thread[]) => readonly Thread[];
 
 /**
  * A context with only some of the threads. It filters the lists at their first use, because many calls need neither.
@@ -129,15 +143,15 @@ class RestrictedContext implements GeneratorContext {
   readonly time: number;
   readonly random: GeneratorContext['random'];
   readonly #outer: GeneratorContext;
-  readonly #includes: (thread: Thread) => boolean;
+  readonly #select: Selection;
   #threads: readonly Thread[] | undefined;
   #free: readonly Thread[] | undefined;
 
-  constructor(outer: GeneratorContext, includes: (thread: Thread) => boolean) {
+  constructor(outer: GeneratorContext, select: Selection) {
     this.time = outer.time;
     this.random = outer.random;
     this.#outer = outer;
-    this.#includes = includes;
+    this.#select = select;
   }
 
   get isExtra(): boolean | undefined {
@@ -145,12 +159,12 @@ class RestrictedContext implements GeneratorContext {
   }
 
   get threads(): readonly Thread[] {
-    this.#threads ??= this.#outer.threads.filter(this.#includes);
+    this.#threads ??= this.#select(this.#outer.threads);
     return this.#threads;
   }
 
   get free(): readonly Thread[] {
-    this.#free ??= this.#outer.free.filter(this.#includes);
+    this.#free ??= this.#select(this.#outer.free);
     return this.#free;
   }
 

@@ -197,13 +197,17 @@ export function toReproductionPlan(plan: TestPlan, history: readonly Op[], failu
   const nodes = nodeNames(plan);
   const context = { plan, target: targetIn(plan) };
   const healing = healingTime(history);
+  // Clients that followers refused at the end have moved, and their answers name the node.
+  const moved = new Map(
+    history.flatMap((op) => ('node' in op && op.node !== undefined ? [[op.process, op.node]] : [])),
+  );
   const reproduction: Reproduction = plan.reproduction ?? {
     version: REPRODUCTION_VERSION,
     failure,
     nodes,
     timing: { messages: 'drawn', syncs: 'drawn' },
     operations: history
-      .flatMap((op) => toOperation(op, (client) => contactOf(context, client)))
+      .flatMap((op) => toOperation(op, (client) => moved.get(client) ?? contactOf(context, client)))
       .map((op) => afterHealing(op, healing)),
     faults: history.flatMap(toFault),
     messages: [],

@@ -15,12 +15,13 @@ import type { Invocation, Op, Process } from '../../histories/op.ts';
 import type { NodeId, Timer } from '../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, DidNotHappen, isDefect } from '../../targets/target.ts';
 import { ClientMistake } from '../core/errors.ts';
-import type { Json } from '../core/json.ts';
+import { inexactNumberIn, type Json } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import type { RunClock } from '../environments/environment.ts';
 import type { Generator, Thread } from '../generators/generator.ts';
 import { Workers } from '../generators/workers.ts';
 import type { Failover } from './failover.ts';
+import type { Recovery } from './recovery.ts';
 
 interface InterpreterOptions {
   readonly clock: RunClock;
@@ -31,6 +32,8 @@ interface InterpreterOptions {
   readonly clientTimeoutNs: number;
   /** Left out: each thread stays with its node. */
   readonly failover?: Failover | undefined;
+  /** Replaces clients in runs `atHome`. Left out: they all stay. */
+  readonly recovery?: Recovery | undefined;
   /** The reads of the workload, if its operations do not depend on each other (`AnyWorkload.independent`). */
   readonly reads?: readonly string[] | undefined;
   openClient(process: number): AnyClient;
@@ -57,6 +60,11 @@ interface Completion {
 
 /** Drawn operations that `visit` skips until it finds a read. */
 const MAX_DRAWS = 20;
+/**
+ * The most operations in progress `atHome`. If hundreds of clients ask at once and retry after each timeout, they keep a
+ * healthy cluster overloaded for ever.
+ */
+const MAX_OPEN_AT_HOME = 24;
 
 export class Interpreter {
   readonly #options: InterpreterOptions;
@@ -188,6 +196,7 @@ export class Interpreter {
     for (;;) {
       this.#workers.time = this.#options.clock.now();
       this.#takeCompletions();
+      if (!this.#mayLeave && this.#openOperations >= MAX_OPEN_AT_HOME) return;
       const next = this.#generator?.op(this.#workers) ?? null;
       if (next === null) {
         if (this.#openOperations > 0) return;
@@ -222,7 +231,7 @@ export class Interpreter {
       const { call, outcome } = completion;
       if (outcome === undefined) {
         this.#options.failover?.unanswered(call.process, this.#workers.time);
-        this.#release(call, 'info');
+        this.#release(call, 'info', true);
         continue;
       }
       const { process, invocation, invokedAtNs, thread } = call;
@@ -237,19 +246,25 @@ export class Interpreter {
       this.#openOperations--;
       if (type === 'ok') this.#options.failover?.answered(process, invokedAtNs, this.#workers.time);
       else this.#options.failover?.unanswered(process, this.#workers.time);
-      if (type === 'info' || thread === undefined) this.#closeClient(process);
-      this.#release(call, type, outcome.type === 'ok' ? outcome.value : undefined);
+      const isReplaced = (type !== 'ok' && this.#isReplacedInRecovery(call)) || type === 'info';
+      if (isReplaced || thread === undefined) this.#closeClient(process);
+      this.#release(call, type, isReplaced, outcome.type === 'ok' ? outcome.value : undefined);
     }
   }
 
-  /** The thread of this call, if it still waits, can begin its next operation. */
-  #release(call: Call, type: Outcome['type'], output?: Json): void {
+  #isReplacedInRecovery({ process, invocation, invokedAtNs }: Call): boolean {
+    const elapsedNs = this.#workers.time - invokedAtNs;
+    return !this.#mayLeave && this.#options.recovery?.replacesClient(process, invocation.f, elapsedNs) === true;
+  }
+
+  /** The thread of this call, if it still waits, can begin its next operation. With `isReplaced`, as a new process. */
+  #release(call: Call, type: Outcome['type'], isReplaced: boolean, output?: Json): void {
     const { thread, invocation: op } = call;
     if (thread === undefined) return;
     call.thread = undefined;
-    this.#workers.end(thread, type);
+    this.#workers.end(thread, isReplaced ? 'info' : type);
     const { failover } = this.#options;
-    if (type === 'info' && failover !== undefined) {
+    if (isReplaced && failover !== undefined) {
       this.#workers.replace(thread, failover.nextProcess(thread, this.#contactFor(thread, failover)));
     }
     const event = { type, thread, time: this.#workers.time, op, ...(output === undefined ? {} : { output }) };
@@ -257,7 +272,8 @@ export class Interpreter {
   }
 
   #contactFor(thread: number, failover: Failover): NodeId {
-    return this.#mayLeave ? failover.bestContact(thread, this.#workers.time) : failover.home(thread);
+    if (this.#mayLeave) return failover.bestContact(thread, this.#workers.time);
+    return this.#options.recovery?.movedTo(thread) ?? failover.home(thread);
   }
 
   #dispatch(thread: Thread, invocation: Invocation): void {
@@ -317,7 +333,7 @@ export class Interpreter {
       const client = this.#clients.get(process) ?? this.#options.openClient(process);
       this.#clients.set(process, client);
       return await Promise.race([
-        client.invoke(invocation).then((value): Outcome => ({ type: 'ok', value, node: client.answeredBy })),
+        client.invoke(invocation).then((value) => successOf(invocation, value, client.answeredBy)),
         timeout.outcome,
       ]);
     } catch (error) {
@@ -341,6 +357,13 @@ export class Interpreter {
     });
     return { outcome, timer };
   }
+}
+
+/** A checker would blame the system for a NaN, which only a client can make. */
+function successOf({ f }: Invocation, value: Json, node: string | undefined): Outcome {
+  const number = inexactNumberIn(value);
+  if (number === undefined || Number.isFinite(number)) return { type: 'ok', value, node };
+  return { type: 'info', error: `${CRASH} the client answered ${f} with the number ${number}` };
 }
 
 /** The text of an `info` outcome. `crash:` marks defects of the client, which the checker `exceptions` reports. */

@@ -4,25 +4,29 @@
  * judge the history.
  */
 import { eventOf } from '../../checkers/exceptions.ts';
+import { unreadKeys } from '../../checkers/liveness.ts';
 import { recoveryOver } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Faults } from '../../nemesis/faults.ts';
-import type { ClientError } from '../../targets/target.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { type ClientError, isService } from '../../targets/target.ts';
+import { stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { Coverage } from '../coverage.ts';
 import type { Cluster, ClusterReport, MessageOverrides, RunClock } from '../environments/environment.ts';
 import { withOtherVersion } from '../environments/other-version.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
+import { phases } from '../generators/composition.ts';
 import { clients } from '../generators/threads.ts';
 import { stagger, timeLimit } from '../generators/timing.ts';
-import { nemesesOf } from '../names.ts';
+import { isBuiltIn, nemesesOf } from '../names.ts';
 import { nodeNames, type TestPlan } from '../plan.ts';
 import { Script } from '../reproduction/script.ts';
 import type { Test } from '../test.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { zonesOf } from '../zones.ts';
-import { contactsOf } from './contacts.ts';
+import { contactOf, contactsOf } from './contacts.ts';
 import { Failover } from './failover.ts';
 import { refuseImpossible } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
@@ -30,6 +34,8 @@ import { FailFast } from './judge.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import { NodeLogs } from './node-logs.ts';
 import { nodeAccess, openClient, programOrigin } from './open-client.ts';
+import { ReadBack } from './read-back.ts';
+import { Recovery } from './recovery.ts';
 import type { DeploymentSteps, LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import { withVisits } from './visits.ts';
@@ -58,6 +64,8 @@ export class LiveRun {
   readonly #recorder: Recorder;
   readonly #interpreter: Interpreter;
   readonly #nemeses: NemesisLoop;
+  readonly #recovery: Recovery;
+  readonly #readBack: ReadBack | undefined;
   /** Set if the run follows a reproduction. Otherwise generators and nemeses draw operations and faults. */
   readonly #script: Script | undefined;
   readonly #coverage: Coverage;
@@ -92,6 +100,7 @@ export class LiveRun {
       fabric,
       neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
       killLosesWrites: plan.faultsVersion === undefined,
+      beforeStart: (cluster) => supportedFaults(cluster, test),
       addresses: plan.addresses,
       logFolder: logs.folder,
       image: plan.image,
@@ -110,8 +119,7 @@ export class LiveRun {
     let cluster: Cluster | undefined;
     try {
       cluster = await deployment;
-      const faults = { ...cluster.faults, access: nodeAccess(cluster, test) };
-      refuseImpossible(nemeses, { faults, unavailableFaults: cluster.unavailableFaults, effects: cluster.effects });
+      const faults = supportedFaults(cluster, test);
       await delayZones(cluster, plan);
       writer.clusterStarted();
       return new LiveRun(test, options, writer, { cluster, faults, script, coverage, logs });
@@ -139,9 +147,14 @@ export class LiveRun {
     const random = randomOf(plan.seed);
     const { clock } = cluster;
     this.#failFast = plan.failFast ? new FailFast(test, cluster) : undefined;
+    const recovery = recoveryOf(test, cluster);
+    this.#recovery = recovery;
+    this.#readBack = readBackOf(test, cluster);
     const sink = (op: Op): void => {
       writer.append(op);
       coverage.record(op);
+      recovery.record(op);
+      this.#readBack?.record(op);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
     const failover = script === undefined ? failoverOf(test) : undefined;
@@ -150,10 +163,13 @@ export class LiveRun {
       recorder: this.#recorder,
       concurrency: script?.threads ?? plan.concurrency,
       random: random.fork('generator'),
-      clientTimeoutNs: secondsToNs(plan.opTimeoutSeconds * CLIENT_TIMEOUT_FACTOR),
+      get clientTimeoutNs() {
+        return secondsToNs(recovery.timeoutSeconds * CLIENT_TIMEOUT_FACTOR);
+      },
+      recovery,
       failover,
       reads: test.workload.independent?.reads,
-      openClient: (process) => openClient({ test, cluster }, process),
+      openClient: (process) => openClient({ test, cluster }, process, recovery.open(process)),
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);
@@ -292,6 +308,8 @@ export class LiveRun {
       recorder: this.#recorder,
       interpreter: this.#interpreter,
       nemeses: this.#nemeses,
+      recovery: this.#recovery,
+      readBack: this.#readBack,
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
       hasFailed: () => this.#failFast?.hasFailed() === true,
@@ -345,6 +363,8 @@ interface RunContext {
   readonly recorder: Recorder;
   readonly interpreter: Interpreter;
   readonly nemeses: NemesisLoop;
+  readonly recovery: Recovery;
+  readonly readBack: ReadBack | undefined;
   /** The user interrupted the run, or an error outside of the phases ends it. */
   isInterrupted(): boolean;
   /** Resolves when the user interrupts the run. */
@@ -370,7 +390,7 @@ function recordRecoveryOver({ recorder, latenessMs }: RunContext): void {
  * has no recovery phase.
  */
 async function runGeneratedPhases(context: RunContext): Promise<void> {
-  const { plan, workload, interpreter, nemeses } = context;
+  const { nemeses } = context;
   // Wait for both, even if one throws, because the faults must be healed after both have ended.
   const outcomes = await Promise.allSettled([injectFaults(context), applyLoad(context)]);
   context.enter('healing');
@@ -378,9 +398,21 @@ async function runGeneratedPhases(context: RunContext): Promise<void> {
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   if (context.isInterrupted() || context.hasFailed()) return;
   context.enter('recovering');
-  const final = timeLimit(secondsToNs(plan.recoverySeconds), workload.finalGenerator(plan));
-  await interpreter.run(final, { atHome: true });
-  if (!context.isInterrupted() && !context.hasFailed()) recordRecoveryOver(context);
+  await recover(context);
+}
+
+/** Runs the end of the workload, and reads the keys that the last faults may have damaged. */
+async function recover(context: RunContext): Promise<void> {
+  const { plan, workload, interpreter, recorder, recovery, readBack } = context;
+  recovery.begin();
+  const ofWorkload = workload.finalGenerator({ ...plan, history: recorder.history });
+  const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.reads);
+  const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
+  await interpreter.run(timeLimit(limitNs, final), { atHome: true });
+  if (context.isInterrupted() || context.hasFailed()) return;
+  const unread = readBack?.due.map(({ f, value }) => `${f} ${stringifyJson(value)}`) ?? [];
+  if (unread.length > 0) recorder.record({ process: 'nemesis', type: 'info', ...unreadKeys(unread) });
+  recordRecoveryOver(context);
 }
 
 /**
@@ -396,11 +428,13 @@ async function injectFaults({ nemeses, interpreter }: RunContext): Promise<void>
   }
 }
 
-async function applyLoad({ plan, workload, interpreter, nemeses, isInterrupted }: RunContext): Promise<void> {
+async function applyLoad({ plan, workload, interpreter, nemeses, readBack, isInterrupted }: RunContext): Promise<void> {
   const { rate, timeLimitSeconds } = plan;
   try {
     if (isInterrupted()) return;
-    const operations = clients(stagger(secondsToNs(1 / rate), workload.generator(plan)));
+    const drawn = workload.generator(plan);
+    const load = stagger(secondsToNs(1 / rate), readBack?.guard(drawn) ?? drawn);
+    const operations = clients(readBack?.addReads(load) ?? load);
     await interpreter.run(timeLimit(secondsToNs(timeLimitSeconds), operations));
   } finally {
     nemeses.stop();
@@ -428,6 +462,34 @@ async function runScript(context: RunContext, script: Script): Promise<void> {
   if (healing !== undefined && !context.isInterrupted()) recordRecoveryOver(context);
 }
 
+/** The faults of the cluster, and `access`. Throws if a nemesis of the test needs others. */
+function supportedFaults(cluster: Cluster, test: Test): Partial<Faults> {
+  const faults = { ...cluster.faults, access: nodeAccess(cluster, test) };
+  refuseImpossible(test.nemeses, { faults, unavailableFaults: cluster.unavailableFaults, effects: cluster.effects });
+  return faults;
+}
+
+function recoveryOf(test: Test, cluster: Cluster): Recovery {
+  const { plan, target } = test;
+  const clientsFindLeader = !isService(target) && target.file === undefined && isBuiltIn(target.name);
+  return new Recovery({
+    ...plan,
+    contacts: clientsFindLeader || plan.reproduction !== undefined ? [] : contactsOf(test),
+    contactOf: (process) => contactOf(test, process),
+    isPrimary: (node) => isPrimary(cluster, node),
+  });
+}
+
+/** The operations of a reproduction contain these reads. */
+function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
+  const { readsOf } = workload;
+  if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
+  const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
+  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries });
+}
+
+const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;
+
 function failoverOf(test: Test): Failover | undefined {
   const { concurrency, failoverSeconds, opTimeoutSeconds } = test.plan;
   if (!failoverSeconds) return undefined;
@@ -447,8 +509,9 @@ function waitUntil({ clock }: RunContext, timeNs: number): Promise<void> {
   });
 }
 
-async function stopAndHeal({ nemeses, isInterrupted }: RunContext): Promise<void> {
+async function stopAndHeal({ nemeses, recovery, isInterrupted }: RunContext): Promise<void> {
   nemeses.stop();
+  recovery.begin();
   await nemeses.heal(isInterrupted);
 }
 

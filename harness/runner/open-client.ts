@@ -17,18 +17,28 @@ interface ClientContext {
   readonly cluster: Cluster;
 }
 
+interface ClientChoice {
+  readonly timeoutSeconds: number;
+  /** The node of the client, if it is not the one that the plan gives to its process. */
+  readonly movedTo?: NodeId | undefined;
+}
+
 /**
  * Opens a client whose endpoint is named after its process, such as `c0`. Closing it removes the endpoint from the
  * cluster, so nemeses no longer pause it.
  */
-export function openClient({ test, cluster }: ClientContext, process: number): AnyClient {
+export function openClient(
+  { test, cluster }: ClientContext,
+  process: number,
+  { timeoutSeconds, movedTo }: ClientChoice,
+): AnyClient {
   const { plan, target, workload } = test;
   const { settings } = plan;
   const { recipe } = workload;
   const name = `c${process}`;
   const opening = {
-    node: contactOf(test, process),
-    timeoutMs: recipe?.timeoutMs(settings) ?? plan.opTimeoutSeconds * 1000,
+    node: movedTo ?? contactOf(test, process),
+    timeoutMs: recipe?.timeoutMs(settings) ?? timeoutSeconds * 1000,
     model: (recipe === undefined ? workload : workloadNamed(recipe.on)).model,
   };
   const client =
@@ -37,7 +47,7 @@ export function openClient({ test, cluster }: ClientContext, process: number): A
       ...opening,
       ...(isService(target)
         ? { endpoints: endpointsOf(cluster, name) }
-        : { runtime: runtimeOf({ test, cluster }, process) }),
+        : { runtime: runtimeOf({ test, cluster }, process, opening.node) }),
       settings,
       bug: plan.bug ?? undefined,
       longestRttMs: longestRttMs(plan),
@@ -63,7 +73,7 @@ export function openClient({ test, cluster }: ClientContext, process: number): A
   return {
     invoke: (invocation) => user.invoke(invocation),
     get answeredBy() {
-      return isReal ? client.answeredBy : undefined;
+      return isReal ? client.answeredBy : movedTo;
     },
     close() {
       const closing = user.close();
@@ -74,8 +84,7 @@ export function openClient({ test, cluster }: ClientContext, process: number): A
 }
 
 /** With zones, the client is in the zone of its home node, and tries the nodes there before all others. */
-function runtimeOf({ test, cluster }: ClientContext, process: number): Runtime {
-  const contact = contactOf(test, process);
+function runtimeOf({ test, cluster }: ClientContext, process: number, contact: NodeId): Runtime {
   const zones = zonesOf(test.plan, cluster.nodes);
   if (zones === undefined) return cluster.client(`c${process}`, contact);
   const home = homeOf(test, process);

@@ -10,7 +10,7 @@ import { unfold } from '../generators/basic.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { finalValue, retryUntilOk } from './ending.ts';
-import type { Workload } from './workload.ts';
+import { readOfKey, type Workload } from './workload.ts';
 
 /** After a decision, everybody gets the same answer for ever. So a key is interesting only for its first operations. */
 const MOST_OPS_PER_KEY = 12;
@@ -27,6 +27,7 @@ export const consensus = ({ name = 'consensus' }: ConsensusOptions = {}): Worklo
   summary: 'Clients propose values: for each key, all of them must get the same one.',
   model: model.name,
   independent: { reads: ['learn'] },
+  readsOf: readOfKey('learn'),
   generator({ keyCount, opsPerKey }) {
     const count = Math.min(opsPerKey, MOST_OPS_PER_KEY);
     return rotatingKeys<Invocation<ConsensusOps>>({

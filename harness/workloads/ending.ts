@@ -2,7 +2,7 @@
  * Helpers for the end of a workload, after all faults are healed: retries until an operation succeeds, new values, and
  * reads until nothing is left.
  */
-import type { Invocation, Vocabulary } from '../../histories/op.ts';
+import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
 import { msToNs, secondsToNs } from '../core/time.ts';
 import { react } from '../generators/basic.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
@@ -32,11 +32,24 @@ const VALUES_PER_ATTEMPT = 1_000;
 export const finalValue = (thread: Thread, attempt: number): number =>
   FIRST_FINAL_VALUE + attempt * VALUES_PER_ATTEMPT + Number(thread);
 
+/**
+ * Returns a function that passes the new events of a growing history to `onEvent`. The history must have the operations
+ * of this vocabulary.
+ */
+export function follow<V extends Vocabulary>(history: readonly Op[], onEvent: (op: Op<V>) => void): () => void {
+  let seen = 0;
+  return () => {
+    for (; seen < history.length; seen++) onEvent(history[seen] as Op<V>);
+  };
+}
+
 interface DrainOptions<V extends Vocabulary, P> {
   /** The first position of each thread, such as offset 0. */
   readonly start: P;
   /** The time in seconds for which answers must be empty. */
   readonly quietSeconds: number;
+  /** Whether something that was acknowledged has not arrived at this position. Then the reads go on. */
+  isMissing?(position: P): boolean;
   /** The operation that reads from a position. */
   operation(position: P, thread: Thread): Invocation<V>;
   /** The next position after an answer, or `empty` if the answer was empty. */
@@ -54,11 +67,11 @@ interface DrainState<P> {
 }
 
 /**
- * Reads on every thread until answers have been empty for `quietSeconds`. One empty answer does not prove that nothing
- * is left: a broker may be slow, or may soon redeliver a message of a crashed client.
+ * Reads on every thread until answers have been empty for `quietSeconds`, and nothing is missing. One empty answer does
+ * not prove that nothing is left: a broker may be slow, or may soon redeliver a message of a crashed client.
  */
 export function drain<V extends Vocabulary, P>(options: DrainOptions<V, P>): Generator<Invocation<V>> {
-  const { start, quietSeconds, operation, positionAfter } = options;
+  const { start, quietSeconds, operation, positionAfter, isMissing } = options;
   const stateAt = (position: P): DrainState<P> => ({
     position,
     emptyFrom: Number.POSITIVE_INFINITY,
@@ -68,7 +81,7 @@ export function drain<V extends Vocabulary, P>(options: DrainOptions<V, P>): Gen
   return eachThread(
     react<V, DrainState<P>>(stateAt(start), {
       next(state, _context, thread) {
-        const isOver = state.emptyTo - state.emptyFrom >= secondsToNs(quietSeconds);
+        const isOver = state.emptyTo - state.emptyFrom >= secondsToNs(quietSeconds) && !isMissing?.(state.position);
         return isOver ? null : { op: operation(state.position, thread), state, at: state.notBefore };
       },
       update(state, event) {

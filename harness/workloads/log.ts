@@ -3,13 +3,13 @@
  * poll. At the end, every client appends one more value, and then reads all partitions from the beginning to the end.
  */
 import { logOffsets } from '../../checkers/contents/log.ts';
-import type { Invocation } from '../../histories/op.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
 import type { LogOps, LogRecord } from '../../histories/vocabularies.ts';
 import { react, unfold } from '../generators/basic.ts';
 import { phases } from '../generators/composition.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { drain, finalValue, retryUntilOk } from './ending.ts';
+import { drain, finalValue, follow, retryUntilOk } from './ending.ts';
 import { seconds, type Workload, wholeNumber } from './workload.ts';
 
 export interface LogOptions {
@@ -34,11 +34,12 @@ export function log(options: LogOptions = {}): Workload<LogOps> {
     summary: 'Clients append to a partitioned log and poll it: records keep their offsets, and no poll skips one.',
     independent: { reads: ['poll'] },
     generator: () => producersAndConsumers(count),
-    finalGenerator: () =>
+    quietSeconds: quietSeconds * count,
+    finalGenerator: ({ history = [] }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAppends(count))),
-          ...partitions.map((key) => readToTheEnd(key, quietSeconds)),
+          ...partitions.map((key) => readToTheEnd(key, quietSeconds, history)),
         ),
       ),
     checkers: () => [logOffsets({ duplicates })],
@@ -88,11 +89,21 @@ const finalAppends = (partitions: number): Generator<Invocation<LogOps>> =>
     }),
   });
 
-const readToTheEnd = (key: number, quietSeconds: number): Generator<Invocation<LogOps>> =>
-  drain<LogOps, number>({
+function readToTheEnd(key: number, quietSeconds: number, history: readonly Op[]): Generator<Invocation<LogOps>> {
+  let lastAcknowledged = -1;
+  const catchUp = follow<LogOps>(history, (op) => {
+    if (op.type !== 'ok' || op.f !== 'append' || op.value.key !== key) return;
+    lastAcknowledged = Math.max(lastAcknowledged, op.value.offset);
+  });
+  return drain<LogOps, number>({
+    isMissing(position) {
+      catchUp();
+      return position <= lastAcknowledged;
+    },
     start: 0,
     quietSeconds,
     operation: (from) => ({ f: 'poll', value: { key, from } }),
     positionAfter: (_from, event) =>
       event.f === 'poll' && event.output.records.length > 0 ? offsetAfter(event.output.records) : 'empty',
   });
+}

@@ -1,17 +1,17 @@
 /**
  * The queue workload: clients enqueue values and dequeue some of them. At the end, every client enqueues one more
- * value, and then dequeues until the queue is empty.
+ * value, and then dequeues until the queue is empty, and no value is missing or the time for recovery is over.
  */
 import type { Checker } from '../../checkers/checker.ts';
 import { totalQueue } from '../../checkers/contents/queue.ts';
 import { type LinearizableOptions, linearizable } from '../../checkers/linearizable/index.ts';
 import { fifoQueue, unorderedQueue } from '../../checkers/models/queues.ts';
-import type { Invocation } from '../../histories/op.ts';
-import type { QueueOps } from '../../histories/vocabularies.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
+import type { Element, QueueOps } from '../../histories/vocabularies.ts';
 import { unfold } from '../generators/basic.ts';
 import { phases } from '../generators/composition.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { drain, finalValue, retryUntilOk } from './ending.ts';
+import { drain, finalValue, follow, retryUntilOk } from './ending.ts';
 import { seconds, share, type Workload } from './workload.ts';
 
 export interface QueueOptions {
@@ -25,8 +25,8 @@ export interface QueueOptions {
    */
   readonly dequeues?: number;
   /**
-   * The time in seconds for which dequeues must find nothing before the queue counts as empty. Choose more than the
-   * broker needs to redeliver a message. Default: 1.
+   * The time in seconds for which dequeues must find nothing before the queue counts as empty. Dequeues go on
+   * for longer while values are missing. Default: 1.
    */
   readonly quietSeconds?: number;
   /**
@@ -63,13 +63,15 @@ export function queue(options: QueueOptions = {}): Workload<QueueOps> {
           return { op: { f: 'enqueue', value: { value } }, state: value + 1 };
         },
       }),
-    finalGenerator: () =>
+    quietSeconds,
+    finalGenerator: ({ history = [] }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalEnqueues)),
           drain<QueueOps, null>({
             start: null,
             quietSeconds,
+            isMissing: missingIn(history),
             operation: () => dequeue,
             positionAfter: (_position, { output }) => (output.value === null ? 'empty' : null),
           }),
@@ -78,6 +80,24 @@ export function queue(options: QueueOptions = {}): Workload<QueueOps> {
     checkers({ bounds }): readonly Checker<QueueOps>[] {
       return [totalQueue({ redelivers }), ...(order === undefined ? [] : [orders[order].checker(bounds)])];
     },
+  };
+}
+
+/** Returns a function that tells whether more values are missing than dequeues of unknown outcome can have taken. */
+function missingIn(history: readonly Op[]): () => boolean {
+  const [missing, delivered] = [new Set<Element | null>(), new Set<Element | null>()];
+  let unknown = 0;
+  const catchUp = follow<QueueOps>(history, (op) => {
+    if (op.process === 'nemesis') return;
+    if (op.type === 'info' && op.f === 'dequeue') unknown++;
+    if (op.type !== 'ok') return;
+    if (op.f === 'dequeue') delivered.add(op.value.value);
+    if (delivered.has(op.value.value)) missing.delete(op.value.value);
+    else missing.add(op.value.value);
+  });
+  return () => {
+    catchUp();
+    return missing.size > unknown;
   };
 }
 

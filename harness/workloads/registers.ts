@@ -14,13 +14,15 @@ import type { ClientEvent, Generator, Thread } from '../generators/generator.ts'
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import type { Workload, WorkloadOptions } from './workload.ts';
+import { readOfKey, type Workload, type WorkloadOptions } from './workload.ts';
 
 export interface RegistersOptions {
   /** Default: `register`, and `rw-register` without compare-and-set. */
   readonly name?: string;
   /** Whether clients perform compare-and-sets. Default: true. */
   readonly cas?: boolean;
+  /** Without compare-and-set: whether some writes are removals. Default: true. */
+  readonly removals?: boolean;
 }
 
 /**
@@ -29,8 +31,12 @@ export interface RegistersOptions {
  */
 export function registers(options: RegistersOptions & { readonly cas: false }): Workload<ReadWriteOps>;
 export function registers(options?: RegistersOptions & { readonly cas?: true }): Workload<RegisterOps>;
-export function registers({ name, cas = true }: RegistersOptions = {}): Workload<ReadWriteOps> | Workload<RegisterOps> {
-  return cas ? casRegisters(name ?? 'register') : readWriteRegisters(name ?? 'rw-register');
+export function registers({
+  name,
+  cas = true,
+  removals = true,
+}: RegistersOptions = {}): Workload<ReadWriteOps> | Workload<RegisterOps> {
+  return cas ? casRegisters(name ?? 'register') : readWriteRegisters(name ?? 'rw-register', removals);
 }
 
 const casRegisters = (name: string): Workload<RegisterOps> => ({
@@ -38,17 +44,19 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   summary: 'Clients read, write and compare-and-set registers: each register must be linearizable.',
   model: casRegister.name,
   independent: { reads: ['read'] },
+  readsOf: readOfKey('read'),
   generator: (options) => rotating<RegisterOps>(options, registerKey),
   finalGenerator: finalRegisters,
-  checkers: ({ bounds }) => [linearizable(casRegister, bounds)],
+  checkers: ({ bounds }) => [withHintAtNull(linearizable(casRegister, bounds))],
 });
 
-const readWriteRegisters = (name: string): Workload<ReadWriteOps> => ({
+const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWriteOps> => ({
   name,
-  summary: 'Clients read, write and remove registers: each register must be linearizable.',
+  summary: `Clients ${removals ? 'read, write and remove' : 'read and write'} registers: each register must be linearizable.`,
   model: register.name,
   independent: { reads: ['read'] },
-  generator: (options) => rotating<ReadWriteOps>(options, readWriteKey),
+  readsOf: readOfKey('read'),
+  generator: (options) => rotating<ReadWriteOps>(options, (key) => readWriteKey(key, removals)),
   finalGenerator: finalRegisters,
   // If the store is not linearizable, the second checker reports the strongest consistency level that held.
   checkers: ({ bounds }) => [linearizable(register, bounds), levelOfConsistency(bounds)],
@@ -67,6 +75,30 @@ function rotating<V extends KeyedOps>(
     generatorOf: (key) => generatorOf({ key, firstValue: key * opsPerKey + 1 }),
     keyOf: (op) => op.value.key,
   });
+}
+
+/**
+ * A client with the obvious "update where the value is `from`" never applies a `cas` from null, because no row has that
+ * value. The system then looks wrong.
+ */
+function withHintAtNull(checker: Checker<RegisterOps>): Checker<RegisterOps> {
+  return {
+    ...checker,
+    async check(history, signal) {
+      const verdict = await checker.check(history, signal);
+      if (verdict.valid !== false) return verdict;
+      const fromNull = history.flatMap((op) =>
+        op.type === 'ok' && op.f === 'cas' && op.value.from === null ? [op.value] : [],
+      );
+      if (fromNull.length === 0 || fromNull.some(({ applied }) => applied)) return verdict;
+      const refused = new Set<unknown>(fromNull);
+      const others = history.map((op) => (refused.has(op.value) ? { ...op, type: 'fail' as const } : op));
+      // The hint would mislead if the history is also wrong without these answers.
+      if ((await checker.check(others as typeof history, signal)).valid !== true) return verdict;
+      const hint = 'No cas from null was ever applied: check that your client takes null as "the key has no value".';
+      return { ...verdict, because: `${verdict.because} ${hint}` };
+    },
+  };
 }
 
 /** Adapts the type of the checker, which also accepts `cas`. */
@@ -130,8 +162,8 @@ const REMOVALS_EVERY = 4;
 const REMOVAL_SHARE = 0.15;
 
 /** 50 % reads and 50 % writes on one register. On some keys, a part of the writes are removals. */
-function readWriteKey({ key, firstValue }: RegisterKeyOptions): Generator<Invocation<ReadWriteOps>> {
-  const hasRemovals = key % REMOVALS_EVERY === REMOVALS_EVERY - 1;
+function readWriteKey({ key, firstValue }: RegisterKeyOptions, removals: boolean): Generator<Invocation<ReadWriteOps>> {
+  const hasRemovals = removals && key % REMOVALS_EVERY === REMOVALS_EVERY - 1;
   return unfold<number, Invocation<ReadWriteOps>>(firstValue, {
     next(value, { random }) {
       const draw = random.float();

@@ -1,19 +1,20 @@
 /**
  * The set workload: clients add elements and sometimes read the whole set. At the end, every client adds one more
- * element, and then reads the set.
+ * element, and then reads the set until nothing is missing, or the time for recovery is over.
  */
 import type { Checker } from '../../checkers/checker.ts';
 import { setElements } from '../../checkers/contents/set.ts';
 import { linearizable as linearizableAs } from '../../checkers/linearizable/index.ts';
 import { gSet } from '../../checkers/models/sets.ts';
-import type { Invocation } from '../../histories/op.ts';
-import type { GrowOnlySetOps } from '../../histories/vocabularies.ts';
-import { secondsToNs } from '../core/time.ts';
-import { repeat, unfold } from '../generators/basic.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
+import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
+import { msToNs, secondsToNs } from '../core/time.ts';
+import { react, unfold } from '../generators/basic.ts';
 import { phases, sequence } from '../generators/composition.ts';
+import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { sleep } from '../generators/timing.ts';
-import { finalValue, retryUntilOk } from './ending.ts';
+import { finalValue, follow, RETRY_DELAY_MS, retryUntilOk } from './ending.ts';
 import { seconds, share, type Workload } from './workload.ts';
 
 export interface SetOptions {
@@ -21,7 +22,7 @@ export interface SetOptions {
   readonly name?: string;
   /** The share of reads during the load. A read returns the whole set, so many reads are expensive. Default: 0.02. */
   readonly reads?: number;
-  /** The time in seconds between the last add and the last reads, for replication. Default: 1. */
+  /** The time in seconds between the last add and the first of the last reads. Default: 1. */
   readonly quietSeconds?: number;
   /** Whether every read must see all elements that were added before it, not only the last reads. Default: false. */
   readonly linearizable?: boolean;
@@ -44,17 +45,40 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
           return { op: { f: 'add', value: { element } }, state: element + 1 };
         },
       }),
-    finalGenerator: () =>
+    quietSeconds,
+    finalGenerator: ({ history = [] }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAdds)),
-          sequence(sleep(secondsToNs(quietSeconds)), eachThread(retryUntilOk(repeat(readAll)))),
+          sequence(sleep(secondsToNs(quietSeconds)), eachThread(readUntilComplete(history))),
         ),
       ),
     checkers({ bounds }): readonly Checker<GrowOnlySetOps>[] {
       return [setElements, ...(linearizable ? [linearizableAs(gSet, bounds)] : [])];
     },
   };
+}
+
+/** A read returns the whole set, so incomplete ones are repeated less often than failed ones. */
+const REREAD_DELAY_MS = 1_000;
+
+/** Reads until an answer has all elements that were acknowledged or seen. The state is the time of the next read. */
+function readUntilComplete(history: readonly Op[]): Generator<Invocation<GrowOnlySetOps>> {
+  const expected = new Set<Element>();
+  const catchUp = follow<GrowOnlySetOps>(history, (op) => {
+    if (op.type !== 'ok') return;
+    for (const element of op.f === 'add' ? [op.value.element] : op.value.elements) expected.add(element);
+  });
+  return react<GrowOnlySetOps, number | 'complete'>(0, {
+    next: (state) => (state === 'complete' ? null : { op: readAll, state, at: state }),
+    update(state, event) {
+      if (event.type === 'invoke' || event.f !== 'read') return state;
+      if (event.type !== 'ok') return event.time + msToNs(RETRY_DELAY_MS);
+      catchUp();
+      // `expected` includes the elements of this answer.
+      return new Set(event.output.elements).size >= expected.size ? 'complete' : event.time + msToNs(REREAD_DELAY_MS);
+    },
+  });
 }
 
 const finalAdds = unfold<number, Invocation<GrowOnlySetOps>>(0, {

@@ -118,6 +118,8 @@ function transactions<V extends Vocabulary>({ name, summary, level, txn }: Trans
     name,
     summary,
     hasLevels: true,
+    readsOf: ({ value }) =>
+      (value as TransactionOps['txn']['input']).map(([, key]) => ({ f: 'txn', value: [['r', key, null]] })),
     generator: (options) => onRotatingKeys(options, txn),
     finalGenerator: () => readAllKeys(),
     checkers: ({ level: chosen = level }: JudgingOptions) => [isolation(chosen)],

@@ -5,7 +5,7 @@
 import type { AnyChecker, Checker } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
-import type { Invocation, Vocabulary } from '../../histories/op.ts';
+import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
 import type { AnyClient } from '../../targets/client.ts';
 import type { Runtime } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
@@ -21,6 +21,12 @@ export interface WorkloadOptions {
   readonly settings: Settings;
   /** The number of nodes. Their names are n1, n2, ... */
   readonly nodes: number;
+}
+
+/** What the end of a run knows in addition. */
+export interface FinalOptions extends WorkloadOptions {
+  /** The history so far. It grows while the generator runs. */
+  readonly history?: readonly Op[];
 }
 
 /** What checkers know about the run in addition to its history. */
@@ -65,6 +71,13 @@ export interface AnyWorkload {
    * nothing.
    */
   readonly independent?: { readonly reads: readonly string[] };
+  /**
+   * For each key of an operation, the operation that only reads this key. With it, keys are read after a fault before they
+   * are changed again (`TestPlan.readBack`).
+   */
+  readsOf?(operation: Invocation): readonly Invocation[];
+  /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */
+  readonly quietSeconds?: number;
   /** Set if the operations are transactions, whose isolation level is judged (`--level`). */
   readonly hasLevels?: true;
   /** Set if the clients of targets do not have the operations of this workload themselves. */
@@ -78,7 +91,7 @@ export interface AnyWorkload {
    * The end of the run, after all faults are healed: every client thread retries until its operations succeed. The
    * runner adds a time limit. If that ends the generator, the cluster did not recover.
    */
-  finalGenerator(options: WorkloadOptions): Generator<Invocation>;
+  finalGenerator(options: FinalOptions): Generator<Invocation>;
   /** The checkers for this workload. The runner adds the ones for every workload, such as stats and availability. */
   checkers(options: JudgingOptions): readonly AnyChecker[];
 }
@@ -86,9 +99,15 @@ export interface AnyWorkload {
 /** A workload with the types of its operations. `V` maps each operation to the types of its input and output. */
 export interface Workload<V extends Vocabulary> extends AnyWorkload {
   generator(options: WorkloadOptions): Generator<Invocation<V>>;
-  finalGenerator(options: WorkloadOptions): Generator<Invocation<V>>;
+  finalGenerator(options: FinalOptions): Generator<Invocation<V>>;
   checkers(options: JudgingOptions): readonly Checker<V>[];
 }
+
+/** `readsOf` for operations with a field `key`, which the function `f` reads. */
+export const readOfKey =
+  (f: string) =>
+  ({ value }: Invocation): readonly Invocation[] =>
+    typeof value === 'object' && value !== null && 'key' in value ? [{ f, value: { key: value.key } }] : [];
 
 /**
  * Returns the value, or throws a UserError. `option` is the name in the message, such as `workloads.bank: accounts`.

@@ -100,6 +100,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
         await close();
       },
     });
+    request.beforeStart?.(cluster);
     await step('nodes', () => software.startAll([...machines.values()], base));
     return cluster;
   } catch (error) {

@@ -83,6 +83,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       keepLogs: async () => copyLogs(request, directory),
       close,
     });
+    request.beforeStart?.(cluster);
     await software.startAll([...machines.values()], deployment);
     return cluster;
   } catch (error) {

@@ -4,6 +4,7 @@
  * here.
  */
 
+import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { numberOf, objectOf, objectsOf, textOf } from '../stored-verdicts.ts';
 import { capitalize, durationText, type Explain, instant } from '../telling.ts';
 import { invariants } from './invariants.ts';
@@ -23,7 +24,9 @@ const liveness: Explain = ({ verdict, history }) => {
       : capitalize(verdict.because),
     sentences: [
       `All faults were healed${healed === undefined ? '' : ` by ${instant(healed.time)}`}. From then on every node is up and every message is delivered, so the cluster must serve requests again.`,
-      ...(isNoneServed ? [] : ['Other clients were served, so only a part of the system is stuck.']),
+      ...(isNoneServed
+        ? [mostFrequentError(history.slice(healed?.index)).trim()].filter(Boolean)
+        : ['Other clients were served, so only a part of the system is stuck.']),
     ],
     witness: [],
   };

@@ -22,10 +22,13 @@ type ClientHost = Pick<ProcessHost, 'incarnation' | 'tcp'>;
 export class HttpSession {
   readonly #host: ClientHost;
   readonly #node: NodeId;
-  /** By port. */
+  readonly #nodeAt: (address: string) => NodeId | undefined;
+  /** By host and port. */
   readonly #connections = new Map<string, HttpConnection>();
 
-  constructor(host: ClientHost, node: NodeId) {
+  /** `nodeAt` finds the node for the host of a URL. By default, all requests go to `node`. */
+  constructor(host: ClientHost, node: NodeId, nodeAt = (_address: string): NodeId | undefined => undefined) {
+    this.#nodeAt = nodeAt;
     this.#host = host;
     this.#node = node;
   }
@@ -45,11 +48,11 @@ export class HttpSession {
   }
 
   #connectionTo(url: URL): HttpConnection {
-    const known = this.#connections.get(url.port);
+    const known = this.#connections.get(url.host);
     if (known?.isUsable) return known;
     known?.close();
-    const connection = new HttpConnection(this.#host, this.#node, url);
-    this.#connections.set(url.port, connection);
+    const connection = new HttpConnection(this.#host, this.#nodeAt(url.hostname) ?? this.#node, url);
+    this.#connections.set(url.host, connection);
     return connection;
   }
 }
@@ -136,9 +139,11 @@ class AnswerReader {
     const chunks: Buffer[] = [];
     let status = 0;
     let encoding: string | undefined;
+    let location: string | undefined;
     this.#parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, headers, shouldKeepAlive }) => {
       status = statusCode;
       encoding = headerOf(headers, 'content-encoding');
+      location = headerOf(headers, 'location');
       this.maxIdleMs = shouldKeepAlive ? maxIdleMsOf(headers) : 0;
       // 1 tells the parser that no body follows, whatever the headers say.
       return hasBody && status !== 204 && status !== 304 ? 0 : 1;
@@ -146,7 +151,7 @@ class AnswerReader {
     this.#parser[HTTPParser.kOnBody] = (chunk) => void chunks.push(chunk);
     this.#parser[HTTPParser.kOnMessageComplete] = () => {
       // A status such as 103 only announces the answer.
-      if (status >= 200) this.#outcome ??= answerOf(status, chunks, encoding);
+      if (status >= 200) this.#outcome ??= answerOf(status, chunks, encoding, location);
     };
   }
 

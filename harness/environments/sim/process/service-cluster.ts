@@ -106,9 +106,15 @@ export class ServiceCluster extends SimCluster {
     const host = this.#systems.of(this.addClient(name, node));
     const { program } = this.#request;
     if (program.kind !== 'service' || program.httpClient === undefined) return this.#clientThread.open(host, opening);
-    const session = new HttpSession(host, node);
+    const session = new HttpSession(host, node, (address) => addresses.find(address));
     const route = (_from: string, to: NodeId, port: number) => ({ host: addresses.of(to), port });
-    const client = program.httpClient({ node, timeoutMs, route, send: (request) => session.exchange(request) });
+    const client = program.httpClient({
+      node,
+      nodes: this.nodes,
+      timeoutMs,
+      route,
+      send: (request) => session.exchange(request),
+    });
     return { invoke: (invocation) => client.invoke(invocation), close: () => session.close() };
   }
 

@@ -1,0 +1,142 @@
+/**
+ * Reads the keys in use after each fault and each change of the leader, before they are overwritten or replaced. A restart
+ * or a failover may have lost their last writes, and only a read shows that.
+ *
+ * A key is due until a read of it succeeds that began after the event. These reads come in addition to the load. While a
+ * key is due, operations of the load on it become reads, too, and do not count towards its replacement.
+ */
+import { nemesisValue } from '../../checkers/nemesis.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { stringifyJson } from '../core/json.ts';
+import { msToNs } from '../core/time.ts';
+import type { Generator, GeneratorContext, Next } from '../generators/generator.ts';
+import { RETRY_DELAY_MS } from '../workloads/ending.ts';
+
+interface ReadBackOptions {
+  readonly keyCount: number;
+  /** See `AnyWorkload.readsOf`. */
+  readsOf(operation: Invocation): readonly Invocation[];
+  primaries(): readonly NodeId[];
+}
+
+/** Keys that were replaced a moment ago may have lost writes, too. So this many times `keyCount` count as in use. */
+const GENERATIONS = 4;
+
+/** A key is identified by the text of its read. */
+const idOf = ({ f, value }: Invocation): string => stringifyJson([f, value]);
+
+export class ReadBack {
+  readonly #options: ReadBackOptions;
+  /** The reads of the keys that were changed last, the oldest first. */
+  readonly #inUse = new Map<string, Invocation>();
+  #due = new Map<string, Invocation>();
+  /** The reads of due keys that are in progress, by process. */
+  readonly #reading = new Map<number, string>();
+  #retryAtNs = 0;
+  #primaries: readonly NodeId[] = [];
+
+  constructor(options: ReadBackOptions) {
+    this.#options = options;
+  }
+
+  /** The reads that have not succeeded yet. */
+  get due(): readonly Invocation[] {
+    return [...this.#due.values()];
+  }
+
+  /** Call this for each event of the history. */
+  record(op: Op): void {
+    const { process, type, time } = op;
+    if (process === 'nemesis') {
+      if (nemesisValue(op)?.nemesis !== undefined) this.#makeAllDue();
+      return;
+    }
+    if (type === 'invoke') {
+      this.#invoked(process, op);
+      return;
+    }
+    const id = this.#reading.get(process);
+    if (id === undefined) return;
+    this.#reading.delete(process);
+    const read = this.#due.get(id);
+    this.#due.delete(id);
+    if (type === 'ok' || read === undefined) return;
+    // To the end, so that a key that cannot be read does not block the others.
+    this.#due.set(id, read);
+    this.#retryAtNs = time + msToNs(RETRY_DELAY_MS);
+  }
+
+  /** The same load, with a read in place of each operation on a due key. */
+  guard(load: Generator<Invocation>): Generator<Invocation> {
+    return {
+      op: (context) => {
+        this.#watchLeaders();
+        const next = load.op(context);
+        if (next === null) return null;
+        if (next.scheduled === 'pending' || this.#due.size === 0) return { ...next, rest: this.guard(next.rest) };
+        const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#due.has(idOf(one)));
+        if (read === undefined) return { ...next, rest: this.guard(next.rest) };
+        return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(load) };
+      },
+      update: (context, event) => this.guard(load.update(context, event)),
+    };
+  }
+
+  /** The same load, and in its gaps the reads of due keys. */
+  addReads(load: Generator<Invocation>): Generator<Invocation> {
+    return {
+      op: (context) => {
+        const next = load.op(context);
+        if (next === null) return null;
+        const isNow = next.scheduled !== 'pending' && next.scheduled.time <= context.time;
+        const read = isNow ? null : this.reads.op(context);
+        const isReady = read !== null && read.scheduled !== 'pending' && read.scheduled.time <= context.time;
+        if (!isReady) return { ...next, rest: this.addReads(next.rest) };
+        return { ...read, rest: this.addReads(next.scheduled === 'pending' ? next.rest : load) };
+      },
+      update: (context, event) => this.addReads(load.update(context, event)),
+    };
+  }
+
+  /** Reads one due key after the other, and ends when none is left. */
+  readonly reads: Generator<Invocation> = { op: (context) => this.#nextRead(context), update: () => this.reads };
+
+  #nextRead({ free, random, time }: GeneratorContext): Next<Invocation> {
+    const [op] = this.#due.values();
+    if (op === undefined) return null;
+    const rest = this.reads;
+    if (this.#reading.size > 0 || free.length === 0) {
+      return { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest };
+    }
+    return { scheduled: { thread: random.pick(free), time: Math.max(time, this.#retryAtNs), op }, rest };
+  }
+
+  #invoked(process: number, operation: Invocation): void {
+    const { keyCount, readsOf } = this.#options;
+    const own = idOf(operation);
+    if (this.#due.has(own)) this.#reading.set(process, own);
+    for (const read of readsOf(operation)) {
+      const id = idOf(read);
+      if (id === own) continue;
+      this.#inUse.delete(id);
+      this.#inUse.set(id, read);
+    }
+    for (const oldest of this.#inUse.keys()) {
+      if (this.#inUse.size <= keyCount * GENERATIONS) break;
+      this.#inUse.delete(oldest);
+    }
+  }
+
+  #watchLeaders(): void {
+    const primaries = this.#options.primaries();
+    if (primaries.some((node) => !this.#primaries.includes(node))) this.#makeAllDue();
+    this.#primaries = primaries;
+  }
+
+  /** The newest first, because their writes are the most likely to be lost. */
+  #makeAllDue(): void {
+    this.#due = new Map([...this.#inUse].reverse());
+    this.#reading.clear();
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Decides how clients ask after all faults are healed, so that only a cluster that does not serve them is blamed.
+ *
+ * - They wait at least a second for an answer. With a timeout of 1 ms, no cluster would seem to recover.
+ * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
+ *   the others refuse. If the run has shown that for a function, a client that is refused tries the next node.
+ */
+import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
+import type { Op } from '../../histories/op.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { secondsToNs } from '../core/time.ts';
+
+interface RecoveryOptions {
+  readonly concurrency: number;
+  readonly opTimeoutSeconds: number;
+  /** The nodes that a refused client may try. Empty if clients find the leader themselves. */
+  readonly contacts: readonly NodeId[];
+  /** The node that a process contacts according to the plan. */
+  contactOf(process: number): NodeId;
+  isPrimary(node: NodeId): boolean;
+}
+
+export class Recovery {
+  /** The timeout of clients that are opened now. */
+  timeoutSeconds: number;
+  readonly #options: RecoveryOptions;
+  readonly #servers = new Map<string, Servers>();
+  readonly #invokedAt = new Map<number, number>();
+  /** The threads that have left their node, with their new one. */
+  readonly #moved = new Map<number, NodeId>();
+  /** For each thread, the process whose client has the timeout of the load. */
+  readonly #impatient = new Map<number, number>();
+
+  constructor(options: RecoveryOptions) {
+    this.#options = options;
+    this.timeoutSeconds = options.opTimeoutSeconds;
+  }
+
+  /** Call this when all faults are healed. */
+  begin(): void {
+    this.timeoutSeconds = recoveryTimeoutSeconds(this.#options.opTimeoutSeconds);
+  }
+
+  /** Call this for each new client. Returns its timeout, and its node if that is not the one of the plan. */
+  open(process: number): { readonly timeoutSeconds: number; readonly movedTo: NodeId | undefined } {
+    const { timeoutSeconds } = this;
+    if (timeoutSeconds < recoveryTimeoutSeconds(timeoutSeconds)) this.#impatient.set(this.#threadOf(process), process);
+    return { timeoutSeconds, movedTo: this.movedTo(this.#threadOf(process)) };
+  }
+
+  movedTo(thread: number): NodeId | undefined {
+    return this.#moved.get(thread);
+  }
+
+  /** Call this for each event of the history. */
+  record({ process, type, f, time }: Op): void {
+    if (this.#options.contacts.length < 2) return;
+    if (process === 'nemesis') {
+      for (const servers of this.#servers.values()) servers.faultHappened();
+    } else if (type === 'invoke') this.#invokedAt.set(process, time);
+    else {
+      const servers = this.#servers.get(f) ?? new Servers();
+      this.#servers.set(f, servers);
+      if (type === 'ok') servers.served(this.#contactOf(process), this.#invokedAt.get(process) ?? time, time);
+      else servers.refused(this.#contactOf(process));
+      this.#invokedAt.delete(process);
+    }
+  }
+
+  /** Call this if an operation of the recovery did not succeed. Returns whether its thread needs a new client. */
+  replacesClient(process: number, f: string, elapsedNs: number): boolean {
+    const { contacts, isPrimary } = this.#options;
+    const thread = this.#threadOf(process);
+    if (this.#impatient.get(thread) === process) return true;
+    const contact = this.#contactOf(process);
+    // A node that does not answer at all has not recovered, whatever its role.
+    const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;
+    if (!isAnswer || this.#servers.get(f)?.isOnlyLeader !== true || isPrimary(contact)) return false;
+    const at = contacts.indexOf(contact);
+    const others = [...contacts.slice(at + 1), ...contacts.slice(0, at)];
+    this.#moved.set(thread, others.find(isPrimary) ?? others[0] ?? contact);
+    return true;
+  }
+
+  #threadOf(process: number): number {
+    return process % this.#options.concurrency;
+  }
+
+  #contactOf(process: number): NodeId {
+    return this.movedTo(this.#threadOf(process)) ?? this.#options.contactOf(process);
+  }
+}
+
+/** Between two faults, leaders hardly change so often. Nodes that all serve take turns all the time. */
+const TURNS_OF_PEERS = 3;
+
+/**
+ * Tells from the answers to one function whether only the leader serves it. It does not use the status of nodes, because
+ * many targets have none, and a new leader serves before its status is polled.
+ */
+class Servers {
+  readonly #haveServed = new Set<NodeId>();
+  #latest: { readonly node: NodeId; readonly timeNs: number } | undefined;
+  /** How often another node than before has served, since the last fault began or ended. */
+  #turns = 0;
+  #doFollowersServe = false;
+  #hasFollowerRefused = false;
+
+  get isOnlyLeader(): boolean {
+    return this.#hasFollowerRefused && !this.#doFollowersServe;
+  }
+
+  served(node: NodeId, invokedAtNs: number, timeNs: number): void {
+    this.#haveServed.add(node);
+    // A late answer of a former leader is no turn.
+    if (this.#latest !== undefined && invokedAtNs < this.#latest.timeNs) return;
+    if (this.#latest !== undefined && this.#latest.node !== node) this.#turns++;
+    if (this.#turns >= TURNS_OF_PEERS) this.#doFollowersServe = true;
+    this.#latest = { node, timeNs };
+  }
+
+  /** A node that has served before may be broken now, so its refusal shows nothing. */
+  refused(node: NodeId): void {
+    if (!this.#haveServed.has(node)) this.#hasFollowerRefused = true;
+  }
+
+  faultHappened(): void {
+    this.#turns = 0;
+  }
+}
