@@ -12,6 +12,7 @@ const fuzzers = {
   checker: 'dist/checkers/linearizable/fuzz/main.js',
   isolation: 'dist/checkers/isolation/fuzz/main.js',
   input: 'dist/harness/cli/fuzz/main.js',
+  alarms: 'dist/harness/campaign/fuzz/main.js',
 };
 
 const [name, ...rest] = process.argv.slice(2);

@@ -1,0 +1,39 @@
+/** Runs of correct targets that `npm run fuzz alarms` once found invalid. */
+import { expect, test } from 'vitest';
+import type { PlanOptions } from '../../plan.ts';
+import { notValid } from '../../runner/result.ts';
+import { runTest } from '../../runner/run.ts';
+import { planWith } from '../../runner/runner.support.ts';
+import { extremePlan } from './extreme-plans.ts';
+
+test.each<[string, Partial<PlanOptions>]>([
+  ['a request for a lock times out', { target: 'locks', opTimeoutSeconds: 0.1, timeLimitSeconds: 5, seed: 2 }],
+  ['no operation is as fast as the timeout', { target: 'raft', opTimeoutSeconds: 0.001 }],
+  [
+    '200 clients would overload a slow cluster if they all asked at once',
+    {
+      target: 'multi-paxos',
+      settings: { 'phase-one': 'always', window: 1 },
+      concurrency: '200',
+      opTimeoutSeconds: 0.5,
+      rate: 1,
+    },
+  ],
+  [
+    'an operation of a recipe waits for longer than the timeout',
+    { target: 'kv', workload: 'configuration-recipe', nodes: 1, concurrency: '1', opTimeoutSeconds: 0.1 },
+  ],
+])('%s', async (_name, options) => {
+  const { checkers } = await runTest(planWith({ timeLimitSeconds: 1, ...options }), { store: null });
+  expect(notValid(checkers).filter(([, { valid }]) => valid === false)).toEqual([]);
+  expect(checkers.liveness?.valid).toBe(true);
+});
+
+test('the plans have no planted bug, and reach the extremes', () => {
+  const plans = Array.from({ length: 100 }, (_, index) => extremePlan(1, index));
+  expect(plans.filter(({ bug }) => bug !== null)).toEqual([]);
+  expect(plans.map(({ nodes }) => nodes)).toEqual(expect.arrayContaining([1, 25]));
+  expect(plans.map(({ concurrency }) => concurrency)).toEqual(expect.arrayContaining([1, 200]));
+  expect(plans.map(({ opTimeoutSeconds }) => opTimeoutSeconds)).toContain(0.001);
+  expect(extremePlan(1, 7)).toEqual(plans[7]);
+});
