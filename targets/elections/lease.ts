@@ -17,6 +17,8 @@ export type LeaseNode = Pick<
 const PROMISES_MS = 100;
 /** The pause after that. It is random, so that one node is first. */
 const RETRY_MS = { low: 50, high: 400 };
+/** With more nodes the pause grows. Otherwise several always ask at once, and none gets a majority. */
+const NODES_PER_RETRY = 7;
 
 export interface LeaseOptions {
   /** How long a node supports the leader that it has promised to support. */
@@ -127,6 +129,8 @@ export class Lease implements Algorithm {
   }
 
   #drawPause(): number {
-    return msToNs(this.#node.runtime.random.between(RETRY_MS.low, RETRY_MS.high));
+    const { random, peers } = this.#node.runtime;
+    const crowding = Math.max(1, (peers.length + 1) / NODES_PER_RETRY);
+    return msToNs(random.between(RETRY_MS.low, Math.round(RETRY_MS.high * crowding ** 2)));
   }
 }

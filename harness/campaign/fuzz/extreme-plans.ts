@@ -11,7 +11,10 @@ import { drawPlan } from '../swarm.ts';
 
 const PROGRAMS = Object.values<Target>(targets).filter((target) => !isService(target));
 const NODES = [1, 1, 2, 3, 3, 3, 5, 25];
-/** In some protocols all nodes talk to each other about each operation, which takes minutes at a high rate. */
+/**
+ * In some protocols all nodes talk to each other about each operation. Runs then take minutes at a high rate, or with the
+ * thousands of visits around a fault that `--failover` makes.
+ */
 const LARGE = { nodes: 25, rate: 10 };
 
 /** The plan depends only on the seed and the index. Targets take turns. */
@@ -31,6 +34,8 @@ export function extremePlan(seed: number, index: number): TestPlan {
     opTimeoutSeconds: { choices: [0.001, 0.005, 0.02, 0.1, 0.1, 0.5, 5] },
   };
   const plan = drawPlan({ ...entry, ...extremes }, random);
-  const rate = plan.nodes < LARGE.nodes ? plan.rate : Math.min(plan.rate, LARGE.rate);
-  return { ...plan, rate, ...(random.chance(0.5) && { readBack: true }) };
+  const readBack = random.chance(0.5) && { readBack: true as const };
+  if (plan.nodes < LARGE.nodes) return { ...plan, ...readBack };
+  const { failoverSeconds: _failoverSeconds, ...withoutVisits } = plan;
+  return { ...withoutVisits, rate: Math.min(plan.rate, LARGE.rate), ...readBack };
 }

@@ -20,6 +20,22 @@ test.each<[string, Partial<PlanOptions>]>([
     },
   ],
   [
+    '25 nodes ask for a lease after they have restarted together',
+    {
+      target: 'elections',
+      settings: { election: 'lease' },
+      workload: 'leadership',
+      nemesis: 'kill:all@0.3,clock:bump@0.05',
+      nodes: 25,
+      concurrency: '2',
+      rate: 10,
+      timeLimitSeconds: 1.5,
+      opTimeoutSeconds: 0.5,
+      failoverSeconds: 0.05,
+      seed: 840912822,
+    },
+  ],
+  [
     'an operation of a recipe waits for longer than the timeout',
     { target: 'kv', workload: 'configuration-recipe', nodes: 1, concurrency: '1', opTimeoutSeconds: 0.1 },
   ],
