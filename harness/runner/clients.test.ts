@@ -233,3 +233,16 @@ test('NaN from a client does not reach a checker', async () => {
   const { valid, because } = await runOn({ answer }, {});
   expect([valid, because]).toEqual(['unknown', expect.stringContaining('answered read with the number NaN')]);
 });
+
+test.each([
+  ['a key without a value', 0, 'unknown', /was read as "" before anybody wrote it.* operations.read.absent/],
+  ['a key that has lost its value, too', 1, false, /^linearizable/],
+])('an empty text for %s', async (_name, lostFrom, valid, because) => {
+  const store = new Registers();
+  const answer: Store['answer'] = (f, input, { seconds }) => {
+    const output = store.answer(f, input);
+    return output.value === null || (f === 'read' && lostFrom > 0 && seconds > lostFrom) ? { value: '' } : output;
+  };
+  const result = await runOn({ answer }, { opsPerKey: 10 }, workloads.registers({ cas: false }));
+  expect([result.valid, result.because]).toEqual([valid, expect.stringMatching(because)]);
+});

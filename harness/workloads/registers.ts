@@ -14,6 +14,7 @@ import type { ClientEvent, Generator, Thread } from '../generators/generator.ts'
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
+import { withHintAtEmpty, withHintAtNull } from './register-hints.ts';
 import { readOfKey, type Workload, type WorkloadOptions } from './workload.ts';
 
 export interface RegistersOptions {
@@ -47,7 +48,7 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   readsOf: readOfKey('read'),
   generator: (options) => rotating<RegisterOps>(options, registerKey),
   finalGenerator: finalRegisters,
-  checkers: ({ bounds }) => [withHintAtNull(linearizable(casRegister, bounds))],
+  checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
 });
 
 const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWriteOps> => ({
@@ -59,7 +60,7 @@ const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWrite
   generator: (options) => rotating<ReadWriteOps>(options, (key) => readWriteKey(key, removals)),
   finalGenerator: finalRegisters,
   // If the store is not linearizable, the second checker reports the strongest consistency level that held.
-  checkers: ({ bounds }) => [linearizable(register, bounds), levelOfConsistency(bounds)],
+  checkers: ({ bounds }) => [linearizable(register, bounds), levelOfConsistency(bounds)].map(withHintAtEmpty),
 });
 
 type KeyedOps = Vocabulary & { [f: string]: { input: { key?: RegisterKey } } };
@@ -75,30 +76,6 @@ function rotating<V extends KeyedOps>(
     generatorOf: (key) => generatorOf({ key, firstValue: key * opsPerKey + 1 }),
     keyOf: (op) => op.value.key,
   });
-}
-
-/**
- * A client with the obvious "update where the value is `from`" never applies a `cas` from null, because no row has that
- * value. The system then looks wrong.
- */
-function withHintAtNull(checker: Checker<RegisterOps>): Checker<RegisterOps> {
-  return {
-    ...checker,
-    async check(history, signal) {
-      const verdict = await checker.check(history, signal);
-      if (verdict.valid !== false) return verdict;
-      const fromNull = history.flatMap((op) =>
-        op.type === 'ok' && op.f === 'cas' && op.value.from === null ? [op.value] : [],
-      );
-      if (fromNull.length === 0 || fromNull.some(({ applied }) => applied)) return verdict;
-      const refused = new Set<unknown>(fromNull);
-      const others = history.map((op) => (refused.has(op.value) ? { ...op, type: 'fail' as const } : op));
-      // The hint would mislead if the history is also wrong without these answers.
-      if ((await checker.check(others as typeof history, signal)).valid !== true) return verdict;
-      const hint = 'No cas from null was ever applied: check that your client takes null as "the key has no value".';
-      return { ...verdict, because: `${verdict.because} ${hint}` };
-    },
-  };
 }
 
 /** Adapts the type of the checker, which also accepts `cas`. */
