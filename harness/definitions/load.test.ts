@@ -59,7 +59,12 @@ function changed(line: RegExp, by: string): string {
 
 test('loads a correct file, with the workloads that its operations support', async () => {
   const target = await load('right.yaml', CORRECT);
-  expect(target).toMatchObject({ name: 'my-store', workloads: ['register', 'rw-register'], minimumNodes: 1, bugs: [] });
+  expect(target).toMatchObject({
+    name: 'my-store',
+    workloads: ['register', { name: 'rw-register' }],
+    minimumNodes: 1,
+    bugs: [],
+  });
   expect(target.file).toEqual({ path: 'right.yaml', sha256: expect.stringMatching(/^[0-9a-f]{64}$/) });
   const other = await load('right.yml', CORRECT.replace('8080', '8081'));
   expect(other.file?.sha256).not.toBe(target.file?.sha256);
