@@ -12,6 +12,7 @@ import { diskCases } from './conformance/disks.support.ts';
 import { linkCases } from './conformance/links.support.ts';
 import { pauseCases } from './conformance/pauses.support.ts';
 import { processCases } from './conformance/processes.support.ts';
+import { runServiceCase, serviceCases } from './conformance/services.support.ts';
 import { whyNoContainers } from './docker/docker.support.ts';
 import type { Environment } from './environment.ts';
 import { withCluster } from './environments.support.ts';
@@ -43,6 +44,13 @@ for (const environment of Object.values(environments)) {
             return run(exercised);
           }),
         );
+      }
+      // The simulation has these cases among the quick tests, and containers would need an image of the service.
+      for (const one of environment.name === 'local' ? serviceCases : []) {
+        it(`service: ${one.name}`, async (context) => {
+          const obstacle = await runServiceCase(environment, one);
+          context.skip(obstacle !== undefined, obstacle);
+        });
       }
     },
   );

@@ -20,6 +20,16 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
+    name: 'a power failure of a paused node counts its lost writes',
+    needs: ['disk', 'pause', 'process'],
+    async run({ cluster, commander }) {
+      await commander.call('n1', { do: 'append', file: 'log', text: 'lost,', sync: false });
+      await faultsOf(cluster, 'pause').pause('n1');
+      expect(await faultsOf(cluster, 'disk').powerFailure?.('n1', 'lose')).toEqual({ writes: 1, bytes: 5 });
+      expect(cluster.view()).toMatchObject({ up: ['n2', 'n3'], paused: [] });
+    },
+  },
+  {
     name: 'a torn write keeps the synced data and a part of itself',
     needs: ['disk', 'process'],
     async run({ cluster, commander }) {

@@ -1,4 +1,5 @@
 /** The order of the steps of a power failure, with machines that only note them. */
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { ClusterNetwork } from './fabric.ts';
 import { realFaults } from './faults.ts';
@@ -10,11 +11,28 @@ test('all victims stop before a link is cut, so that none has time to sync', asy
     ({
       id,
       freeze: async () => steps.push('stop'),
-      powerFailure: async () => steps.push('kill'),
+      powerFailure: async () => ({ writes: steps.push('kill') }),
     }) as unknown as Machine;
   const setLinks = async (_layer: string, links: unknown[]) => steps.push(links.length > 0 ? 'cut' : 'heal');
   const machines = new Map(['n1', 'n2'].map((id) => [id, machine(id)]));
   const { disk } = realFaults({ machines, clients: new Map(), fabric: { setLinks } as unknown as ClusterNetwork }, {});
   await Promise.all([disk?.loseUnsynced('n1'), disk?.loseUnsynced('n2')]);
   expect(steps).toEqual(['stop', 'stop', 'cut', 'cut', 'kill', 'kill', 'heal', 'heal']);
+});
+
+test('no victim of a kill ends before the slowest one has stopped, and no link is cut', async () => {
+  const steps: string[] = [];
+  const machine = (id: string) =>
+    ({
+      id,
+      async freeze() {
+        if (id === 'n2') await setImmediate();
+        steps.push('stop');
+      },
+      kill: async () => steps.push('kill'),
+    }) as unknown as Machine;
+  const machines = new Map(['n1', 'n2'].map((id) => [id, machine(id)]));
+  const { process } = realFaults({ machines, clients: new Map(), fabric: {} as ClusterNetwork }, {});
+  await Promise.all([process?.kill('n1'), process?.kill('n2')]);
+  expect(steps).toEqual(['stop', 'stop', 'kill', 'kill']);
 });

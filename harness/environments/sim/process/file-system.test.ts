@@ -101,6 +101,103 @@ describe('after a crash', () => {
   });
 });
 
+test('everything is written back after 30 to 35 s', () => {
+  for (const [ageMs, files] of [
+    [29_999, {}],
+    [35_000, { a: 'old' }],
+  ] as const) {
+    for (const writtenMs of [0, 1, 4_999]) {
+      let nowMs = writtenMs;
+      const host = new HostFiles('/data', () => nowMs);
+      for (const change of create(10, 'a', 'old')) host.apply(change);
+      nowMs += ageMs;
+      host.apply(['write', 10, 3, bytes('new')]);
+      host.crash('lose-names', randomOf(1));
+      expect(dataOf(host.image()).files).toEqual(files);
+    }
+  }
+});
+
+describe('reorder', () => {
+  const sectors = (letters: string) => [...letters].map((letter) => letter.repeat(512)).join('');
+  /** One letter for each sector, and `_` for zeros. */
+  const found = (...changes: readonly FileChange[]) =>
+    outcomes('reorder', () => hostWith(...create(10, 'a', sectors('oo')), { sync: 10 }, ...changes))
+      .map((files) => (JSON.parse(files).a as string).replaceAll(/(.)\1{511}/g, '$1').replaceAll('\0', '_'))
+      .sort();
+
+  test('leaves each sector in one of its states', () => {
+    const changes: FileChange[] = [
+      ['write', 10, 0, bytes(sectors('aa'))],
+      ['write', 10, 0, bytes(sectors('b'))],
+    ];
+    expect(found(...changes)).toEqual(['aa', 'ao', 'ba', 'bo', 'oa', 'oo']);
+  });
+
+  test('leaves zeros in an appended part', () => {
+    expect(found(['write', 10, 1024, bytes(sectors('ab'))])).toEqual(['oo', 'oo__', 'oo_b', 'ooa_', 'ooab']);
+  });
+
+  test('never mixes what came before and after a truncation', () => {
+    expect(found(['truncate', 10, 0], ['write', 10, 0, bytes(sectors('n'))])).toEqual(['', '_', 'n', 'oo']);
+  });
+});
+
+describe('lose-names', () => {
+  const names = (...changes: Parameters<typeof hostWith>) => outcomes('lose-names', () => hostWith(...changes));
+
+  test('keeps a file only if its directory was synced', () => {
+    expect(names(...create(10, 'a', 'x'), { sync: 10 })).toEqual(['{}']);
+    expect(names(...create(10, 'a', 'x'), { sync: 10 }, { sync: DATA })).toEqual(['{"a":"x"}']);
+  });
+
+  test('keeps a rename if one of its directories was synced, and what came before in the other one', () => {
+    const directory: FileChange[] = [
+      ['create', 20, 'directory'],
+      ['link', DATA, 'd', 20],
+    ];
+    const moved = [...create(11, 'b'), ['rename', [DATA, 'b'], [20, 'b']], ...create(12, 'later')] as const;
+    expect(names(...directory, { sync: DATA }, ...create(10, 'a'), ...moved, { sync: 20 })).toEqual([
+      '{"d":"directory","a":""}',
+    ]);
+  });
+
+  test('keeps the copy of a real file', () => {
+    const copy: FileChange[] = [
+      ['create', 10, 'file'],
+      ['write', 10, 0, bytes('real')],
+      ['link', DATA, 'a', 10],
+    ];
+    expect(names(...copy, ['write', 10, 4, bytes('!')], { sync: 10 })).toEqual(['{"a":"real!"}']);
+  });
+});
+
+test('a deleted file comes back beside the one that got its number after a kill', () => {
+  const host = hostWith(['create', 20, 'directory'], ['link', DATA, 'd', 20], ...create(21, 'a', 'old'), { sync: 21 });
+  const sync = (inode: number) => host.file(inode).makeDurable(host.file(inode).lastWrite);
+  sync(DATA);
+  host.apply(['unlink', DATA, 'a']);
+  host.apply(['create', 21, 'file']);
+  host.apply(['link', 20, 'b', 21]);
+  sync(20);
+  host.crash('lose-names', randomOf(1));
+  const numbers = host.image().map(({ inode }) => inode);
+  expect(new Set(numbers).size).toBe(numbers.length);
+  expect(dataOf(host.image()).files).toEqual({ d: 'directory', a: 'old' });
+});
+
+test('dropped writes fail a sync that has begun, and are not lost if they are written again', () => {
+  const host = hostWith(...create(10, 'a', 'text'));
+  const [first, second] = [host.file(10), host.file(10)];
+  second.drop?.(second.lastWrite);
+  expect([first.wasDropped?.(), host.file(10).wasDropped?.()]).toEqual([true, false]);
+  expect(dataOf(host.image()).files).toEqual({ a: 'text' });
+  host.apply(['write', 10, 0, bytes('text')]);
+  host.syncAll();
+  expect(host.crash('lose', randomOf(1))).toEqual({ writes: 0, bytes: 0 });
+  expect(dataOf(host.image()).files).toEqual({ a: 'text' });
+});
+
 test('the harness can write files before a process starts', () => {
   const host = new HostFiles();
   host.write('/data/config', 'old');
