@@ -41,7 +41,8 @@ const FAULTS = {
     end: restart,
   },
   reorder: {
-    summary: 'power failures after which any of the un-synced sectors are on the disk; for services',
+    summary:
+      'power failures after which any of the un-synced sectors are on the disk; for services, not part of plain `disk`',
     draw: () => ({}),
     begin: (faults, op) => cutPower(faults, nodesOf(op), 'reorder'),
     end: restart,
@@ -88,7 +89,8 @@ export const SHAPES_OF_SERVICES: typeof KINDS = ['reorder', 'lose-names', 'lost-
 const NEEDS = ['disk', 'process'] as const;
 
 export const disk = diskFamily(PLAIN_DISK_KINDS);
-export const diskOfServices = diskFamily([...PLAIN_DISK_KINDS, 'reorder', 'lose-names']);
+/** Without `reorder`, after which a server such as Redis refuses to start, although it has lost nothing that it synced. */
+export const diskOfServices = diskFamily([...PLAIN_DISK_KINDS, 'lose-names']);
 
 function diskFamily(plainKinds: typeof KINDS): NemesisFamily<'disk' | 'file' | 'process'> {
   const summary = 'cuts the power of nodes so that un-synced writes are lost or torn, and slows syncs';

@@ -75,20 +75,24 @@ test('a plan with faults of a later release is refused', () => {
   expect(() => planIn({ ...OLD_PLAN, faultsVersion: 3 }, 'plan.json', target)).toThrow(/^plan.json: faultsVersion/);
 });
 
-test('plain disk draws the harsh power failures only for new plans of services', () => {
+test('plain disk draws lose-names only for new plans of services', () => {
   const drawn = (plan: TestPlan) => {
     const view = { nodes: ['n1'], up: ['n1'], paused: [], clients: [], primaries: [] };
-    const disk = resolve(plan, plan.target === target.name ? target : undefined).nemeses.find(({ name }) => name === 'disk');
+    const disk = resolve(plan, plan.target === target.name ? target : undefined).nemeses.find(
+      ({ name }) => name === 'disk',
+    );
     const ops = Array.from({ length: 100 }, (_, seed) => disk?.next(view, undefined, randomOf(seed)));
     return [...new Set(ops.map((op) => (op?.value as JsonObject | undefined)?.fault))].sort();
   };
   const common = ['lose-unsynced', 'slow-sync', 'torn-write'];
   const options = { ...DEFAULTS, nodes: 1, nemesis: 'all', seed: 1 };
-  expect(drawn(planOf({ ...options, target }))).toEqual([...common, 'lose-names', 'reorder'].sort());
+  expect(drawn(planOf({ ...options, target }))).toEqual([...common, 'lose-names'].sort());
   expect(drawn(planOf(options))).toEqual(common);
   expect(drawn(planIn({ ...OLD_PLAN, nemesis: 'all' }, 'plan.json', target))).toEqual(common);
 });
 
 test.each(['reorder', 'lose-names', 'lost-fsync'])('disk:%s is refused for a program', (shape) => {
-  expect(() => planOf({ ...DEFAULTS, nemesis: `disk:${shape}`, seed: 1 })).toThrow('needs a service with a file system');
+  expect(() => planOf({ ...DEFAULTS, nemesis: `disk:${shape}`, seed: 1 })).toThrow(
+    'needs a service with a file system',
+  );
 });
