@@ -2,6 +2,7 @@
 name: conformance
 nodes: [2, 2]
 ports: 8080
+contacts: [n1]
 local:
   command: node {{folder}}/service.mjs
 environment: { LISTEN: '{{address}}', PEERS: '{{peers}}' }

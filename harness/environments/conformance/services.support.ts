@@ -38,7 +38,10 @@ const MAX_ATTEMPTS = 600;
 const PATIENCE_MS = 20_000;
 
 /** Deploys two nodes and runs the case. Resolves with the reason if this cluster lacks a fault that it needs. */
-export async function runServiceCase(environment: Environment, { needs, run }: ServiceCase): Promise<string | undefined> {
+export async function runServiceCase(
+  environment: Environment,
+  { needs, run }: ServiceCase,
+): Promise<string | undefined> {
   const target = await findTarget(fileURLToPath(new URL('service.yaml', import.meta.url)), process.cwd());
   const options = { target, env: environment.name, nodes: 2, opTimeoutSeconds: PATIENCE_MS / 1000, seed: 1 };
   const test = resolve(planOf({ ...DEFAULTS, ...options }), target);
@@ -54,8 +57,7 @@ export async function runServiceCase(environment: Environment, { needs, run }: S
   const sleep = (ms: number) =>
     new Promise<void>((done) => void cluster.clock.at(cluster.clock.now() + msToNs(ms), done));
   const call: TestedService['call'] = async (...steps) => {
-    // Clients with even numbers contact n1.
-    const client = openClient({ test, cluster }, 2 * clients++);
+    const client = openClient({ test, cluster }, clients++);
     const answer = await client.invoke({ f: 'read', value: { key: JSON.stringify(steps), value: null } }).then(
       (read) => JSON.parse((read as { readonly value: string }).value) as Json,
       () => undefined,
@@ -109,10 +111,13 @@ export const serviceCases: readonly ServiceCase[] = [
     name: 'a partition separates nodes until it is healed, and clients still reach them',
     needs: ['network'],
     async run({ cluster, call, sleep }) {
-      const { setLinks } = faultsOf(cluster, 'network');
-      await setLinks('cut', between('n1', 'n2').map((link) => ({ ...link, cut: true })));
+      const network = faultsOf(cluster, 'network');
+      await network.setLinks(
+        'cut',
+        between('n1', 'n2').map((link) => ({ ...link, cut: true })),
+      );
       expect(await call(['reach', LOST_MS])).toBe(false);
-      await setLinks('cut', []);
+      await network.setLinks('cut', []);
       await until(async () => (await call(['reach', 1_000])) === true, sleep);
     },
   },
@@ -158,6 +163,19 @@ export const serviceCases: readonly ServiceCase[] = [
     },
   },
   {
+    name: 'a power failure does not wait for a slow sync',
+    needs: DISK,
+    async run({ cluster, call, cutPower, sleep }) {
+      const { slowSync } = faultsOf(cluster, 'disk');
+      await call(...SYNCED_LOG);
+      await slowSync('n1', 600_000);
+      const answer = call(['append', 'log', 'lost,'], ['sync', 'log']);
+      await until(async () => (await slowSync('n1', 600_000)) > 0, sleep);
+      expect(await cutPower('lose')).toEqual({ writes: 1, bytes: 5 });
+      expect([await answer, await call(['read', 'log'])]).toEqual([undefined, 'kept,']);
+    },
+  },
+  {
     name: 'a torn write keeps a part of itself, and counts as lost',
     needs: DISK,
     async run({ call, cutPower }) {
@@ -172,7 +190,12 @@ export const serviceCases: readonly ServiceCase[] = [
     needs: DISK,
     async run({ call, cutPower }) {
       const size = 64 * 512;
-      await call(['append', 'db', 'o'.repeat(size)], ['sync', 'db'], ['sync', '.'], ['write', 'db', 0, 'n'.repeat(size)]);
+      await call(
+        ['append', 'db', 'o'.repeat(size)],
+        ['sync', 'db'],
+        ['sync', '.'],
+        ['write', 'db', 0, 'n'.repeat(size)],
+      );
       const lost = await cutPower('reorder');
       const text = String(await call(['read', 'db']));
       expect(text).toMatch(/^(o{512}|n{512}){64}$/);

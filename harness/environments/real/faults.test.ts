@@ -11,13 +11,14 @@ test('all victims stop before a link is cut, so that none has time to sync', asy
     ({
       id,
       freeze: async () => steps.push('stop'),
+      powerOffDisk: async () => steps.push('off'),
       powerFailure: async () => ({ writes: steps.push('kill') }),
     }) as unknown as Machine;
   const setLinks = async (_layer: string, links: unknown[]) => steps.push(links.length > 0 ? 'cut' : 'heal');
   const machines = new Map(['n1', 'n2'].map((id) => [id, machine(id)]));
   const { disk } = realFaults({ machines, clients: new Map(), fabric: { setLinks } as unknown as ClusterNetwork }, {});
   await Promise.all([disk?.loseUnsynced('n1'), disk?.loseUnsynced('n2')]);
-  expect(steps).toEqual(['stop', 'stop', 'cut', 'cut', 'kill', 'kill', 'heal', 'heal']);
+  expect(steps).toEqual(['stop', 'off', 'stop', 'off', 'cut', 'cut', 'kill', 'kill', 'heal', 'heal']);
 });
 
 test('no victim of a kill ends before the slowest one has stopped, and no link is cut', async () => {

@@ -37,7 +37,7 @@ export function realFaults(
     const victim = machine(id);
     // A program cuts its own power: it has to run for that, and never sees connections.
     if (victim instanceof ProgramMachine) return victim.powerFailure(kind);
-    await stopFirst(victim);
+    await Promise.all([stopFirst(victim), victim.powerOffDisk()]);
     const cutPower = () => victim.powerFailure(kind);
     return unavailableFaults.network === undefined ? withLinksCut(victim, targets, cutPower) : cutPower();
   };

@@ -22,6 +22,8 @@ export interface Crash {
 
 /** The disk of a machine, below the files of its processes. Numbers are counted as in `DiskFaults`. */
 export interface MachineDisk {
+  /** Makes all syncs fail until `crash`, also those that have begun. */
+  powerOff(): Promise<void>;
   /** Takes away un-synced writes. No process may run. */
   crash(kind: PowerFailure): Promise<LostWrites>;
   loseFsync(probability: number): Promise<number>;
@@ -93,6 +95,9 @@ export abstract class Machine {
 
   /** Makes the monotonic clock run fast or slow. */
   abstract drift(ppm: number): Promise<void>;
+
+  /** Called at the beginning of a power failure, when the processes have been told to stop. */
+  async powerOffDisk(): Promise<void> {}
 
   /** Kills the node, and takes away un-synced writes. */
   abstract powerFailure(kind: PowerFailure): Promise<LostWrites>;

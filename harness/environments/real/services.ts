@@ -222,6 +222,8 @@ export class ServiceMachine extends Machine {
     this.#membership = 'outside';
     await this.end();
     await this.#options.renew('deleted');
+    // Otherwise a power failure could bring the data back.
+    await this.syncDisk();
     this.#isPrepared = false;
     this.#version = 'given';
     return true;
@@ -267,13 +269,22 @@ export class ServiceMachine extends Machine {
     this.clock?.driftMonotonic(ppm);
   }
 
+  override async powerOffDisk(): Promise<void> {
+    // A process that was not stopped in time may see the errors.
+    this.#setDiskErrors('power', true);
+    await this.#disk.powerOff();
+  }
+
   /** The page cache of a node is lost even if no process runs. */
   powerFailure(kind: PowerFailure): Promise<LostWrites> {
     return this.enqueue(async () => {
       await this.#ending;
       // The files must not change below a process that is still there.
       const isDown = this.isUp ? await this.kill() : (await this.processControl.kill()) === undefined;
-      return isDown && this.#membership !== 'outside' ? this.#disk.crash(kind) : { writes: 0, bytes: 0 };
+      if (!isDown) return { writes: 0, bytes: 0 };
+      const lost = await this.#disk.crash(kind);
+      this.#setDiskErrors('power', false);
+      return lost;
     });
   }
 

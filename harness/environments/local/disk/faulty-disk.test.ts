@@ -30,7 +30,7 @@ test('a slow sync is durable only when it ends', async () => {
   const { disk, file } = diskWith('text');
   disk.slowSync(1_000);
   const ended = vi.fn();
-  void disk.sync(file).then(ended);
+  disk.sync(file).catch(ended);
   await vi.advanceTimersByTimeAsync(999);
   expect(ended).not.toHaveBeenCalled();
   expect(disk.crash('lose').writes).toBe(2);
@@ -38,6 +38,18 @@ test('a slow sync is durable only when it ends', async () => {
   expect(ended).toHaveBeenCalled();
   expect(disk.files.find(ROOT).names.size).toBe(0);
   expect(disk.slowSync(0)).toBe(1);
+});
+
+test('a sync that has begun fails when the power goes off, and so does a later one', async () => {
+  const { disk, file } = diskWith('text');
+  disk.slowSync(1_000);
+  const begun = disk.sync(file);
+  disk.powerOff();
+  await expect(begun).rejects.toThrow('EIO');
+  await expect(disk.sync(file)).rejects.toThrow('EIO');
+  expect(disk.crash('lose').writes).toBe(2);
+  disk.slowSync(0);
+  await disk.sync(ROOT);
 });
 
 test('old writes become durable by themselves, unless the power fails before', async () => {

@@ -7,8 +7,6 @@ import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss } from '../../sim/disk.ts';
 import { DiskFiles, FileError } from './files.ts';
 
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
 export class FaultyDisk {
   readonly files = new DiskFiles(Date.now);
   readonly #random: Random;
@@ -19,7 +17,9 @@ export class FaultyDisk {
   #dropRate = 0;
   #dropped = 0;
   #refused = 0;
-  #crashes = 0;
+  #isOff = false;
+  /** Each of these aborts the delay of a slow sync. */
+  readonly #waiting = new Set<() => void>();
 
   constructor(random: Random) {
     this.#random = random;
@@ -28,13 +28,11 @@ export class FaultyDisk {
   /** Syncs a file or a directory. */
   async sync(inode: number): Promise<void> {
     const file = this.files.beginSync(inode);
-    const crashes = this.#crashes;
-    if (this.#delayMs > 0) {
+    if (this.#delayMs > 0 && !this.#isOff) {
       this.#slowed++;
-      await sleep(this.#delayMs);
-      // The power has failed, and the process that waits is gone.
-      if (this.#crashes > crashes) return;
+      await this.#delay();
     }
+    if (this.#isOff) throw new FileError('EIO');
     if (file.wasDropped?.() || this.#random.chance(this.#dropRate)) {
       this.#dropped++;
       file.drop?.(file.lastWrite);
@@ -47,6 +45,31 @@ export class FaultyDisk {
     file.makeDurable(file.lastWrite);
   }
 
+  /** Rejects if the power fails first. */
+  #delay(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        this.#waiting.delete(abort);
+        resolve();
+      }, this.#delayMs);
+      const abort = (): void => {
+        clearTimeout(timer);
+        reject(new FileError('EIO'));
+      };
+      this.#waiting.add(abort);
+    });
+  }
+
+  /**
+   * From now until `crash`, syncs fail, also those that have begun. The kernel lets no process end while it waits for a
+   * sync, so a slow sync would otherwise always be complete before the power failure.
+   */
+  powerOff(): void {
+    this.#isOff = true;
+    for (const abort of this.#waiting) abort();
+    this.#waiting.clear();
+  }
+
   /** Runs an operation that may need space, and counts it if the disk has none. */
   use<T>(operation: (files: DiskFiles) => T): T {
     try {
@@ -57,9 +80,10 @@ export class FaultyDisk {
     }
   }
 
-  /** Cuts the power. The disk must be unmounted. */
+  /** Takes away un-synced writes, and brings the power back. The disk must be unmounted. */
   crash(kind: CrashKind): CrashLoss {
-    this.#crashes++;
+    this.powerOff();
+    this.#isOff = false;
     return this.files.crash(kind, this.#random);
   }
 

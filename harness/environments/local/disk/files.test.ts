@@ -5,7 +5,7 @@
 import { constants } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
-import { DiskFiles, ROOT } from './files.ts';
+import { DiskFiles, FileError, ROOT } from './files.ts';
 
 const FILE = { mode: constants.S_IFREG | 0o600, user: 0, group: 0 };
 const DIRECTORY = { ...FILE, mode: constants.S_IFDIR | 0o700 };
@@ -148,4 +148,42 @@ describe('programs', () => {
     expect(() => act(files)).toThrow(code);
     expect(tree(files)).toEqual(before);
   });
+});
+
+test('after random changes, lose-names leaves a tree, and the same one if each directory was synced', () => {
+  for (let seed = 0; seed < 300; seed++) {
+    const random = randomOf(seed);
+    const files = diskFiles();
+    const directoriesIn = (number: number): number[] => [
+      number,
+      ...[...files.find(number).names.values()].flatMap((one) =>
+        one.type === 'directory' ? directoriesIn(one.number) : [],
+      ),
+    ];
+    const place = () => [random.pick(directoriesIn(ROOT)), random.pick(['a', 'b', 'c'])] as const;
+    const steps = [
+      () => files.create(...place(), random.pick([FILE, DIRECTORY])),
+      () => files.remove(...place(), random.chance(0.5)),
+      () => sync(files, place()[0]),
+      () => {
+        const [from, to] = [place(), place()];
+        // The kernel refuses to move a directory into itself.
+        if (!directoriesIn(files.lookUp(...from).number).includes(to[0])) files.rename(from, to, false);
+      },
+    ];
+    for (let step = 0; step < 60; step++) {
+      try {
+        random.pick(steps)();
+      } catch (error) {
+        if (!(error instanceof FileError)) throw error;
+      }
+    }
+    const before = tree(files);
+    const isSynced = seed % 2 === 0;
+    if (isSynced) for (const directory of directoriesIn(ROOT)) sync(files, directory);
+    files.crash('lose-names', random);
+    const directories = directoriesIn(ROOT);
+    expect(new Set(directories).size).toBe(directories.length);
+    if (isSynced) expect(tree(files)).toEqual(before);
+  }
 });

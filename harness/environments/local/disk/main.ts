@@ -34,6 +34,9 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
   switch (command.do) {
     case 'crash':
       return crash(command.kind);
+    case 'power-off':
+      disk.powerOff();
+      return 0;
     case 'lose-fsync':
       return disk.loseFsync(command.probability);
     case 'slow-sync':

@@ -13,7 +13,7 @@ import { tryCommand } from '../netns.ts';
 import { DEVICE, MOUNT } from './mounts.ts';
 
 export type DiskCommand =
-  | { readonly do: 'sync-all' }
+  | { readonly do: 'sync-all' | 'power-off' }
   | { readonly do: 'crash'; readonly kind: PowerFailure }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
   | { readonly do: 'fail-sync' | 'lose-fsync'; readonly probability: number }
@@ -121,6 +121,10 @@ export class NodeDisk implements MachineDisk {
         else this.#receive(answer);
       });
     });
+  }
+
+  async powerOff(): Promise<void> {
+    await this.#send({ do: 'power-off' });
   }
 
   async crash(kind: PowerFailure): Promise<LostWrites> {

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { NoSpace } from '../../../../targets/runtime.ts';
 import { randomOf } from '../../../core/random.ts';
 import { ProcessDisk } from './disk.ts';
@@ -108,6 +108,24 @@ test('a replacement is never torn', async () => {
     expect(disk.powerFailure('tear')).toEqual({ writes: 1, bytes: 5 });
     expect(read(machine().disk)).toBe('old');
   }
+});
+
+test('a power failure during a sync counts the write if and only if it is lost', async () => {
+  for (const change of ['append', 'write'] as const) {
+    for (let turns = 0; turns < 20; turns++) {
+      const { disk } = machine();
+      const name = `${change}-${turns}`;
+      disk.write(name, bytesOf('old'));
+      await new Promise((resolve) => disk.sync(name, resolve));
+      disk[change](name, bytesOf('new'));
+      disk.sync(name, () => undefined);
+      for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve));
+      const { writes } = disk.powerFailure('lose');
+      expect(Buffer.from(machine().disk.read(name) ?? []).toString() === 'old').toBe(writes === 1);
+    }
+  }
+  // A call of the last sync may still be in another thread, and the directory is removed next.
+  await vi.waitFor(() => expect(process.getActiveResourcesInfo()).not.toContain('FSReqPromise'), 20_000);
 });
 
 test('no sync completes after a power failure', async () => {

@@ -4,8 +4,18 @@
  * after the other, and a waiting sync includes everything that was written before it begins.
  */
 
-import { closeSync, constants, fstatSync, ftruncateSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
-import { type FileHandle, open, rename } from 'node:fs/promises';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LostWrites } from '../../../../nemesis/faults.ts';
 import { type Disk, NoSpace } from '../../../../targets/runtime.ts';
@@ -60,6 +70,7 @@ export class ProcessDisk implements Disk {
     this.#isOff = true;
     let [writes, bytes] = [0, 0];
     for (const { file } of this.#files.values()) {
+      file.cutPower();
       // On a full disk no part of a write can survive.
       const lost = kind === 'lose' || this.#settings.isFull ? file.lose() : file.tear(this.#options.random);
       writes += lost.writes;
@@ -139,6 +150,9 @@ class ProcessFile {
   #unsynced: Write[] = [];
   /** Number of durable bytes; undefined if the file does not exist. */
   #durable: number | undefined;
+  /** The step of a running sync that changes the file. A rename makes this number of writes and this size durable. */
+  #running: 'append' | { readonly writes: number; readonly size: number } | undefined;
+  #isOff = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -176,9 +190,30 @@ class ProcessFile {
     if (writes.length === 0) return;
     const from = writes.findLastIndex(({ replaces }) => replaces);
     const bytes = Buffer.concat(writes.slice(Math.max(from, 0)).map((write) => write.bytes));
-    if (from >= 0) await this.#replace(bytes);
-    else await this.#append(bytes);
-    this.#unsynced.splice(0, writes.length);
+    try {
+      if (from >= 0) await this.#replace(bytes, writes.length);
+      else await this.#append(bytes);
+    } finally {
+      this.#running = undefined;
+    }
+    if (!this.#isOff) this.#unsynced.splice(0, writes.length);
+  }
+
+  /**
+   * Settles a running sync, whose calls continue in other threads, so that exactly the un-synced writes are lost. A rename
+   * cannot be taken back, so its writes stay. An append goes on in a file that has lost its name.
+   */
+  cutPower(): void {
+    const running = this.#running;
+    if (this.#isOff) return;
+    this.#isOff = true;
+    if (running === 'append') {
+      if (this.#durable === undefined) rmSync(this.#path, { force: true });
+      else replaceFile(this.#path, readFileSync(this.#path).subarray(0, this.#durable));
+    } else if (running !== undefined) {
+      this.#unsynced.splice(0, running.writes);
+      this.#durable = running.size;
+    }
   }
 
   /** Simulates a power failure in the middle of a write: some first writes and a part of the next one survive. */
@@ -199,14 +234,18 @@ class ProcessFile {
   async #append(bytes: Buffer): Promise<void> {
     const isNew = this.#durable === undefined;
     const handle = await open(this.#path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    if (this.#isOff) return handle.close();
+    this.#running = 'append';
     await writeAndSync(handle, bytes, this.#durable ?? 0);
     if (isNew) await syncDirectory(this.#path);
     this.#durable = (this.#durable ?? 0) + bytes.length;
   }
 
-  async #replace(bytes: Buffer): Promise<void> {
+  async #replace(bytes: Buffer, writes: number): Promise<void> {
     await writeAndSync(await open(temporary(this.#path), 'w', 0o600), bytes, 0);
-    await rename(temporary(this.#path), this.#path);
+    if (this.#isOff) return;
+    renameSync(temporary(this.#path), this.#path);
+    this.#running = { writes, size: bytes.length };
     await syncDirectory(this.#path);
     this.#durable = bytes.length;
   }
@@ -248,8 +287,10 @@ async function syncDirectory(path: string): Promise<void> {
 }
 
 function replaceFile(path: string, bytes: Buffer): void {
-  writeAt(temporary(path), bytes, 0);
-  renameSync(temporary(path), path);
+  // A running sync may still write to the usual temporary file.
+  const other = `${path}.last`;
+  writeAt(other, bytes, 0);
+  renameSync(other, path);
 }
 
 function writeAt(path: string, bytes: Buffer, position: number): void {

@@ -10,7 +10,13 @@ const store = mkdtempSync(join(tmpdir(), 'harness-durability-'));
 afterAll(() => rmSync(store, { recursive: true, force: true }));
 
 const runMode = (mode: string, options: TestOptions) =>
-  run(fileOf('services/durability.yaml'), { timeLimitSeconds: 3, recoverySeconds: 2, settings: { mode }, store, ...options });
+  run(fileOf('services/durability.yaml'), {
+    timeLimitSeconds: 3,
+    recoverySeconds: 2,
+    settings: { mode },
+    store,
+    ...options,
+  });
 
 test.each([
   ['no-sync', 'disk:lose-unsynced@0.5', 'kill@0.5'],

@@ -144,7 +144,8 @@ describe('reorder', () => {
 });
 
 describe('lose-names', () => {
-  const names = (...changes: Parameters<typeof hostWith>) => outcomes('lose-names', () => hostWith(...changes));
+  const names = (...changes: readonly (FileChange | { readonly sync: number })[]) =>
+    outcomes('lose-names', () => hostWith(...changes));
 
   test('keeps a file only if its directory was synced', () => {
     expect(names(...create(10, 'a', 'x'), { sync: 10 })).toEqual(['{}']);
