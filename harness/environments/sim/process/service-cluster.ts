@@ -10,9 +10,10 @@ import { type AnyClient, ClientDefect, type ClientError, type Service } from '..
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS, secondsToNs } from '../../../core/time.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
-import { startTimeoutMessage } from '../../executables.ts';
+import { loopbackComplaint, startTimeoutMessage } from '../../executables.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
+import { isLoopback } from './bindings.ts';
 import { SimulatedClients } from './clients.ts';
 import { HostFiles } from './file-system.ts';
 import { HttpSession } from './http-session.ts';
@@ -164,7 +165,7 @@ export class ServiceCluster extends SimCluster {
       const [crash] = this.report().crashes;
       if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
       if (this.clock.now() > secondsToNs(timeoutSeconds)) {
-        throw new StartFailure(startTimeoutMessage(timeoutSeconds, complaint));
+        throw new StartFailure(startTimeoutMessage(timeoutSeconds, this.#loopbackComplaint(service) ?? complaint));
       }
       await this.#sleep(READY_POLL_MS);
     }
@@ -172,6 +173,18 @@ export class ServiceCluster extends SimCluster {
     // The installation of a real cluster is older than its first power failure.
     if (this.#systems.hasPageCaches) for (const node of this.nodes) this.#systems.filesOf(node)?.syncAll();
     if (service.status !== undefined) for (const node of this.nodes) void this.#pollStatus(node);
+  }
+
+  #loopbackComplaint({ ports }: Service): string | undefined {
+    for (const node of this.nodes) {
+      for (const port of ports) {
+        const servers = this.#systems.tcpOf(node)?.listeners.on(port) ?? [];
+        const [first] = servers;
+        if (first !== undefined && servers.every(({ address }) => isLoopback(address)))
+          return loopbackComplaint(node, first.address, port);
+      }
+    }
+    return undefined;
   }
 
   #complaint(): Promise<string | undefined> {
@@ -213,6 +226,10 @@ class HostSystems {
   /** Undefined if the host has never run a process. */
   filesOf(host: NodeId): HostFiles | undefined {
     return this.#systems.get(host)?.files;
+  }
+
+  tcpOf(host: NodeId): TcpStack | undefined {
+    return this.#systems.get(host)?.tcp;
   }
 
   of(incarnation: Incarnation): ProcessHost {

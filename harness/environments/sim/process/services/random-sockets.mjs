@@ -165,6 +165,12 @@ const CALLS = {
     }),
 };
 
+/** A large write waits for delayed acknowledgements. Other steps are short, because the harness polls all the time. */
+async function settledState(sequence, calls) {
+  await sleep(calls.endsWith('large write') ? 200 : 4);
+  return sequence.state();
+}
+
 async function reaches(sequence, state) {
   const deadline = performance.now() + Number(PATIENCE_MS);
   for (;;) {
@@ -185,7 +191,7 @@ for (let index = 0; index < Number(SEQUENCES) && differences < Number(MAX_DIFFER
   states.push([]);
   for (let step = 0; step < STEPS; step++) {
     calls.push(sequence.step());
-    if (expected === undefined) states[index].push(await sleep(200).then(() => sequence.state()));
+    if (expected === undefined) states[index].push(await settledState(sequence, calls[step]));
     else if (!(await reaches(sequence, expected[index][step]))) {
       const [real, simulated] = [sequence.state(), expected[index][step]].map((state) => state.split('\n'));
       const only = (lines, others) => lines.filter((line, i) => line !== others[i]);
