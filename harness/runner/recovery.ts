@@ -28,8 +28,8 @@ export class Recovery {
   readonly #invokedAt = new Map<number, number>();
   /** The threads that have left their node, with their new one. */
   readonly #moved = new Map<number, NodeId>();
-  /** For each thread, the process whose client has the timeout of the load. */
-  readonly #impatient = new Map<number, number>();
+  /** The processes whose clients have a longer timeout than those of the load. */
+  readonly #patient = new Set<number>();
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
@@ -44,7 +44,7 @@ export class Recovery {
   /** Call this for each new client. Returns its timeout, and its node if that is not the one of the plan. */
   open(process: number): { readonly timeoutSeconds: number; readonly movedTo: NodeId | undefined } {
     const { timeoutSeconds } = this;
-    if (timeoutSeconds < recoveryTimeoutSeconds(timeoutSeconds)) this.#impatient.set(this.#threadOf(process), process);
+    if (this.#isExtended) this.#patient.add(process);
     return { timeoutSeconds, movedTo: this.movedTo(this.#threadOf(process)) };
   }
 
@@ -71,7 +71,7 @@ export class Recovery {
   replacesClient(process: number, f: string, elapsedNs: number): boolean {
     const { contacts, isPrimary } = this.#options;
     const thread = this.#threadOf(process);
-    if (this.#impatient.get(thread) === process) return true;
+    if (this.#isExtended && !this.#patient.has(process)) return true;
     const contact = this.#contactOf(process);
     // A node that does not answer at all has not recovered, whatever its role.
     const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;
@@ -80,6 +80,10 @@ export class Recovery {
     const others = [...contacts.slice(at + 1), ...contacts.slice(0, at)];
     this.#moved.set(thread, others.find(isPrimary) ?? others[0] ?? contact);
     return true;
+  }
+
+  get #isExtended(): boolean {
+    return this.timeoutSeconds > this.#options.opTimeoutSeconds;
   }
 
   #threadOf(process: number): number {

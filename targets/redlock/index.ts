@@ -51,10 +51,11 @@ export const redlock = defineTarget({
   },
   messageName,
   decodeMessage: decode,
-  open: ({ runtime, settings, timeoutMs, bug }) =>
+  open: ({ runtime, settings, timeoutMs, bug, zones }) =>
     new RedlockClient({
       host: runtime,
-      servers: serversOf(runtime, serverTimeoutMs(ttlMsOf(settings))),
+      // A round trip to another zone can take longer than the usual timeout.
+      servers: serversOf(runtime, serverTimeoutMs(ttlMsOf(settings)) * (zones === undefined ? 1 : 2)),
       rules: rulesOf(bug),
       isCareful: isCareful(settings),
       timeoutMs,

@@ -36,6 +36,27 @@ test.each<[string, Partial<PlanOptions>]>([
     },
   ],
   [
+    'visitors have been opened after the clients with a short timeout',
+    {
+      target: 'multi-paxos',
+      workload: 'rw-register',
+      settings: { 'phase-one': 'always' },
+      nemesis: 'clock@0.05,pause:one@0.25,disk@0.25',
+      concurrency: '3',
+      rate: 20,
+      keyCount: 60,
+      opsPerKey: 1,
+      opTimeoutSeconds: 0.005,
+      failoverSeconds: 1,
+      readBack: true,
+      seed: 706505744,
+    },
+  ],
+  [
+    'the servers of Redlock are further away than a twentieth of the TTL',
+    { target: 'redlock', settings: { 'ttl-ms': 300 }, nodes: 3, zones: '3', rttMs: '20', concurrency: '1' },
+  ],
+  [
     'an operation of a recipe waits for longer than the timeout',
     { target: 'kv', workload: 'configuration-recipe', nodes: 1, concurrency: '1', opTimeoutSeconds: 0.1 },
   ],
