@@ -44,7 +44,14 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
       own ??
       (ownFile === undefined && plan.inProgram !== true
         ? name
-        : targetOfStoredRun({ name, workload, settings, env: text('env'), file: ownFile })),
+        : targetOfStoredRun({
+            name,
+            workload,
+            settings,
+            env: text('env'),
+            file: ownFile,
+            faultsVersion: plan.faultsVersion,
+          })),
     workload,
     settings,
     env: text('env'),

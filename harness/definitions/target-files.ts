@@ -15,6 +15,8 @@ export function isTargetFile(name: string): boolean {
 }
 
 interface StoredTarget {
+  /** Only plans of services have it. */
+  readonly faultsVersion?: unknown;
   readonly name: string;
   readonly workload: string;
   readonly settings: Settings;
@@ -27,7 +29,7 @@ interface StoredTarget {
  * A target with the workload and settings of a stored run, for use when the target file is missing. It is enough to
  * judge the stored history again, but it cannot run. The workload must be a built-in one.
  */
-export function targetOfStoredRun({ name, workload, settings, env, file }: StoredTarget): Target {
+export function targetOfStoredRun({ name, workload, settings, env, file, faultsVersion }: StoredTarget): Target {
   const refuse = (): never => {
     throw new Error(`target ${name} cannot run, because its target file was not loaded`);
   };
@@ -35,7 +37,8 @@ export function targetOfStoredRun({ name, workload, settings, env, file }: Store
     name,
     file,
     summary: 'a user-defined target',
-    kind: env === 'sim' ? 'program' : 'service',
+    kind: env === 'sim' && faultsVersion === undefined ? 'program' : 'service',
+    ...(env === 'sim' && faultsVersion !== undefined && { isNodeService: true }),
     workloads: [workload],
     nemeses: {},
     minimumNodes: 1,

@@ -71,6 +71,11 @@ test.each([
   expect((await replay({ ...stored, faultsVersion: 2 })).valid).toBe(true);
 });
 
+test('a run with a shape for services can be judged without its target file', () => {
+  const stored = { ...OLD_PLAN, inProgram: true, nemesis: 'disk:reorder', faultsVersion: 2 };
+  expect(planIn(stored, 'plan.json')).toMatchObject({ nemesis: 'disk:reorder', faultsVersion: 2 });
+});
+
 test('a plan with faults of a later release is refused', () => {
   expect(() => planIn({ ...OLD_PLAN, faultsVersion: 3 }, 'plan.json', target)).toThrow(/^plan.json: faultsVersion/);
 });
