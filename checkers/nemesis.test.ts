@@ -22,7 +22,11 @@ test('adds up the effects of each nemesis', async () => {
 });
 
 test('a nemesis without any effect makes the run unknown', async () => {
-  const history = historyFrom([...fault('partition', 0), ...fault('pause', 2)]);
+  const history = historyFrom([
+    ...fault('partition', 0),
+    ...fault('pause', 2),
+    [2, 'nemesis', 'info', 'heal-partition', { nemesis: 'partition', bites: 0 }],
+  ]);
   expect(await nemesisBites(plan).check(history, signal)).toMatchObject({
     valid: 'unknown',
     because: 'These nemeses had no effect: partition (1 faults, 0 messages dropped).',

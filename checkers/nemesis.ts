@@ -21,9 +21,9 @@ export function nemesisBites(plan: readonly NemesisPromise[]): Checker {
     summary: 'Every nemesis of the plan had an effect on the cluster.',
     async check(history) {
       const counts = new Map(plan.map(({ name }) => [name, { faults: 0, bites: 0 }]));
-      for (const { nemesis, bites } of bitesOf(history)) {
+      for (const { nemesis, begins, bites } of bitesOf(history)) {
         const count = counts.get(nemesis) ?? { faults: 0, bites: 0 };
-        counts.set(nemesis, { faults: count.faults + 1, bites: count.bites + bites });
+        counts.set(nemesis, { faults: count.faults + Number(begins), bites: count.bites + bites });
       }
       const evidence = { nemeses: Object.fromEntries(counts) };
       const [missed, ...others] = new Set(missesOf(history));
@@ -47,6 +47,8 @@ export function nemesisBites(plan: readonly NemesisPromise[]): Checker {
  */
 interface Bite {
   readonly nemesis: string;
+  /** False if the fault changes, ends or is healed. */
+  readonly begins: boolean;
   readonly bites: number;
   /** More counts, by their unit: `{ 'nodes removed': 1 }`. */
   readonly effects: { readonly [unit: string]: number };
@@ -60,7 +62,8 @@ export function bitesOf<V extends Vocabulary>(history: readonly Op<V>[]): Bite[]
     const effects = Object.entries(value.effects ?? {}).filter((entry): entry is [string, number] => {
       return typeof entry[1] === 'number';
     });
-    return [{ nemesis: value.nemesis, bites: value.bites, effects: Object.fromEntries(effects) }];
+    const begins = !/^(?:change|stop|heal)-/.test(op.f);
+    return [{ nemesis: value.nemesis, begins, bites: value.bites, effects: Object.fromEntries(effects) }];
   });
 }
 

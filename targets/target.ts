@@ -20,6 +20,8 @@ export interface NodeStatus {
   readonly primary: boolean;
   /** The term, epoch or ballot number, if the protocol has one. */
   readonly term?: number;
+  /** The version of the server, for the summary of runs in containers and on existing clusters. */
+  readonly version?: string;
   /** The members of the cluster as this node knows them, if they can change. */
   readonly members?: readonly NodeId[];
   readonly detail?: { readonly [name: string]: Json | undefined };

@@ -66,6 +66,8 @@ export interface DeployRequest {
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */
   readonly onServer?: ((name: string, version: string) => void) | undefined;
+  /** Receives the status of a running node, at least whenever it has changed. */
+  readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** Receives the situations that nodes and clients report. Only the simulation reports them. */
   readonly reached?: ((situation: string) => void) | undefined;
   /** Stops the run in the code of a node. Only the simulation does so. */
@@ -201,6 +203,13 @@ export interface ClusterReport {
    * unknown.
    */
   readonly undecided?: readonly string[];
+  /**
+   * What the run could not test, each as a short clause without a full stop, such as `clock faults do not reach timers
+   * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
+   */
+  readonly notReached?: readonly string[];
+  /** Why a cluster that did not recover may be correct all the same, in sentences. */
+  readonly recoveryDoubts?: readonly string[];
   /** Verdicts on what the nodes logged, by the names of their checkers. */
   readonly logs?: { readonly [checker: string]: Verdict };
 }

@@ -70,6 +70,13 @@ describe('a run', () => {
       { liveness: { valid: false } },
     ],
     [
+      'no progress after clock faults that did not reach everything',
+      [...GOOD.slice(0, -2), [0, 'info', 'read', { key: 1 }], over],
+      { recoveryDoubts: ['Warning: the clocks.'] },
+      false,
+      { liveness: { valid: false, because: expect.stringMatching(/did not recover.*\. Warning: the clocks\.$/) } },
+    ],
+    [
       'no recovery phase',
       GOOD.filter(([process]) => process !== 'nemesis'),
       {},

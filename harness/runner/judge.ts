@@ -22,7 +22,7 @@ import type { Test } from '../test.ts';
 import { zoneOf, zonesOf } from '../zones.ts';
 import { contactOf, homeOf } from './contacts.ts';
 import { judgeLimits } from './limits.ts';
-import type { NemesisCounts, OpCounts } from './result.ts';
+import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
 
 export interface JudgedRun {
@@ -55,7 +55,7 @@ export async function judgeRun(
   const ops = Object.fromEntries(countsToJudge(history));
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
-    ...verdicts,
+    ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
     ...(report === undefined || plan.limits === undefined
       ? {}
       : {
@@ -74,6 +74,12 @@ export async function judgeRun(
     nemesis: Object.fromEntries(nemeses.map(({ name, bites }) => [name, nemesisCounts(history, name, bites)])),
     operations: history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length,
   };
+}
+
+function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []): Verdicts {
+  const { liveness: recovery } = verdicts;
+  if (recovery?.valid !== false) return verdicts;
+  return { ...verdicts, liveness: { ...recovery, because: [recovery.because, ...doubts].join(' ') } };
 }
 
 function levelOf({ plan, target }: Test): { readonly level?: LevelName } {

@@ -5,11 +5,11 @@
  */
 import { eventOf } from '../../checkers/exceptions.ts';
 import { unreadKeys } from '../../checkers/liveness.ts';
-import { recoveryOver } from '../../checkers/nemesis.ts';
+import { nemesisValue, recoveryOver } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Faults } from '../../nemesis/faults.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { type ClientError, isService } from '../../targets/target.ts';
+import { type ClientError, isService, type NodeStatus } from '../../targets/target.ts';
 import { stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
@@ -31,6 +31,7 @@ import { Failover } from './failover.ts';
 import { refuseImpossible } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { FailFast } from './judge.ts';
+import { LeaderChanges } from './leader-changes.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import { NodeLogs } from './node-logs.ts';
 import { nodeAccess, openClient, programOrigin } from './open-client.ts';
@@ -53,6 +54,7 @@ interface RunParts {
   readonly faults: Partial<Faults>;
   readonly script: Script | undefined;
   readonly coverage: Coverage;
+  readonly leaders: LeaderChanges;
   readonly logs: NodeLogs;
 }
 
@@ -69,6 +71,7 @@ export class LiveRun {
   /** Set if the run follows a reproduction. Otherwise generators and nemeses draw operations and faults. */
   readonly #script: Script | undefined;
   readonly #coverage: Coverage;
+  readonly #leaders: LeaderChanges;
   readonly #logs: NodeLogs;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
@@ -90,8 +93,13 @@ export class LiveRun {
     const nameOf = messageNameOf(program);
     const script = plan.reproduction && new Script(plan.reproduction, { nameOf, nemeses: nemesesOf(target) });
     const coverage = new Coverage();
+    const leaders = new LeaderChanges();
     const reached = (situation: string) => coverage.reached(situation);
     const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
+    const onStatus = (node: NodeId, status: NodeStatus): void => {
+      leaders.see(node, status);
+      if (status.version) writer.addReportedVersion(target.name, String(status.version));
+    };
     const deployment = environment.deploy({
       program,
       origin: programOrigin(target, { bug, settings, ...(zones && { zones }) }),
@@ -110,6 +118,8 @@ export class LiveRun {
         writer.log(node, line);
         logs.read(node, line);
       },
+      // Searches do not show the count, and the simulation would ask for the status after each event.
+      onStatus: options.isTrial ? undefined : onStatus,
       observer: options.observer ?? writer.createObserver(nameOf),
       breakpoint: options.breakpoint,
       onThreadReuse: options.onThreadReuse,
@@ -122,7 +132,7 @@ export class LiveRun {
       const faults = supportedFaults(cluster, test);
       await delayZones(cluster, plan);
       writer.clusterStarted();
-      return new LiveRun(test, options, writer, { cluster, faults, script, coverage, logs });
+      return new LiveRun(test, options, writer, { cluster, faults, script, coverage, leaders, logs });
     } catch (error) {
       await cluster?.stop();
       logs.discard();
@@ -134,7 +144,7 @@ export class LiveRun {
     test: Test,
     options: RunOptions,
     writer: RunWriter,
-    { cluster, faults, script, coverage, logs }: RunParts,
+    { cluster, faults, script, coverage, leaders, logs }: RunParts,
   ) {
     const { plan, target } = test;
     this.#test = test;
@@ -143,6 +153,7 @@ export class LiveRun {
     this.#cluster = cluster;
     this.#script = script;
     this.#coverage = coverage;
+    this.#leaders = leaders;
     this.#logs = logs;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
@@ -153,6 +164,7 @@ export class LiveRun {
     const sink = (op: Op): void => {
       writer.append(op);
       coverage.record(op);
+      if (op.process === 'nemesis' && nemesisValue(op)?.decision !== undefined) leaders.startCounting();
       recovery.record(op);
       this.#readBack?.record(op);
     };
@@ -195,6 +207,10 @@ export class LiveRun {
 
   get coverage() {
     return { situations: this.#coverage.situations(), faults: this.#coverage.faults };
+  }
+
+  get leaderChanges() {
+    return this.#leaders.count;
   }
 
   get mismatches() {

@@ -81,6 +81,13 @@ export class RunWriter {
     this.#tryTo(() => this.#directory?.writeJson('plan.json', this.#plan as unknown as Json));
   }
 
+  /** Stores a version that a node has reported, unless it is known. After an upgrade the name has several. */
+  addReportedVersion(name: string, version: string): void {
+    const servers = this.madeWith?.servers ?? {};
+    if (Object.values(servers).some((known) => known.split(' and ').includes(version))) return;
+    this.addServer(name, Object.hasOwn(servers, name) ? `${servers[name]} and ${version}` : version);
+  }
+
   /** The folder for log files that the nodes write themselves. */
   get logFolder(): string | undefined {
     return this.#directory && join(this.#directory.path, 'nodes');

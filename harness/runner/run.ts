@@ -60,7 +60,11 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
   const writer = RunWriter.create(plan, options.store, warn, versions);
   try {
-    const { history, report, elapsedMs, mismatches, coverage, steps } = await recordRun(test, options, writer);
+    const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps } = await recordRun(
+      test,
+      options,
+      writer,
+    );
     options.onHistory?.(history);
     // An interrupted run is judged too, so the judge gets a signal that is never aborted.
     const judged = await judgeRun(test, history, report, new AbortController().signal, options.judging);
@@ -73,7 +77,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       checkers: judged.checkers,
       ops: judged.ops,
       nemesis: judged.nemesis,
-      tested: testedBy(test, history, judged.checkers, {}),
+      tested: testedBy(test, history, judged.checkers, { ...report, leaderChanges }),
       counts: report.counts,
       ...coverage,
       operations: judged.operations,
@@ -109,8 +113,8 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   });
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage } = run;
-  return { history, report, elapsedMs, mismatches, coverage, steps: steps.finished };
+  const { history, elapsedMs, mismatches, coverage, leaderChanges } = run;
+  return { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps: steps.finished };
 }
 
 /**

@@ -3,12 +3,15 @@ import { expect, test } from 'vitest';
 import { historyFrom } from '../../checkers/operations.case.ts';
 import { openRun } from '../../histories/store.ts';
 import type { Json } from '../core/json.ts';
+import { harnessVersions } from '../core/versions.ts';
 import { reportedTested } from '../report/html/tested.ts';
 import { canvas } from '../report/report.support.ts';
 import { summary } from '../report/summary.ts';
 import { testedRows } from '../report/tested.ts';
 import { resolve } from '../test.ts';
+import { LeaderChanges } from './leader-changes.ts';
 import { runTest } from './run.ts';
+import { RunWriter } from './run-writer.ts';
 import { planWith, withStore } from './runner.support.ts';
 import { addTested, testedBy } from './tested.ts';
 
@@ -111,7 +114,13 @@ test('a run that was mostly an outage has a warning, and figures that agree with
       .filter(({ type, time }) => type === 'ok' && time <= startNs + 12e9)
       .map(({ time }) => time);
     const ends = [...successes, startNs + 12e9];
-    const outages = ends.map((time, i) => (time - (ends[i - 1] ?? startNs)) / 1e6).filter((ms) => ms > 1_000);
+    /** An outage begins when a client waits: at a success if another operation is open, or else at the next request. */
+    const askedAt = (time: number): number => {
+      const before = ofClients.filter((op) => op.time <= time);
+      const isOpen = 2 * before.filter(({ type }) => type === 'invoke').length > before.length;
+      return isOpen ? time : (ofClients[before.length]?.time ?? time);
+    };
+    const outages = ends.map((time, i) => (time - askedAt(ends[i - 1] ?? startNs)) / 1e6).filter((ms) => ms > 1_000);
     const outageMs = outages.reduce((sum, ms) => sum + ms, 0);
     expect(result).toMatchObject({ valid: true, tested: { warning: 'mostly-outage' } });
     expect(result.tested?.served).toMatchObject({ outages: outages.length, outageMs: expect.closeTo(outageMs, 2) });
@@ -121,6 +130,44 @@ test('a run that was mostly an outage has a warning, and figures that agree with
       tested: result.tested && testedRows(result.tested),
       warning: expect.stringMatching(warning),
     });
+  }));
+
+test('leader changes are those of the stored states, also in a run that is not stored', () =>
+  withStore(async (store) => {
+    const plan = planWith({ nodes: 3, nemesis: 'kill:primaries', timeLimitSeconds: 8, rate: 20 });
+    const result = await runTest(plan, { store });
+    const leaders = (openRun(result.run ?? '').states() ?? []).filter(({ primary }) => primary).map(({ node }) => node);
+    const changes = leaders.filter((node, i) => i > 0 && node !== leaders[i - 1]).length;
+    expect(changes).toBeGreaterThan(1);
+    expect(result.tested?.leaderChanges).toBe(changes);
+    expect((await runTest(plan, { store: null })).tested).toEqual(result.tested);
+  }));
+
+test.each([
+  ['independent servers that restart', 'n1:1 n2:1 | n1:1 n2:1', 0],
+  ['a former leader that resumes', 'n1:1 n2:- | n2:2 n1:1 n2:2 n1:-', 1],
+  ['a leader that is elected again', 'n1:1 n2:- | n1:- n1:2', 0],
+  ['a leader that was not seen to step down', 'n1:1 n2:- | n2:2 n1:3', 2],
+  ['elections before the first fault', 'n1:1 n2:- n2:2 |', 0],
+  ['no leader', 'n1:- | n2:-', undefined],
+])('leader changes of %s', (_name, statuses, expected) => {
+  const leaders = new LeaderChanges();
+  for (const [node = '', term] of statuses.split(' ').map((text) => text.split(':'))) {
+    if (node === '|') leaders.startCounting();
+    else leaders.see(node, { role: 'any', primary: term !== '-', term: Number(term) || 0 });
+  }
+  expect(leaders.count).toBe(expected);
+});
+
+test('the versions that nodes report are stored once, and shown in the report', () =>
+  withStore(async (store) => {
+    const writer = RunWriter.create(planWith(), store, () => undefined, harnessVersions());
+    writer.addServer('postgres', '15.18');
+    for (const version of ['15.18', '16.1', '17.2', '16.1']) writer.addReportedVersion('db', version);
+    writer.close();
+    expect(reportedTested(openRun(writer.path ?? '')).tested).toEqual([
+      ['Servers', 'postgres 15.18, db 16.1 and 17.2'],
+    ]);
   }));
 
 test.each<Json>([{}, { tested: null }, { tested: { faults: { kill: 1 }, notTried: [], notReached: [] } }])(

@@ -51,11 +51,11 @@ export const etcdDeployment: Deployment = {
   async status(cluster) {
     const member = await memberOf(cluster, cluster.node);
     if (member === undefined) return undefined;
-    const { id, leader, term } = member;
-    if (leader !== id) return { role: member.isLearner ? 'learner' : 'follower', primary: false, term };
+    const { id, leader, term, version } = member;
+    if (leader !== id) return { role: member.isLearner ? 'learner' : 'follower', primary: false, term, version };
     const members = await membersAt(gatewayOf(cluster, cluster.node), cluster).catch(() => undefined);
     const voters = members?.filter(({ isLearner }) => !isLearner).map(({ node }) => node);
-    return { role: 'leader', primary: true, term, ...(voters && { members: voters }) };
+    return { role: 'leader', primary: true, term, version, ...(voters && { members: voters }) };
   },
 };
 
@@ -75,6 +75,7 @@ interface MemberStatus {
   readonly leader: string;
   readonly term: number;
   readonly isLearner: boolean;
+  readonly version: string;
 }
 
 /** Asks a node for its own view of the cluster. Returns undefined if it does not answer. */
@@ -88,6 +89,7 @@ export async function memberOf(inquiry: Inquiry, node: NodeId): Promise<MemberSt
       leader: String(at(answer, 'leader') ?? NO_LEADER),
       term: Number(at(answer, 'raftTerm') ?? 0),
       isLearner: at(answer, 'isLearner') === true,
+      version: String(at(answer, 'version') ?? ''),
     };
   } catch {
     return undefined;

@@ -59,6 +59,9 @@ async function isReady({ nodes, addressOf, timeoutMs }: ClusterContext): Promise
 }
 
 async function statusOf({ address, timeoutMs }: NodeContext): Promise<NodeStatus> {
-  const primary = await withConnection(address, timeoutMs, isPrimary);
-  return { role: primary ? 'primary' : 'replica', primary };
+  return withConnection(address, timeoutMs, async (db) => {
+    const primary = await isPrimary(db);
+    const { rows } = await db.query("select split_part(current_setting('server_version'), ' ', 1) as version");
+    return { role: primary ? 'primary' : 'replica', primary, version: String(rows[0]?.version ?? '') };
+  });
 }

@@ -8,6 +8,7 @@ import type { NodeId } from '../runtime.ts';
 import type { Binary, Inquiry, ServiceContext } from '../target.ts';
 import { withConnection } from './connection.ts';
 import {
+  infoFields,
   MASTER_NAME,
   replicaFlags,
   replicationFields,
@@ -43,9 +44,18 @@ export const redisDeployment: Deployment = {
   files: { 'redis.conf': serverConfig, 'sentinel.conf': sentinelConfig },
   ready: async (cluster) => (await Promise.all(cluster.nodes.map((node) => isReady(cluster, node)))).every(Boolean),
   async status(cluster) {
-    const role = (await replicationOf(cluster, cluster.node)).get('role');
+    const fields = await withConnection(
+      cluster.route('client', cluster.node, SERVER_PORT),
+      cluster.timeoutMs,
+      (server) => infoFields(server, 'default'),
+    );
+    const role = fields.get('role');
     if (role === undefined) return undefined;
-    return { role: role === 'master' ? 'primary' : 'replica', primary: role === 'master' };
+    return {
+      role: role === 'master' ? 'primary' : 'replica',
+      primary: role === 'master',
+      version: fields.get('redis_version') ?? '',
+    };
   },
 };
 

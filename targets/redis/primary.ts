@@ -139,8 +139,10 @@ export async function usableSentinels(sentinel: Redis): Promise<number> {
 }
 
 /** Returns the replication fields of a server, such as `role` and `master_link_status`. */
-export async function replicationFields(server: Redis): Promise<ReadonlyMap<string, string>> {
-  const lines = (await server.info('replication')).split('\r\n');
+export const replicationFields = (server: Redis) => infoFields(server, 'replication');
+
+export async function infoFields(server: Redis, section: string): Promise<ReadonlyMap<string, string>> {
+  const lines = (await server.info(section)).split('\r\n');
   return new Map(lines.filter((line) => line.includes(':')).map((line) => pairOf(line)));
 }
 

@@ -18,7 +18,7 @@ const START_TIMEOUT_S = 30;
 const POLL_MS = 100;
 const INQUIRY_TIMEOUT_MS = 1_000;
 
-export async function connect({ program, nodes, addresses = [], random }: DeployRequest): Promise<Cluster> {
+export async function connect({ program, nodes, addresses = [], random, onStatus }: DeployRequest): Promise<Cluster> {
   if (program.kind !== 'service')
     throw new Error('the environment existing supports only services; the plan should have refused this target');
   const at = new Map(nodes.map((node, i) => [node, parseAddress(addresses[i] ?? '')]));
@@ -32,7 +32,7 @@ export async function connect({ program, nodes, addresses = [], random }: Deploy
   const inquiry: Inquiry = { nodes, listen: find, route, timeoutMs: INQUIRY_TIMEOUT_MS };
   await waitUntilReady(program, inquiry);
   await program.setup?.(inquiry);
-  return new ExistingCluster(program, inquiry, random);
+  return new ExistingCluster(program, inquiry, { random, onStatus });
 }
 
 async function waitUntilReady(service: Service, inquiry: Inquiry): Promise<void> {
@@ -57,12 +57,12 @@ class ExistingCluster implements Cluster {
   readonly #statuses = new Map<NodeId, NodeStatus | undefined>();
   #isStopped = false;
 
-  constructor(service: Service, inquiry: Inquiry, random: Random) {
+  constructor(service: Service, inquiry: Inquiry, { random, onStatus }: Pick<DeployRequest, 'random' | 'onStatus'>) {
     this.nodes = inquiry.nodes;
     this.isolation = { keyPrefix: `${Date.now().toString(36)}-`, hasSetup: service.setup !== undefined };
     this.#inquiry = inquiry;
     this.#random = random;
-    if (service.status !== undefined) for (const node of this.nodes) void this.#watch(service, node);
+    if (service.status !== undefined) for (const node of this.nodes) void this.#watch(service, node, onStatus);
   }
 
   client(name: NodeId): Runtime {
@@ -111,9 +111,11 @@ class ExistingCluster implements Cluster {
     this.#isStopped = true;
   }
 
-  async #watch(service: Service, node: NodeId): Promise<void> {
+  async #watch(service: Service, node: NodeId, onStatus: DeployRequest['onStatus']): Promise<void> {
     while (!this.#isStopped) {
-      this.#statuses.set(node, await service.status?.(this.#inquiry, node));
+      const status = await service.status?.(this.#inquiry, node);
+      this.#statuses.set(node, status);
+      if (status !== undefined) onStatus?.(node, status);
       await sleep(POLL_MS, undefined, { ref: false });
     }
   }

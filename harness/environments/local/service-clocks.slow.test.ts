@@ -33,6 +33,7 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
       const [clock, processes] = [faultsOf(cluster, 'clock'), faultsOf(cluster, 'process')];
       await until((all) => all.length > 5);
       const trueMs = Math.max(...readings());
+      expect(cluster.report().notReached).toBeUndefined();
       await clock.drift('n1', 500_000);
       await until((all) => all.some((ms) => ms > trueMs + 200));
       await processes.kill('n1');
@@ -40,6 +41,10 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
       await until((all) => all.some((ms) => ms > trueMs + 200));
       await clock.reset('n1');
       await until((all) => all.length > 20 && all.slice(-20).every((ms) => ms < trueMs + 30));
+      expect(cluster.report()).toMatchObject({
+        notReached: [expect.stringContaining('the kernel'), expect.stringContaining('CLOCK_BOOTTIME')],
+        recoveryDoubts: [expect.stringContaining('pthread_cond_timedwait')],
+      });
     } finally {
       await cluster.stop();
     }

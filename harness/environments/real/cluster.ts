@@ -9,7 +9,7 @@ import type { Faults, LinkEffect, Membership } from '../../../nemesis/faults.ts'
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
-import type { ClientHostParts, Cluster, ClusterObserver, ClusterReport, RunClock } from '../environment.ts';
+import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
 import { RUNNER } from './fabric.ts';
 import { type BypassWatch, membershipOf, realFaults } from './faults.ts';
@@ -48,7 +48,7 @@ export class RealCluster implements Cluster {
   readonly unavailableFaults: Cluster['unavailableFaults'];
   readonly #parts: ClusterParts;
   readonly #clients = new Map<NodeId, ClientEndpoint>();
-  readonly #unwatch: (() => void) | undefined;
+  readonly #unwatch: () => void;
   #stopped: Promise<void> | undefined;
   /** The members that the last leader reported. Missing until there was one that reports them. */
   #members: Pick<ClusterView, 'members'>;
@@ -69,7 +69,7 @@ export class RealCluster implements Cluster {
     const { program } = request;
     this.membership = program.kind === 'service' ? membershipOf(machines) : undefined;
     this.#members = program.kind === 'service' && program.founders ? { members: program.founders(request.nodes) } : {};
-    this.#unwatch = request.observer && watchStates(machines, clock, request.observer);
+    this.#unwatch = watchStates(machines, clock, request);
   }
 
   client(name: NodeId): Runtime {
@@ -161,8 +161,11 @@ export class RealCluster implements Cluster {
     const counts = new NodeCounters();
     for (const machine of programs) addCounts(counts, machine.counts);
     for (const { counters } of this.#clients.values()) addCounts(counts, counters);
+    const found = { violations: [], crashes: [...deployment.crashes] };
     // The messages of a service cannot be counted.
-    return { counts: programs.length === 0 ? {} : { ...counts }, violations: [], crashes: [...deployment.crashes] };
+    return programs.length === 0
+      ? { counts: {}, ...found, ...clockLimits([...machines.values()]) }
+      : { counts: { ...counts }, ...found };
   }
 
   stop(): Promise<void> {
@@ -175,26 +178,48 @@ export class RealCluster implements Cluster {
     for (const client of this.#clients.values()) client.release();
     await Promise.all([...machines.values()].map((machine) => machine.shutDown()));
     await keepLogs();
-    this.#unwatch?.();
+    this.#unwatch();
     await close();
   }
+}
+
+/** What the clock faults of a service did not reach. The timers of a program follow its clock, so it has no such limits. */
+function clockLimits(machines: readonly Machine[]): Pick<ClusterReport, 'notReached' | 'recoveryDoubts'> {
+  if (!machines.some(({ clock }) => clock?.disturbed.wall)) return {};
+  const hasDrifted = machines.some(({ clock }) => clock?.disturbed.monotonic);
+  return {
+    notReached: [
+      'clock faults do not reach the kernel, which ends waits and timers by the true clock',
+      ...(hasDrifted ? ['CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW do not drift'] : []),
+    ],
+    recoveryDoubts: [
+      'Warning: the clock faults may be to blame and not the system. The kernel keeps the true time, so a wait until a ' +
+        'deadline (pthread_cond_timedwait) lasts longer by as much as the clock was ahead, also after the fault. Run it ' +
+        'again without the nemesis clock.',
+    ],
+  };
 }
 
 const STATE_POLL_MS = 20;
 
 /**
- * Reports state changes of the machines to the observer. It polls, so it misses a state that lasts less than the
+ * Reports state changes of the machines, and their statuses. It polls, so it misses a state that lasts less than the
  * interval. Returns a function that ends it.
  */
-function watchStates(machines: ReadonlyMap<NodeId, Machine>, clock: RunClock, observer: ClusterObserver): () => void {
+function watchStates(
+  machines: ReadonlyMap<NodeId, Machine>,
+  clock: RunClock,
+  { observer, onStatus }: DeployRequest,
+): () => void {
   const reported = new Map<NodeId, NodeState>();
   const look = (): void => {
     for (const [id, machine] of machines) {
+      if (machine.status !== undefined) onStatus?.(id, machine.status);
       const state = stateOf(machine);
       const before = reported.get(id);
       if (before !== undefined && sameState(before, state)) continue;
       reported.set(id, state);
-      observer.state(clock.now(), id, state);
+      observer?.state(clock.now(), id, state);
     }
   };
   look();

@@ -34,7 +34,7 @@ export class SimCluster implements Cluster {
     const { program, random } = request;
     const scheduler = new Scheduler();
     const counts = new Counts();
-    const { observer, overrides = request.direction } = request;
+    const { observer, onStatus, overrides = request.direction } = request;
     const attemptOf = program.kind === 'program' ? program.attemptOf : undefined;
     const network = new SimNetwork(scheduler, counts, random, { attemptOf, observer, overrides });
     const monitor = program.kind === 'program' ? program.monitor?.() : undefined;
@@ -55,7 +55,7 @@ export class SimCluster implements Cluster {
     for (const id of this.nodes) {
       if (this.#hosts.has(id)) throw new Error(`duplicate node name: ${id}`);
       const peers = this.nodes.filter((other) => other !== id);
-      const options = { start, peers, invariants: this.#invariants, states, crashes: this.#crashes };
+      const options = { start, peers, invariants: this.#invariants, states, onStatus, crashes: this.#crashes };
       const host = new NodeHost(this.#context, id, this.#hosts.size, options);
       this.#hosts.set(id, host);
       network.attach(host);

@@ -9,7 +9,7 @@ import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Monitor, RunningNode } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
-import type { ClusterObserver, ClusterReport } from '../environment.ts';
+import type { ClusterObserver, ClusterReport, DeployRequest } from '../environment.ts';
 import { stackOf } from '../stack.ts';
 import type { CrashKind, CrashLoss } from './disk.ts';
 import { Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
@@ -25,6 +25,7 @@ interface NodeHostOptions {
   start(incarnation: Incarnation): HostedNode;
   readonly peers: readonly NodeId[];
   readonly invariants: Invariants | undefined;
+  readonly onStatus: DeployRequest['onStatus'];
   readonly states: StateReporter | undefined;
   readonly crashes: Crash[];
 }
@@ -126,7 +127,10 @@ export class NodeHost extends Host {
 
   /** Must be called after every change that the observer may report. */
   reportState(): void {
-    this.#options.states?.update(this);
+    const { states, onStatus } = this.#options;
+    states?.update(this);
+    const status = onStatus && this.incarnation?.node?.status();
+    if (status !== undefined) onStatus?.(this.id, status);
   }
 
   protected override unpause(): void {
