@@ -29,7 +29,7 @@ describe('examples in TypeScript', () => {
  */
 const withGeneratedParts: readonly (readonly [name: string, parts: readonly string[]])[] = [
   ['README.md', ['INVALID', 'Lost update']],
-  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'open: (', 'do not run Node.js programs']],
+  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'open: (', 'Node.js program']],
   ['docs/test-a-database.md', ['read committed']],
   ['docs/node-services.md', ['contacts: [n2, n3]']],
   ['docs/leader-election.md', ['Two leaders at the same time', 'longestOutageMs', 'VALID']],

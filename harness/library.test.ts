@@ -130,5 +130,5 @@ test('finds a built-in target and a target file by their names', async () => {
     file,
     'name: mine\nports: 80\nlocal: { command: node }\noperations:\n  read: { request: GET / }\n  write: { request: PUT / }\n',
   );
-  await expect(run(file, { env: 'sim', store })).rejects.toThrow(/^the nodes of mine do not run Node.js programs/);
+  await expect(run(file, { env: 'sim', store })).rejects.toThrow(/^environment sim cannot run mine, because each node/);
 });

@@ -368,7 +368,9 @@ function refuseServiceInSimulation(target: Target, { name, runsServices = false 
   if (!isService(target) || runsServices || target.isNodeService) return;
   const suitable = Object.values<Environment>(environments).filter((other) => other.runsServices === true);
   throw new UserError(
-    `the nodes of ${target.name} do not run Node.js programs, so environment ${name} cannot run them: ` +
+    (target.simulationObstacle === undefined
+      ? `the nodes of ${target.name} do not run Node.js programs, so environment ${name} cannot run them: `
+      : `environment ${name} cannot run ${target.name}, because ${target.simulationObstacle}: `) +
       `choose ${suitable.map((other) => `--env ${other.name}`).join(' or ')}`,
   );
 }

@@ -334,6 +334,11 @@ export interface LocalStart {
   readonly nodes?: { readonly [node: string]: Commands } | undefined;
   /** Runs once in the directory of each node, before its first start. It must exit with code 0. */
   readonly prepare?: CommandLine | undefined;
+  /**
+   * Where the commands run, from the folder of the target file. The default is the directory of the node, and for npm,
+   * pnpm and Yarn that folder itself. All nodes share it, so their data belongs into `{{directory}}`.
+   */
+  readonly workingDirectory?: string | undefined;
   /** For systems that refuse to run as root: the user that they see. It has no effect if you are not root. */
   readonly user?: string | undefined;
   /** Programs that must be installed, with their minimum versions. The harness checks them before it starts a node. */

@@ -264,6 +264,10 @@ export interface Target {
   readonly data?: object | undefined;
   /** Whether the nodes run Node.js programs, so that the service can also run in the simulation. */
   readonly isNodeService?: boolean;
+  /** If they do not: a clause that names a node and its command, such as `n1 runs postgres, which is no Node.js program`. */
+  readonly simulationObstacle?: string | undefined;
+  /** Only for targets of users: what no run of their local commands can try, in short clauses. */
+  blindSpots?(settings: Settings): readonly string[];
   /** Only for targets of users: hashes of the files that the local commands name. */
   commandHashes?(settings: Settings): { readonly [file: string]: string };
 }
@@ -424,6 +428,8 @@ export interface ServiceProcess {
   /** Unique on its node. The log file has the same name. */
   readonly name: string;
   readonly command: readonly [binary: string, ...parameters: string[]];
+  /** Outside of containers: an absolute path. The default is the directory of the node. */
+  readonly workingDirectory?: string | undefined;
   /** In containers: the image, if it differs from that of the service. */
   readonly image?: string;
   /**

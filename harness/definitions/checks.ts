@@ -15,6 +15,7 @@ import { NEEDED_OPERATIONS } from './http-client.ts';
 import {
   FOLDER,
   hasInvalidPlaceholder,
+  hasOpenQuote,
   NodePlaceholders,
   OPERATION_NAMES,
   placeholdersIn,
@@ -140,7 +141,8 @@ function* nodeProblems(definition: AnyDefinition): Generator<Problem> {
     ),
     ...commandTexts(['local', 'prepare'], local?.prepare),
   ];
-  for (const [path, text] of [...sharedTexts, ...localTexts]) {
+  const directoryTexts: readonly Text[] = [[['local', 'workingDirectory'], local?.workingDirectory ?? '']];
+  for (const [path, text] of [...sharedTexts, ...localTexts, ...directoryTexts]) {
     yield* unknownPlaceholders(path, text, placeholders.names);
   }
   const dockerTexts = [
@@ -153,6 +155,11 @@ function* nodeProblems(definition: AnyDefinition): Generator<Problem> {
       yield { path, text: `containers cannot read {{${FOLDER}}}, which is on this machine: use a path in the image` };
     }
     yield* unknownPlaceholders(path, text, placeholders.names);
+  }
+  for (const [path, text] of [...localTexts, ...dockerTexts.filter(([[field]]) => field === 'docker')]) {
+    // The words of a list are not split.
+    if (typeof path.at(-1) === 'number' || !hasOpenQuote(text)) continue;
+    yield { path, text: 'a quote is not closed: close it, or write the command as a list of words' };
   }
   for (const file of Object.keys(files)) {
     if (!/^(?!\/)(?!.*(?:^|\/)\.\.(?:\/|$))/.test(file)) {

@@ -4,20 +4,29 @@
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { dirname, extname, isAbsolute, join, relative } from 'node:path';
+import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path';
 import { codeOf } from '../../histories/runs/json-file.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Versions } from '../core/versions.ts';
 import { candidatePaths, isExecutable } from '../environments/executables.ts';
 import { ANY_IMPORT, findPackage, importedBy, sourceOf } from './imports.ts';
-import { nodeCommandOf } from './node-command.ts';
+import { nodeStepsOf } from './node-steps.ts';
 import { FOLDER, fill, wordsOf } from './placeholders.ts';
-import { localCommands, programOf } from './service.ts';
+import { localCommands, programOf, writtenLaunch } from './service.ts';
 import { TARGET_FILES } from './target-files.ts';
 
 /** The hashes of the programs and other files that the local commands name, by their paths from the target file. */
 export function commandHashes(definition: AnyDefinition, folder: string, settings: Settings): Versions {
+  return Object.fromEntries(commandFiles(definition, folder, settings).map(([name, file]) => [name, codeHash(file)]));
+}
+
+/** The files that the local commands name: their paths from the target file, and their absolute paths. */
+export function commandFiles(
+  definition: AnyDefinition,
+  folder: string,
+  settings: Settings,
+): readonly (readonly [name: string, file: string])[] {
   const withValues = (word: string): string =>
     fill(word, (name) => (name === FOLDER ? folder : String(settings[name.replace('settings.', '')])));
   const files = new Map<string, string | undefined>();
@@ -28,11 +37,17 @@ export function commandHashes(definition: AnyDefinition, folder: string, setting
     for (const path of [program, ...words.map((word) => word.replace(/^-[\w-]+=/, ''))].filter(isAbsolute)) {
       files.set(relative(folder, path) || '.', sourceOf(path));
     }
-    if (!isAbsolute(program) && nodeCommandOf([program, ...words]) === undefined) {
+    const found = nodeStepsOf(writtenLaunch(definition, [first, ...words], folder));
+    for (const step of 'steps' in found ? found.steps : []) {
+      if (step.workingDirectory === undefined) continue;
+      const path = resolve(step.workingDirectory, step.program);
+      files.set(relative(folder, path) || '.', sourceOf(path));
+    }
+    if (!isAbsolute(program) && !('steps' in found)) {
       files.set(program, candidatePaths(program, process.env.PATH ?? '').find(isExecutable));
     }
   }
-  return Object.fromEntries([...files].flatMap(([name, file]) => (file === undefined ? [] : [[name, codeHash(file)]])));
+  return [...files].flatMap(([name, file]) => (file === undefined ? [] : [[name, file] as const]));
 }
 
 export function codeHash(file: string): string {

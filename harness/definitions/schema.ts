@@ -181,6 +181,7 @@ const local = strictFields({
   command: commands,
   nodes: byName(commands, 'expected commands by node, such as { n1: node database.js }').optional(),
   prepare: words.optional(),
+  workingDirectory: nonEmptyText.optional(),
   user: nonEmptyText.optional(),
   requires: z.custom<readonly Binary[]>(Array.isArray, 'expected a list of programs').optional(),
 });

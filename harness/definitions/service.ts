@@ -3,7 +3,7 @@
  * check whether the cluster is ready, the set-up, and the status of nodes. It starts nothing; environments do that.
  */
 
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDefect } from '../../targets/client.ts';
 import type {
@@ -31,8 +31,9 @@ import { StartFailure } from '../core/errors.ts';
 import { canExecute } from '../environments/executables.ts';
 import { clusterContext, nodeContext } from './contexts.ts';
 import { HttpClient } from './http-client.ts';
-import { nodeCommandOf } from './node-command.ts';
+import { nodeStepsOf } from './node-steps.ts';
 import { FOLDER, fill, NodePlaceholders, placeholdersIn, portNamed, portsOf, wordsOf } from './placeholders.ts';
+import { inProject, type Launch, PACKAGE_MANAGERS } from './project.ts';
 import { connectionProblem, httpAnswer, httpProblem, tcpAnswer, valueAt } from './questions.ts';
 import { textOf, type UserCode } from './user-code.ts';
 
@@ -113,10 +114,9 @@ function localProcesses(
   if (local === undefined) throw new Error(`${name} has no local.command`);
   // If there is a `prepare` command, the files were written before it, and it may have changed them.
   const paths = local.prepare === undefined ? Object.keys(definition.files ?? {}) : [];
-  return processesOf(
+  return localProcessesOf(
     { definition, options, context, paths },
     commandsOf(name, local.nodes?.[context.node] ?? local.command),
-    (words) => localWords(definition, options, words),
   );
 }
 
@@ -127,15 +127,24 @@ function preparation(
 ): ServiceProcess | undefined {
   const paths = Object.keys(definition.files ?? {});
   const commands = [['prepare', definition.local?.prepare ?? []]] as const;
-  const [process] = processesOf({ definition, options, context, paths }, commands, (words) =>
-    localWords(definition, options, words),
-  );
+  const [process] = localProcessesOf({ definition, options, context, paths }, commands);
   return process;
 }
 
-function localWords({ local }: AnyDefinition, { folder }: ServiceOptions, [program = '', ...words]: readonly string[]) {
-  return asUser(local?.user, [programOf(program, folder), ...words]);
+function localProcessesOf(spec: NodeSpec, commands: NamedCommands): readonly ServiceProcess[] {
+  const { definition, options, context } = spec;
+  const { folder, settings } = options;
+  const { user, workingDirectory: written } = definition.local ?? {};
+  const placeholders = new NodePlaceholders(definition, folder, settings);
+  const workingDirectory = written === undefined ? undefined : resolve(folder, placeholders.fill(written, context));
+  const withProgram = ([program = '', ...words]: readonly string[]) => [programOf(program, folder), ...words];
+  return processesOf(spec, commands, withProgram).map((process) => {
+    const launch = inProject({ ...process, workingDirectory }, folder);
+    return { ...process, ...launch, command: asUser(user, launch.command) };
+  });
 }
+
+type NamedCommands = readonly (readonly [name: string, command: CommandLine])[];
 
 interface ContainerDefinitions {
   readonly docker: DockerStart;
@@ -185,20 +194,55 @@ export function localCommands({ name, local }: AnyDefinition): readonly CommandL
   return all.flatMap((some) => commandsOf(name, some).map(([, command]) => command));
 }
 
-/** Whether all processes of a node are Node.js programs, which the simulation can run. */
-export function isNodeService(definition: AnyDefinition, folder: string): boolean {
-  if (definition.local === undefined) return false;
-  return localCommands(definition).every((command) => {
-    const [program, ...words] = wordsOf(command);
-    return program === undefined || nodeCommandOf([programOf(program, folder), ...words]) !== undefined;
-  });
+/** Why the simulation cannot run the local commands. Undefined if they are all Node.js programs. */
+export function simulationObstacle(definition: AnyDefinition, folder: string): string | undefined {
+  const { name, local } = definition;
+  if (local === undefined) return undefined;
+  const own = Object.entries(local.nodes ?? {});
+  const owners: readonly (readonly [string, Commands])[] = [
+    ...own,
+    [own.length === 0 ? 'each node' : `each node but ${own.map(([node]) => node).join(' and ')}`, local.command],
+    ['local.prepare', local.prepare ?? []],
+  ];
+  for (const [owner, commands] of owners) {
+    for (const words of commandsOf(name, commands).map(([, command]) => wordsOf(command))) {
+      const launch = writtenLaunch(definition, words, folder);
+      const found = nodeStepsOf(launch);
+      if (words.length === 0 || 'steps' in found) continue;
+      // The name of a script or of its directory can depend on the node. Then the start of the node decides.
+      const isOpen =
+        placeholdersIn(found.obstacle).length > 0 || placeholdersIn(launch.workingDirectory ?? '').length > 0;
+      if (isOpen && PACKAGE_MANAGERS.has(words[0] ?? '')) continue;
+      const shown = words.length > MAX_SHOWN_WORDS ? [...words.slice(0, MAX_SHOWN_WORDS), '...'] : words;
+      return `${owner} runs "${shown.join(' ')}", ${found.obstacle}`;
+    }
+  }
+  return undefined;
+}
+
+const MAX_SHOWN_WORDS = 4;
+
+/** A local command before the run, when `{{folder}}` is the only placeholder with a value. */
+export function writtenLaunch(
+  { local, environment = {} }: AnyDefinition,
+  words: readonly string[],
+  folder: string,
+): Launch {
+  const [program = '', ...parameters] = words.map((word) => withFolder(word, folder));
+  const directory = local?.workingDirectory;
+  const launch = {
+    command: [programOf(program, folder), ...parameters] as const,
+    environment: mapped(environment, (value) => withFolder(String(value), folder)),
+    workingDirectory: directory === undefined ? undefined : resolve(folder, withFolder(directory, folder)),
+  };
+  return inProject(launch, folder);
 }
 
 /**
  * Some systems refuse to run as root. They run in a user namespace, in which root has another name. So they can still
  * use the directory of the node, which only root may enter.
  */
-function asUser(user: string | undefined, command: readonly string[]): readonly string[] {
+function asUser(user: string | undefined, command: Launch['command']): Launch['command'] {
   if (user === undefined || process.getuid?.() !== 0) return command;
   return ['unshare', '--user', `--map-user=${user}`, `--map-group=${user}`, '--', ...command];
 }
@@ -213,7 +257,7 @@ interface NodeSpec {
 
 function processesOf(
   { definition, options, context, paths }: NodeSpec,
-  commands: readonly (readonly [name: string, command: CommandLine])[],
+  commands: NamedCommands,
   wordsFor: (words: readonly string[]) => readonly string[],
 ): readonly ServiceProcess[] {
   const placeholders = new NodePlaceholders(definition, options.folder, options.settings);
@@ -385,11 +429,14 @@ const statusBy =
 const mapped = <A, B>(all: { readonly [name: string]: A }, to: (value: A) => B): { readonly [name: string]: B } =>
   Object.fromEntries(Object.entries(all).map(([name, value]) => [name, to(value)]));
 
+const withFolder = (text: string, folder: string): string =>
+  fill(text, (name) => (name === FOLDER ? folder : `{{${name}}}`));
+
 /**
  * The program of a local command: a name on the PATH, or a path. Relative paths begin at the folder of the target file.
  */
 export const programOf = (word: string, folder: string): string => {
-  const withValues = fill(word, (name) => (name === FOLDER ? folder : `{{${name}}}`));
+  const withValues = withFolder(word, folder);
   return withValues.includes('/') && !isAbsolute(withValues) ? join(folder, withValues) : withValues;
 };
 

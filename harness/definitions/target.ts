@@ -3,6 +3,7 @@
  * nemeses and the service or program. It also refuses plans with an environment that the definition does not support.
  */
 
+import { existsSync } from 'node:fs';
 import { leaseSettings, refuseLease } from '../../targets/contenders/settings.ts';
 import type { AnyDefinition, SettingDefinition } from '../../targets/definition.ts';
 import {
@@ -16,13 +17,14 @@ import {
 import { lockSettings } from '../../targets/locks/settings.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
-import { commandHashes } from './code-hash.ts';
+import { blindSpotsOf } from './blind-spots.ts';
+import { commandFiles, commandHashes } from './code-hash.ts';
 import { runningNodeOf, sessionOf } from './contexts.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
-import { wordsOf } from './placeholders.ts';
+import { placeholdersIn, wordsOf } from './placeholders.ts';
 import { errorAt, type Source } from './problems.ts';
-import { isNodeService, localCommands, missingProgram, serviceOf } from './service.ts';
+import { localCommands, missingProgram, serviceOf, simulationObstacle, writtenLaunch } from './service.ts';
 import { UserClient } from './user-client.ts';
 import type { UserCode } from './user-code.ts';
 
@@ -41,6 +43,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const workloads = definition.workloads ?? (operations === undefined ? [] : workloadsFor(operations));
   const settings = settingsOf(definition, workloads);
   const folder = origin?.folder ?? '';
+  const obstacle = simulationObstacle(definition, folder);
   return {
     name,
     summary: definition.summary ?? 'a user-defined target',
@@ -74,7 +77,11 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     ...(code && { watchErrors: (listener, mode) => code.watch(listener, mode) }),
     ...(isData(definition) && { data: definition }),
     ...(origin && { commandHashes: (chosen) => commandHashes(definition, folder, chosen) }),
-    isNodeService: isNodeService(definition, folder),
+    ...(origin && {
+      blindSpots: (chosen) => blindSpotsOf(commandFiles(definition, folder, chosen).map(([, file]) => file)),
+    }),
+    isNodeService: definition.local !== undefined && obstacle === undefined,
+    ...(origin && { simulationObstacle: obstacle }),
   };
 }
 
@@ -175,12 +182,18 @@ function memberProblem(
 function environmentProblem(definition: AnyDefinition, env: string, { folder, source }: Origin): string | undefined {
   const { local, docker } = definition;
   if (definition.start !== undefined) return undefined;
+  const { workingDirectory } = writtenLaunch(definition, [], folder);
+  const isFixed = workingDirectory !== undefined && placeholdersIn(workingDirectory).length === 0;
+  if ((env === 'local' || env === 'sim') && isFixed && !existsSync(`${workingDirectory}/`)) {
+    const text = `${workingDirectory} is no directory: give a path from the folder of the target file`;
+    return errorAt(source, { path: ['local', 'workingDirectory'], text }).message;
+  }
   if (env === 'local') {
     if (local === undefined)
       return `${source.file} has no local.command: choose --env docker, or add the command that starts a node`;
     for (const command of localCommands(definition)) {
-      const [program] = wordsOf(command);
-      const missing = program === undefined ? undefined : missingProgram(program, folder);
+      const [program] = writtenLaunch(definition, wordsOf(command), folder).command;
+      const missing = program === '' ? undefined : missingProgram(program, folder);
       if (missing !== undefined) return errorAt(source, { path: ['local', 'command'], text: missing }).message;
     }
   }

@@ -61,10 +61,13 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(leaderChanges !== undefined && { leaderChanges }),
     ...(served && { served }),
     notTried: notTried(test, faults),
-    notReached,
+    notReached: [...notReached, ...blindSpotsOf(test)],
     ...warningOf(served),
   };
 }
+
+const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
+  plan.env === 'sim' || plan.env === 'local' ? (target.blindSpots?.(plan.settings) ?? []) : [];
 
 const LOW_SUCCESS_SHARE = 0.1;
 

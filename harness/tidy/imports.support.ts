@@ -148,6 +148,8 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in
   // user code.
   /^harness\/definitions\/(?:load|imports|code-hash|node-command|user-code|questions)\.ts$/,
+  // Looks at the project of a service: its scripts, tools, packages and working directory.
+  /^harness\/definitions\/(?:node-steps|project|blind-spots|target)\.ts$/,
   // Examples find the programs of their service themselves, as users do.
   /^examples\//,
   // The fuzzer writes bad inputs as files and starts processes.

@@ -115,7 +115,10 @@ class ServiceStarter {
     this.#onWritten = onWritten;
   }
 
-  start({ name, command, files }: ServiceProcess, { environment, ...childSetup }: ChildSetup): StartedChild {
+  start(
+    { name, command, files, workingDirectory }: ServiceProcess,
+    { environment, ...childSetup }: ChildSetup,
+  ): StartedChild {
     if (!this.#started.has(name)) {
       writeFiles(files, this.#directory);
       for (const { path } of files) this.writtenFiles.add(join(this.#directory, path));
@@ -127,7 +130,7 @@ class ServiceStarter {
       command: this.#onNode(command),
       environment: { PATH: process.env.PATH ?? '', ...environment },
       hasChannel: false,
-      directory: this.#directory,
+      directory: workingDirectory ?? this.#directory,
     });
     return { child, ready: waitForExec(child) };
   }
