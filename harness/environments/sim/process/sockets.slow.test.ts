@@ -24,6 +24,6 @@ test.runIf(process.platform === 'linux')('random calls of net have the results o
 
 test.skipIf((await missing('rootless')) !== undefined)('a real server on the loopback address is named', async () => {
   await expect(
-    run(socketService('loopback', { within: 15 }), { env: 'local', fabric: 'rootless', store }),
+    run(socketService(store, 'loopback', { within: 15 }), { env: 'local', fabric: 'rootless', store }),
   ).rejects.toThrow('n1 listens on 127.0.0.1:8080, which other hosts cannot reach');
 });

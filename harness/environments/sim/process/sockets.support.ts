@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaNode } from 'execa';
-import { defineTarget } from '../../../../targets/definition.ts';
 import { findTarget } from '../../../definitions/loaded.ts';
 import { DEFAULTS, planOf } from '../../../plan.ts';
 import { runTest } from '../../../runner/run.ts';
@@ -13,11 +12,11 @@ const operations = {
   write: { request: 'PUT /{{key}}', body: '{{value}}' },
 } as const;
 
-export const socketService = (
-  MODE: 'loopback' | 'keep-alive' | 'attempts' | 'refused',
-  { nodes = 1, within = 1 } = {},
-) =>
-  defineTarget({
+type Mode = 'loopback' | 'keep-alive' | 'attempts' | 'refused';
+
+/** Writes the target file of services/sockets.mjs, and returns its path. */
+export const socketService = (store: string, MODE: Mode, { nodes = 1, within = 1 } = {}): string =>
+  writeTarget(store, {
     name: 'sockets',
     nodes: [nodes, nodes],
     contacts: ['n1'],
@@ -27,6 +26,12 @@ export const socketService = (
     environment: { MODE, NODE: '{{node}}', FIRST: '{{first}}' },
     operations,
   });
+
+function writeTarget(store: string, definition: object): string {
+  const file = join(store, 'target.json');
+  writeFileSync(file, JSON.stringify(definition));
+  return file;
+}
 
 /**
  * Runs services/random-sockets.mjs in the simulation, and then as a real process that must reach the same states. Returns
@@ -45,8 +50,7 @@ export async function compareSockets(store: string, firstSeed: number, sequences
     logs: ['states.json'],
     operations,
   };
-  writeFileSync(join(store, 'target.json'), JSON.stringify(definition));
-  const target = await findTarget(join(store, 'target.json'), store);
+  const target = await findTarget(writeTarget(store, definition), store);
   const plan = planOf({ ...DEFAULTS, target, nodes: 1, timeLimitSeconds: 0.1, recoverySeconds: 0.1, seed: firstSeed });
   await runTest(plan, { store, target });
   return (await execaNode(program, [join(store, 'latest/nodes/n1/states.json')], { env: environment })).stdout;
