@@ -354,7 +354,7 @@ function unknownAttempts(nemesis: string, { name }: Target): UserError {
 
 /** Refuses nemeses that name a node outside of the cluster, such as `kill:n1+n9` with five nodes. */
 export function refuseUnknownNodes(nemesis: string, nodes: number): void {
-  const [, ...named] = nemesis.split(/[:+]/);
+  const [, ...named] = nemesis.split(nemesis.startsWith('partition:') ? /[:+-]/ : /[:+]/);
   const unknown = named.find(
     (name) => /^n\d+$/.test(name) && !(Number(name.slice(1)) >= 1 && Number(name.slice(1)) <= nodes),
   );

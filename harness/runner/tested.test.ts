@@ -170,6 +170,10 @@ test('the versions that nodes report are stored once, and shown in the report', 
     ]);
   }));
 
+test.each(['partition:n4', 'partition:n1-n4', 'partition:n4-to-n1+clients'])('%s needs a fourth node', (nemesis) => {
+  expect(() => planWith({ nodes: 3, nemesis })).toThrow('there is no node n4');
+});
+
 test.each<Json>([{}, { tested: null }, { tested: { faults: { kill: 1 }, notTried: [], notReached: [] } }])(
   'the report of the results %j has no figures',
   (results) => {

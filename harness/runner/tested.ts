@@ -2,12 +2,14 @@
  * How hard a run tested its system: which faults took effect, how long the system served, and what was not tried. It
  * derives these figures from the history and adds them up for a series. It changes no verdict.
  */
+import type { Verdict } from '../../checkers/checker.ts';
 import { bitesOf, nemesisValue } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Json } from '../core/json.ts';
 import { nemesesOf } from '../names.ts';
 import type { Test } from '../test.ts';
-import type { Verdicts } from './result.ts';
+
+type Verdicts = { readonly [checker: string]: Verdict };
 
 export interface Tested {
   /** By the full name of the nemesis. */
@@ -86,10 +88,9 @@ function faultsIn(history: readonly Op[], units: ReadonlyMap<string, string>): T
     if (op.process !== 'nemesis') continue;
     const [outcome] = bitesOf([op]);
     if (outcome === undefined) continue;
-    const { nemesis, bites, effects } = outcome;
+    const { nemesis, begins, bites, effects } = outcome;
     const { writesLost, bytesLost } = numbersIn(nemesisValue(op)?.detail);
     // A power failure at the start of a fault counts its nodes as bites. One at the end follows failed syncs.
-    const begins = !/^(?:change|stop|heal)-/.test(op.f);
     const isPowerFailure = (writesLost ?? bytesLost) !== undefined && (bites > 0 || !begins);
     const unit = unitOf(units.get(nemesis));
     const one: InjectedFaults = {
