@@ -12,6 +12,7 @@ import { runTest } from './runner/run.ts';
 /** Never change a line. If the runs change on purpose, increase SIMULATION_VERSION and add its hash. */
 const HASHES: Record<number, string> = {
   1: 'dff0308427df3a46',
+  2: 'x',
 };
 
 test('the same version of the simulation gives the same runs', async () => {

@@ -57,7 +57,7 @@ export async function runServiceCase(
   const sleep = (ms: number) =>
     new Promise<void>((done) => void cluster.clock.at(cluster.clock.now() + msToNs(ms), done));
   const call: TestedService['call'] = async (...steps) => {
-    const client = openClient({ test, cluster }, clients++);
+    const client = openClient({ test, cluster }, clients++, { timeoutSeconds: test.plan.opTimeoutSeconds });
     const answer = await client.invoke({ f: 'read', value: { key: JSON.stringify(steps), value: null } }).then(
       (read) => JSON.parse((read as { readonly value: string }).value) as Json,
       () => undefined,

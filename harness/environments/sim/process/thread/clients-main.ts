@@ -142,7 +142,8 @@ let clients: Promise<Clients> | undefined;
 const kernel = boot((options: StartOptions) => {
   const { target } = options;
   if (target === undefined) throw new Error('the thread of the clients needs a target');
-  clients = loadTarget(target).then((loaded) => {
+  const loading = kernel.pending.withoutDelays(() => loadTarget(target));
+  clients = loading.then((loaded) => {
     loaded.watchErrors?.((error) => kernel.emit('clientError', error), { detectLoops: false });
     return new Clients(loaded, kernel, options, target);
   });

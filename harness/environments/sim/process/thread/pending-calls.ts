@@ -31,6 +31,7 @@ export class PendingCalls {
   #random: Random = randomOf(0);
   #threads = DEFAULT_THREADS;
   #lastRequest = 0;
+  #isAtOnce = false;
 
   constructor(kernel: PoolKernel) {
     this.#kernel = kernel;
@@ -45,6 +46,7 @@ export class PendingCalls {
   restart(seed: number, threads: string | undefined): void {
     this.#random = randomOf(seed).fork('thread pool');
     this.#threads = threads === undefined ? DEFAULT_THREADS : Math.max(1, Number.parseInt(threads, 10) || 1);
+    this.#isAtOnce = false;
     this.#pools.clear();
     this.#undone.clear();
     this.#ends.clear();
@@ -55,6 +57,7 @@ export class PendingCalls {
    * ends after a write can still have the old content. If the work returns a promise, it keeps its thread until then.
    */
   async endLater<T>(work: () => T, kind: WorkKind = 'quick'): Promise<Awaited<T>> {
+    if (this.#isAtOnce) return await work();
     const client = this.#kernel.currentClient();
     const pool = this.#pools.get(client) ?? { freeThreads: this.#threads, queue: [] };
     this.#pools.set(client, pool);
@@ -82,6 +85,16 @@ export class PendingCalls {
       const next = pool.queue.shift();
       if (next === undefined) pool.freeThreads++;
       else next();
+    }
+  }
+
+  /** No work takes time until `load` has ended. A used thread has some modules already, and must give the same run. */
+  async withoutDelays<T>(load: () => Promise<T>): Promise<T> {
+    this.#isAtOnce = true;
+    try {
+      return await load();
+    } finally {
+      this.#isAtOnce = false;
     }
   }
 

@@ -1,13 +1,13 @@
 /** What stored plans of services mean, and which shapes of `disk` a target gets. */
 import { expect, test } from 'vitest';
-import type { JsonObject } from '../../../../histories/index.ts';
-import { planIn } from '../../../cli/stored-plan.ts';
-import { randomOf } from '../../../core/random.ts';
-import { findTarget } from '../../../definitions/loaded.ts';
-import { DEFAULTS, planOf, type TestPlan } from '../../../plan.ts';
-import { runTest } from '../../../runner/run.ts';
-import { resolve } from '../../../test.ts';
-import { fileOf } from './services.support.ts';
+import type { JsonObject } from '../../histories/index.ts';
+import { randomOf } from '../core/random.ts';
+import { findTarget } from '../definitions/loaded.ts';
+import { fileOf } from '../environments/sim/process/services.support.ts';
+import { DEFAULTS, planOf, type TestPlan } from '../plan.ts';
+import { runTest } from '../runner/run.ts';
+import { resolve } from '../test.ts';
+import { planIn } from './stored-plan.ts';
 
 const target = await findTarget(fileOf('services/durability.yaml'), process.cwd());
 
