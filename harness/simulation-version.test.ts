@@ -12,7 +12,7 @@ import { runTest } from './runner/run.ts';
 /** Never change a line. If the runs change on purpose, increase SIMULATION_VERSION and add its hash. */
 const HASHES: Record<number, string> = {
   1: 'dff0308427df3a46',
-  2: 'x',
+  2: 'a0a973c0b92893fd',
 };
 
 test('the same version of the simulation gives the same runs', async () => {

@@ -50,9 +50,9 @@ test('a seed gives the same run on every machine and version of Node.js', async 
   }
   expect(runs).toMatchInlineSnapshot(`
     [
-      "express cd601979bba1a35a",
-      "hono-ws a454113ffd1fe358",
-      "ioredis 4797fc4217a4f882",
+      "express 0a5be10bb502d70d",
+      "hono-ws ffef93e5c04da15e",
+      "ioredis dad50794c3001961",
     ]
   `);
 });
