@@ -187,6 +187,11 @@ export type RowOps = { txn: { input: readonly RowMicroOp[]; output: readonly Row
  */
 export type ChangeMicroOp = readonly ['r', Key, readonly TxnValue[] | null] | readonly ['change', Key, TxnValue];
 
+/** In place of a change: the read lacked a row that existed at first, and that no committed transaction removed. */
+export const LOST_ROW = ':missing';
+/** In place of a change: a read by a condition returned this row, although its value does not match. */
+export const UNMATCHED_ROW = ':unmatched';
+
 /** The transactions of all these workloads. */
 export type TransactionOps = {
   txn: {
@@ -207,6 +212,9 @@ export type BankOps = {
 
 /** A service that generates identifiers, which must all be different. */
 export type UniqueIdsOps = { generate: { input: Keyed; output: Keyed & { id: number | string } } };
+
+/** A service that returns what it is sent. */
+export type EchoOps = { echo: { input: { value: Element }; output: { value: Element; echoed: Element | null } } };
 
 export type Resource = string;
 /** Common fields of the operations of one owner on one lock. */

@@ -10,6 +10,25 @@ export interface Decoded {
   readonly history: readonly Op[];
   /** One message for each ignored or changed part of the file, with file and line. */
   readonly warnings: readonly string[];
+  /** The line of the file on which the event with this index begins. */
+  readonly lineOf?: (index: number) => number;
+  readonly facts?: Facts;
+}
+
+/** What a file says about its test, beyond the events. */
+export interface Facts {
+  /** The file has no invocations, so all operations overlap. */
+  readonly lacksRealTime?: true;
+  /** Transactions have no process, so each one got its own. */
+  readonly lacksSessions?: true;
+  /** A read of nil found no value. */
+  readonly isNilSeen?: true;
+  /** The value at which all registers begin. */
+  readonly initial?: number;
+  /** Why the test seems to promise only that the reads at its end are up to date: `it marks its final reads`. */
+  readonly eventual?: string;
+  /** Assumptions in reading the events, one sentence each. */
+  readonly notes?: readonly string[];
 }
 
 export function malformed(file: string, line: number, problem: string): UserError {
@@ -20,6 +39,8 @@ export function malformed(file: string, line: number, problem: string): UserErro
 export class HistoryReader {
   readonly #builder: HistoryBuilder;
   #line = 0;
+  /** The indices and lines of the events that are not on the line after the event before them. */
+  readonly #jumps = { indices: [] as number[], lines: [] as number[] };
 
   constructor(file: string) {
     this.#builder = new HistoryBuilder((rule) => {
@@ -31,7 +52,16 @@ export class HistoryReader {
     return this.#builder.history;
   }
 
+  readonly lineOf = (index: number): number => {
+    const at = this.#jumps.indices.findLastIndex((first) => first <= index);
+    return (this.#jumps.lines[at] ?? 1) + index - (this.#jumps.indices[at] ?? 0);
+  };
+
   append(op: Op, line: number): void {
+    if (line !== this.#line + 1) {
+      this.#jumps.indices.push(op.index);
+      this.#jumps.lines.push(line);
+    }
     this.#line = line;
     this.#builder.append(op);
   }

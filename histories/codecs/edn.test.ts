@@ -45,7 +45,8 @@ describe('edn', () => {
         // Without an add, the reads could belong to a register.
         fc.pre(call !== setCall || history.some(({ f }) => f === 'add'));
         fc.pre(call !== plainCall || history.some(({ f }) => f === 'tryAcquire'));
-        expect(decodeEdn(encodeEdn(history), 'x')).toEqual({ history, warnings: [] });
+        const { lineOf: _lines, facts: _facts, ...decoded } = decodeEdn(encodeEdn(history), 'x');
+        expect(decoded).toEqual({ history, warnings: [] });
       }),
     );
   });

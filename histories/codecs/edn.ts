@@ -19,7 +19,9 @@ export type Edn = unknown;
 
 export interface RawEvent {
   readonly line: number;
+  /** UNNUMBERED if the process has a name, or if a transaction has no process. */
   readonly process: Process;
+  readonly processName?: string;
   readonly type: OpType;
   readonly f: string;
   readonly value: Edn;
@@ -33,7 +35,13 @@ export interface RawEvent {
    * value, `false` if the cas did not happen.
    */
   readonly isObserved?: boolean;
+  /** `:final? true`: a read at the end of the test. */
+  readonly isFinal?: true;
+  /** `:seek-to-beginning? true`: a consumer of a log begins again. */
+  readonly seeksToBeginning?: true;
 }
+
+export const UNNUMBERED = -1;
 
 export function parseEdn(text: string): Edn {
   const plain = parseSimpleEdn(text);
@@ -79,14 +87,17 @@ export function toRawEvent(fields: Fields, file: string, line: number, mark = ':
   const time = toNumber(fields.get('time'));
   const error = fields.get('error');
   const observed = fields.get('observed');
-  expect(isNatural(process) || process === 'nemesis', 'process', `a whole number from 0, or ${mark}nemesis`);
+  const isNumbered = isNatural(process) || process === 'nemesis';
+  const isNamed = !isNumbered && typeof process === 'string';
+  const isLeftOut = (process === undefined || process === null) && f === 'txn' && Array.isArray(value);
+  expect(isNumbered || isNamed || isLeftOut, 'process', `a whole number from 0, a name, or ${mark}nemesis`);
   expect(isType(type), 'type', `one of ${['invoke', 'ok', 'fail', 'info'].map((one) => mark + one).join(', ')}`);
   expect(typeof f === 'string' && f !== '', 'f', 'the name of a function');
   const isTime = time === undefined || time === null || typeof time === 'number' || typeof time === 'bigint';
   expect(isTime, 'time', 'a number of nanoseconds');
   return {
     line,
-    process: process as Process,
+    process: isNumbered ? (process as Process) : UNNUMBERED,
     type: type as OpType,
     f: f as string,
     value,
@@ -94,6 +105,9 @@ export function toRawEvent(fields: Fields, file: string, line: number, mark = ':
     // A time of -1 means no clock, and a fraction has an unknown unit. Without times, the order of the file is used.
     ...(isNatural(time) || (typeof time === 'bigint' && time > 0n) ? { time } : {}),
     ...(typeof observed === 'boolean' ? { isObserved: observed } : {}),
+    ...(isNamed ? { processName: process } : {}),
+    ...(fields.get('final?') === true ? { isFinal: true } : {}),
+    ...(f === 'assign' && fields.get('seek-to-beginning?') === true ? { seeksToBeginning: true } : {}),
     ...(error === undefined || error === null ? {} : { error: errorText(error) }),
   };
 }

@@ -24,7 +24,7 @@ describe('fixtures', () => {
   });
 
   it.each(Object.entries(good))('decode: %s', (file, { format, model, operations, warnings = [] }) => {
-    const { isNilSeen: _, ...decoded } = decodeHistory(read('good', file), file);
+    const { isNilSeen: _, lineOf: _lines, facts: _facts, ...decoded } = decodeHistory(read('good', file), file);
     expect({ ...decoded, history: operationsOf(decoded.history).map(write) }).toEqual({
       format,
       model,

@@ -8,27 +8,16 @@
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Op, Process } from '../op.ts';
 import { type Decoded, HistoryReader, malformed } from './decoded.ts';
-import { expandDrains } from './dialects/containers.ts';
 import { type Completion, type Dialect, DialectMismatch } from './dialects/dialect.ts';
-import { markKeyTuples } from './dialects/independent-keys.ts';
-import { dialectsFor } from './dialects/index.ts';
-import { isAppendList, isKv, kvDialect } from './dialects/registers.ts';
-import { rowDialect, translateRows } from './dialects/rows.ts';
+import { recognise } from './dialects/index.ts';
+import { numberProcesses } from './dialects/processes.ts';
+import { kvDialect } from './dialects/registers.ts';
 import { ednMaps, errorText, type RawEvent, rawEvent, toJson } from './edn.ts';
 
 /** The last step of all decoders for Jepsen's formats, so that a run gives the same history in every format. */
-export function importEvents(events: readonly RawEvent[], file: string): Decoded {
-  const rows = translateRows(events, file);
-  if (rows !== undefined) return importHistory(rows, file, [rowDialect]);
-  const isMap = isKv(events) && !isAppendList(events);
-  const prepared = expandDrains(markKeyTuples(isMap ? events : events.map(moveKeyIntoValue)));
-  return importHistory(prepared, file, dialectsFor(prepared));
-}
-
-/** Moves a separate key into the value, as Jepsen writes operations on independent keys: `[key value]`. */
-function moveKeyIntoValue(event: RawEvent): RawEvent {
-  const { key, ...rest } = event;
-  return key === undefined || key === null ? event : { ...rest, value: [key, event.value ?? null] };
+export function importEvents(given: readonly RawEvent[], file: string, model?: string): Decoded {
+  const { events, dialects, facts } = recognise(given, file, model);
+  return { ...importHistory(events, file, dialects), facts };
 }
 
 export function importHistory(events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded {
@@ -77,7 +66,7 @@ export function importHistory(events: readonly RawEvent[], file: string, dialect
       throw error;
     }
   });
-  return { history: reader.history, warnings };
+  return { history: reader.history, lineOf: reader.lineOf, warnings };
 }
 
 function complete(event: RawEvent, input: Json, dialect: Dialect): Completion {
@@ -157,9 +146,9 @@ class ProcessNumbers {
   }
 }
 
-export function decodeEdn(text: string, file: string): Decoded {
+export function decodeEdn(text: string, file: string, model?: string): Decoded {
   const events = ednMaps(text, file).map((form) => rawEvent(form, file));
-  return importEvents(events, file);
+  return importEvents(events, file, model);
 }
 
 /**
@@ -168,5 +157,5 @@ export function decodeEdn(text: string, file: string): Decoded {
  */
 export function decodePorcupineKv(text: string, file: string): Decoded {
   const events = ednMaps(text, file).map((form) => rawEvent(form, file));
-  return importHistory(events, file, [kvDialect]);
+  return importHistory(numberProcesses(events, file).events, file, [kvDialect]);
 }

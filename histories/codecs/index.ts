@@ -12,6 +12,7 @@ import { decodeIntervals, looksLikeIntervals } from './intervals.ts';
 import { decodeJepsenLog, looksLikeJepsenLog } from './jepsen-log.ts';
 import { decodeJsonEvents } from './json-events.ts';
 import { decodeJsonl, isOwnFormat } from './jsonl.ts';
+import { decodePolySi, looksLikePolySi } from './polysi.ts';
 
 const decoders = {
   jsonl: decodeJsonl,
@@ -20,12 +21,13 @@ const decoders = {
   'jepsen-json': decodeJsonEvents,
   intervals: decodeIntervals,
   'porcupine-kv': decodePorcupineKv,
-} satisfies Record<string, (text: string, file: string) => Decoded>;
+  polysi: decodePolySi,
+} satisfies Record<string, (text: string, file: string, model?: string) => Decoded>;
 
 export type HistoryFormat = keyof typeof decoders;
 export const historyFormats = Object.keys(decoders) as readonly HistoryFormat[];
 
-export interface DecodedHistory {
+export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts'> {
   readonly format: HistoryFormat;
   readonly history: readonly Op[];
   readonly warnings: readonly string[];
@@ -38,19 +40,22 @@ export interface DecodedHistory {
 export interface DecodeOptions {
   /** Default: detected from the content. */
   readonly format?: HistoryFormat;
+  /** The name of the model or checker that will judge the history. It decides where the events allow two readings. */
+  readonly model?: string;
 }
 
 /** Decodes a history. `file` is only used in messages. Throws a UserError with file and line for invalid input. */
-export function decodeHistory(text: string, file: string, { format }: DecodeOptions = {}): DecodedHistory {
+export function decodeHistory(text: string, file: string, { format, model }: DecodeOptions = {}): DecodedHistory {
   const withoutBom = text.startsWith('\uFEFF') ? text.slice(1) : text;
   if (withoutBom.trim() === '') throw new UserError(`${file}: expected a history, got an empty file`);
   const chosen = format ?? detectFormat(withoutBom, file);
-  const { history, warnings } = decoders[chosen](withoutBom, file);
+  const decoded = decoders[chosen](withoutBom, file, model);
+  const { history, warnings, facts } = decoded;
   if (history.length === 0) {
     throw new UserError([`${file}: expected at least one event in format ${chosen}, got none`, ...warnings].join('; '));
   }
-  const isNilSeen = chosen === 'jsonl' || /:observed true\b/.test(withoutBom);
-  return { format: chosen, history, warnings, model: suggestModel(history), isNilSeen };
+  const isNilSeen = chosen === 'jsonl' || facts?.isNilSeen === true || /:observed true\b/.test(withoutBom);
+  return { ...decoded, format: chosen, model: suggestModel(history), isNilSeen };
 }
 
 /** Throws a helpful error for other files of a run that users confuse with the history. */
@@ -88,6 +93,7 @@ function detectFormat(text: string, file: string): HistoryFormat {
   if (/^\s*\{\s*"/.test(text)) return hasOwnLines(text) ? 'jsonl' : 'jepsen-json';
   if (/^\s*\[\s*\{\s*"/.test(text)) return 'jepsen-json';
   if (/^\s*\{[^{}]*:key\b/.test(text)) return 'porcupine-kv';
+  if (looksLikePolySi(text)) return 'polysi';
   if (looksLikeJepsenLog(text)) return 'jepsen-log';
   if (/^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/.test(text)) return 'edn';
   if (looksLikeIntervals(text)) return 'intervals';

@@ -26,7 +26,7 @@ export function looksLikeJepsenLog(text: string): boolean {
   return anyOperation.test(text) || /\bjepsen\.(?:util|print)\S*\s+(?:-\s+)?(?::nemesis|\d+)\s+:/.test(text);
 }
 
-export function decodeJepsenLog(text: string, file: string): Decoded {
+export function decodeJepsenLog(text: string, file: string, model?: string): Decoded {
   const lines = text.split(/\r?\n/);
   const isTorn = lines.at(-1) !== '';
   if (!isTorn) lines.pop();
@@ -72,8 +72,8 @@ export function decodeJepsenLog(text: string, file: string): Decoded {
     warnings.push(
       `${file}: skipped ${skippedLines} ${skippedLines === 1 ? 'line that is not an operation' : 'lines that are not operations'}`,
     );
-  const { history, warnings: more } = importEvents(events, file);
-  return { history, warnings: [...warnings, ...more] };
+  const read = importEvents(events, file, model);
+  return { ...read, warnings: [...warnings, ...read.warnings] };
 }
 
 const incompleteLine = (file: string, line: number): string =>

@@ -28,15 +28,15 @@ interface JsonForms {
   readonly warnings: readonly string[];
 }
 
-export function decodeJsonEvents(text: string, file: string): Decoded {
+export function decodeJsonEvents(text: string, file: string, model?: string): Decoded {
   const { forms, warnings } = jsonForms(text, file);
   if (isPorcupine(forms[0]?.object)) {
     const read = decodePorcupineJson(forms, file);
     return { ...read, warnings: [...warnings, ...read.warnings] };
   }
   const isOurs = isOwnFormat(forms.map(({ object }) => object));
-  const read = isOurs ? decodeOps(forms, file) : importEvents(rawEvents(forms, file), file);
-  return { history: read.history, warnings: [...warnings, ...read.warnings] };
+  const read = isOurs ? decodeOps(forms, file) : importEvents(rawEvents(forms, file), file, model);
+  return { ...read, warnings: [...warnings, ...read.warnings] };
 }
 
 /** Returns the objects of a text with their lines. Ignores an incomplete last line with a warning. */

@@ -25,7 +25,7 @@ describe('jsonl', () => {
   it('decodes what it encoded', () => {
     fc.assert(
       fc.property(anyHistory, (history) => {
-        expect(decodeJsonl(encodeJsonl(history), 'x')).toEqual({ history, warnings: [] });
+        expect(decodeJsonl(encodeJsonl(history), 'x')).toEqual({ history, lineOf: expect.any(Function), warnings: [] });
       }),
     );
   });
@@ -48,7 +48,7 @@ describe('jsonl', () => {
   });
 
   it('decodes an empty file, as left by a run that was killed at once', () => {
-    expect(decodeJsonl('', 'x')).toEqual({ history: [], warnings: [] });
+    expect(decodeJsonl('', 'x')).toEqual({ history: [], lineOf: expect.any(Function), warnings: [] });
   });
 
   it('decodes 100,000 events', () => {

@@ -47,7 +47,7 @@ export function decodeJsonl(text: string, file: string): Decoded {
       line,
     );
   }
-  return { history: reader.history, warnings };
+  return { history: reader.history, lineOf: reader.lineOf, warnings };
 }
 
 /** Decodes events that are already parsed, for example from a JSON array. */
@@ -61,7 +61,7 @@ export function decodeOps(
       toOp(object, (what) => malformed(file, line, what)),
       line,
     );
-  return { history: reader.history, warnings: [] };
+  return { history: reader.history, lineOf: reader.lineOf, warnings: [] };
 }
 
 /**

@@ -157,7 +157,8 @@ const unknown: Completion = { type: 'fail', error: unknownReadError };
  * Chooses between the dialects of sets and counters. A history belongs to a set if it removes or looks up elements,
  * adds a value that is not a whole number, or reads a collection.
  */
-export function additionDialect(events: readonly RawEvent[]): Dialect {
+export function additionDialect(events: readonly RawEvent[], isKnownAsSet: boolean): Dialect {
+  if (isKnownAsSet) return jepsenSet;
   const valuesOf = (f: string, type: RawEvent['type']): readonly Edn[] =>
     events.filter((event) => event.f === f && event.type === type).map(({ value }) => splitKey(value ?? null).value);
   const isSet =

@@ -7,6 +7,7 @@
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../../../harness/core/json.ts';
 import type { Element, Key } from '../../vocabularies.ts';
+import { malformed } from '../decoded.ts';
 import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
 import { Tuple, untagged } from './independent-keys.ts';
 
@@ -28,6 +29,30 @@ export interface Dialect {
 /** Thrown for a value that the dialect cannot translate. The importer adds file and line to the message. */
 export class DialectMismatch extends Error {
   override readonly name = 'DialectMismatch';
+}
+
+/** Adds file and line to a DialectMismatch, for workloads that are translated before the importer gets their events. */
+export function atLineOf<T>({ line, type, f }: RawEvent, file: string, translate: () => T): T {
+  try {
+    return translate();
+  } catch (error) {
+    if (error instanceof DialectMismatch) throw malformed(file, line, `${type} ${f}: expected ${error.message}`);
+    throw error;
+  }
+}
+
+/** The value of such an event. */
+export class Translated {
+  readonly json: Json;
+
+  constructor(json: Json) {
+    this.json = json;
+  }
+}
+
+export function translatedDialect(...fs: readonly string[]): Dialect {
+  const jsonOf = ({ value }: RawEvent): Json => (value as Translated).json;
+  return { fs, input: jsonOf, ok: (event) => ({ type: 'ok', value: jsonOf(event) }) };
 }
 
 // Readers for parts of values that several dialects share.

@@ -1,37 +1,80 @@
 /**
- * Chooses the dialects for the events of an imported history. All formats use this module, so that a run gives the same
- * history in every format.
+ * Recognises the workload of an imported history, and chooses the dialects for its events. All formats use this module,
+ * so that a run gives the same history in every format. Each step returns the events as they are unless it applies.
  */
 
+import type { Facts } from '../decoded.ts';
 import type { RawEvent } from '../edn.ts';
-import { additionDialect, containerDialects } from './containers.ts';
-import type { Dialect } from './dialect.ts';
+import { additionDialect, containerDialects, expandDrains } from './containers.ts';
+import { type Dialect, translatedDialect } from './dialect.ts';
+import { markKeyTuples } from './independent-keys.ts';
+import { isKafka, translateKafka } from './kafka.ts';
 import { lockDialect } from './locks.ts';
-import { idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
+import { echoDialect, idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
+import { addInvocations, numberProcesses, type Prepared } from './processes.ts';
 import { appendListDialect, isAppendList, isKv, kvDialect, registerDialect } from './registers.ts';
+import { translateRows } from './rows.ts';
+import { renameBroadcast, renameGetAndPut, renameLongFork, renameWritesToSet } from './synonyms.ts';
 import { bankDialect, isBank, transactionDialect } from './transactions.ts';
 
-export function dialectsFor(events: readonly RawEvent[]): readonly Dialect[] {
+interface Recognised {
+  readonly events: readonly RawEvent[];
+  readonly dialects: readonly Dialect[];
+  readonly facts: Facts;
+}
+
+/** `model` is the name of the model or checker that the user chose. It decides where the events allow two readings. */
+export function recognise(given: readonly RawEvent[], file: string, model?: string): Recognised {
+  let facts: Facts = given.some(({ isFinal }) => isFinal) ? { eventual: 'it marks its final reads' } : {};
+  const learn = (prepared: Prepared): readonly RawEvent[] => {
+    facts = { ...facts, ...prepared.facts };
+    return prepared.events;
+  };
+  let events = learn(addInvocations(renameLongFork(learn(numberProcesses(given, file)), model)));
+  const rows = translateRows(events, file);
+  if (rows !== undefined) return { events: rows, dialects: [translatedDialect('txn')], facts };
+  if (isKafka(events))
+    return { events: translateKafka(events, file), dialects: [translatedDialect('append', 'poll')], facts };
+  const isBroadcast = events.some(({ f }) => f === 'broadcast');
+  events = learn(renameGetAndPut(learn(renameBroadcast(events)), model));
+  if (!isKv(events) || isAppendList(events)) events = events.map(moveKeyIntoValue);
+  events = learn(renameWritesToSet(expandDrains(markKeyTuples(events)), model));
+  return { events, dialects: dialectsFor(events, isBroadcast ? 'g-set' : model), facts };
+}
+
+/** Moves a separate key into the value, as Jepsen writes operations on independent keys: `[key value]`. */
+function moveKeyIntoValue(event: RawEvent): RawEvent {
+  if (event.key === undefined || event.key === null) return event;
+  const { key, ...rest } = event;
+  return { ...rest, value: [key, event.value ?? null] };
+}
+
+function dialectsFor(events: readonly RawEvent[], model: string | undefined): readonly Dialect[] {
   const dialects = [
-    ...sharedFunctions(events),
+    ...sharedFunctions(events, model),
     transactionDialect(events),
     ...containerDialects,
     idDialect,
     lockDialect(events),
+    echoDialect,
   ];
   const known = dialects.flatMap(({ fs }) => fs);
   return isOwnVocabulary(events, known) ? [jsonDialect(events)] : dialects;
 }
 
+const SETS: ReadonlySet<string | undefined> = new Set(['set', 'g-set', 'mutable-set']);
+
 /**
  * Chooses the dialects for functions that several objects have: `read` of registers, counters, sets and lists, and
- * `cas` of registers and maps. The other functions in the history show which object it is.
+ * `cas` of registers and maps. The other functions in the history show which object it is, or else the model.
  */
-function sharedFunctions(events: readonly RawEvent[]): readonly Dialect[] {
-  if (isBank(events)) return [bankDialect];
-  if (events.some(({ f }) => f === 'add' || f === 'remove' || f === 'contains'))
-    return [additionDialect(events), kvDialect];
-  if (isAppendList(events)) return [appendListDialect];
+function sharedFunctions(events: readonly RawEvent[], model: string | undefined): readonly Dialect[] {
+  const onlyReads = events.every(({ f, process }) => f === 'read' || process === 'nemesis');
+  const named = onlyReads ? model : undefined;
+  if (named === 'bank' || (named === undefined && isBank(events))) return [bankDialect];
+  if (SETS.has(named) || events.some(({ f }) => f === 'add' || f === 'remove' || f === 'contains'))
+    return [additionDialect(events, SETS.has(model)), kvDialect];
+  if (named === 'append-list' || isAppendList(events)) return [appendListDialect];
   const register = registerDialect(events);
   return isKv(events) ? [kvDialect, register] : [register, kvDialect];
 }

@@ -5,7 +5,7 @@
 
 import { unknownReadError } from '../../nil-reads.ts';
 import { type RawEvent, toJson } from '../edn.ts';
-import { type Dialect, element, keyOnly, splitKey } from './dialect.ts';
+import { type Dialect, datum, element, keyOnly, splitKey } from './dialect.ts';
 
 /** Whether all values of the history are maps and at least one function does not belong to a Jepsen dialect. */
 export function isOwnVocabulary(events: readonly RawEvent[], known: readonly string[]): boolean {
@@ -30,5 +30,15 @@ export const idDialect: Dialect = {
     const { keyed, value } = splitKey(rawValue ?? null);
     if (value === null) return { type: 'fail', error: unknownReadError };
     return { type: 'ok', value: { ...keyed, id: element(value) } };
+  },
+};
+
+/** Maelstrom's echo: the completion has the body of the answer, with the payload in `:echo`. */
+export const echoDialect: Dialect = {
+  fs: ['echo'],
+  input: ({ value }) => ({ value: element(value) }),
+  ok({ value }, input) {
+    const echoed = value instanceof Map && value.has('echo') ? value.get('echo') : value;
+    return { type: 'ok', value: { ...(input as object), echoed: datum(echoed ?? null) } };
   },
 };

@@ -9,10 +9,9 @@
  * version it shows, with the change or with nothing. Refuses histories that break the rules of the workload, because
  * their reads do not show a version.
  */
-import type { ChangeMicroOp, Key, TxnValue } from '../../vocabularies.ts';
-import { malformed } from '../decoded.ts';
+import { type ChangeMicroOp, type Key, LOST_ROW, type TxnValue, UNMATCHED_ROW } from '../../vocabularies.ts';
 import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
-import { type Dialect, DialectMismatch, excerptOfEdn } from './dialect.ts';
+import { atLineOf, DialectMismatch, excerptOfEdn, Translated } from './dialect.ts';
 import { untagged } from './independent-keys.ts';
 
 /** The value of a row. Null if there is no such row. */
@@ -26,43 +25,19 @@ interface Row {
   readonly hasFailed?: boolean;
 }
 
-/** The translated value of an event. */
-class Steps {
-  readonly steps: readonly ChangeMicroOp[];
-
-  constructor(steps: readonly ChangeMicroOp[]) {
-    this.steps = steps;
-  }
-}
-
-export const rowDialect: Dialect = {
-  fs: ['txn'],
-  input: ({ value }) => stepsOf(value),
-  ok: ({ value }) => ({ type: 'ok', value: stepsOf(value) }),
-};
-
-const stepsOf = (value: Edn): ChangeMicroOp[] => (value instanceof Steps ? [...value.steps] : []);
-
 const CHANGES: ReadonlySet<Edn> = new Set(['insert', 'w', 'delete']);
 const ONLY_HERE: ReadonlySet<Edn> = new Set(['rp', 'insert', 'delete']);
 /** `:await-init` reads until the first rows have reached a node. */
 const PREPARATIONS: ReadonlySet<string> = new Set(['init', 'await-init']);
 
-/** Translates all events for `rowDialect`. Undefined if the history is not of this workload. */
+/** Translates all events. Undefined if the history is not of this workload. */
 export function translateRows(events: readonly RawEvent[], file: string): readonly RawEvent[] | undefined {
   const isOfWorkload = events.some(({ f, value }) => {
     if (f === 'init') return splitTable(value).value instanceof Map;
     return f === 'txn' && microOpsOf(value).ops.some((op) => Array.isArray(op) && ONLY_HERE.has(op[0]));
   });
   if (!isOfWorkload) return undefined;
-  const at = <T>({ line, type, f }: RawEvent, translate: () => T): T => {
-    try {
-      return translate();
-    } catch (error) {
-      if (error instanceof DialectMismatch) throw malformed(file, line, `${type} ${f}: expected ${error.message}`);
-      throw error;
-    }
-  };
+  const at = <T>(event: RawEvent, translate: () => T): T => atLineOf(event, file, translate);
   const tables = new Tables();
   const calls = new Map<RawEvent['process'], RawEvent>();
   const answers = new Map<RawEvent, RawEvent>();
@@ -78,12 +53,15 @@ export function translateRows(events: readonly RawEvent[], file: string): readon
   }
   return events.map((event) => {
     if (event.process === 'nemesis') return event;
-    if (PREPARATIONS.has(event.f)) return { ...event, f: 'txn', value: new Steps([]) };
+    if (PREPARATIONS.has(event.f)) return { ...event, f: 'txn', value: new Translated([]) };
     // The checker expects the same operations in the call and in the answer. Reads without an answer show nothing.
     const answer = event.type === 'invoke' ? answers.get(event) : event;
     const steps = at(answer ?? event, () => tables.steps(answer ?? event));
-    if (event.type === 'ok') return { ...event, value: new Steps(steps) };
-    return { ...event, value: new Steps(steps.map((step) => (step[0] === 'r' ? [step[0], step[1], null] : step))) };
+    if (event.type === 'ok') return { ...event, value: new Translated(steps) };
+    return {
+      ...event,
+      value: new Translated(steps.map((step) => (step[0] === 'r' ? [step[0], step[1], null] : step))),
+    };
   });
 }
 
@@ -191,13 +169,10 @@ class Tables {
     if (!(found instanceof Map)) throw new DialectMismatch(`a map of rows, got ${excerptOfEdn(found)}`);
     const matches = matcherOf(condition);
     const values = new Map(Array.from(found, ([key, value]) => [nameOf(key), wholeNumberOf(value)]));
-    for (const [key, value] of values) {
-      if (!matches(value))
-        throw new DialectMismatch(`rows that match ${excerptOfEdn(condition)}, got row ${key} with ${value}`);
-    }
     const keys = new Set([...this.#of(table).keys(), ...values.keys()]);
-    return [...keys].flatMap((key) => {
+    return [...keys].flatMap((key): readonly ChangeMicroOp[] => {
       const value = values.get(key) ?? null;
+      if (value !== null && !matches(value)) return [['r', rowName(table, key), [UNMATCHED_ROW]]];
       const isPossible = (version: Version): boolean =>
         value === null ? version === null || !matches(version) : version === value;
       return seen(rowName(table, key), this.#row(table, key), isPossible, value);
@@ -219,9 +194,7 @@ function seen(
   if (isAfter && (found !== null || row.hasFailed !== true)) return [['r', name, [changeOf(row)]]];
   // Nobody wrote this value, which the checker reports.
   if (found !== null) return [['r', name, [found]]];
-  throw new DialectMismatch(
-    `row ${name}, which :init wrote and nobody removed, got no such row: the database lost it, or :init had not reached this node`,
-  );
+  return [['r', name, [LOST_ROW]]];
 }
 
 const rowName = (table: string, key: string): Key => (table === '' && /^-?\d+$/.test(key) ? Number(key) : table + key);

@@ -5,8 +5,9 @@
  * read means that the result is unknown. If a history mixes `:r` and `:write`, `:r` is the read of Knossos.
  */
 
-import type { Key, TxnValue } from '../../vocabularies.ts';
-import { type Edn, type RawEvent, toNumber } from '../edn.ts';
+import { stringifyJson } from '../../../harness/core/json.ts';
+import { isEdnText, type Key, type TxnValue } from '../../vocabularies.ts';
+import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
 import { type Dialect, DialectMismatch, excerptOfEdn, key, wholeNumber } from './dialect.ts';
 
 interface TransactionNames {
@@ -78,7 +79,7 @@ function microOp(
   op: Edn,
   { names, expected, hasLists }: TransactionNames,
 ): [string, Key, TxnValue | null | TxnValue[]] {
-  const [rawF, rawKey, rawValue] = Array.isArray(op) && op.length === 3 ? op : [];
+  const [rawF, rawKey, rawValue = null] = Array.isArray(op) && isComplete(op) ? op : [];
   const f = names.get(rawF);
   const key = txnValue(rawKey);
   if (f !== undefined && key !== null) {
@@ -97,6 +98,10 @@ function microOp(
   throw new DialectMismatch(`${expected}, got ${excerptOfEdn(op)}`);
 }
 
+/** Elle writes `[:r key]` for `[:r key nil]`. */
+const isComplete = (op: readonly Edn[]): boolean =>
+  op.length === 3 || (op.length === 2 && (op[0] === 'r' || op[0] === 'read'));
+
 function listElement(value: Edn): TxnValue {
   const element = txnValue(value);
   if (element === null) throw new DialectMismatch('elements other than nil in a list, got nil');
@@ -112,12 +117,28 @@ function txnValue(value: Edn): TxnValue | null {
   if (plain === null || plain === undefined) return null;
   if (typeof plain === 'string' || (typeof plain === 'number' && Number.isFinite(plain))) return plain;
   if (typeof plain === 'bigint') return `${plain}N`;
-  return Array.isArray(plain)
-    ? `[${plain.map((one) => String(txnValue(one) ?? 'nil')).join(' ')}]`
-    : excerptOfEdn(plain);
+  if (Array.isArray(plain)) return `[${plain.map(partText).join(' ')}]`;
+  if (!(plain instanceof Map)) return stringifyJson(toJson(plain));
+  // The order of the entries does not matter.
+  const entries = Array.from(plain, ([name, of]) => `${partText(name)} ${partText(of)}`);
+  return `{${entries.sort().join(', ')}}`;
 }
 
-export const isBank = (events: readonly RawEvent[]): boolean => events.some(({ f }) => f === 'transfer');
+/** Strings in a collection get quotes, so that `["a b"]`, `["a" "b"]`, `["1"]` and `[1]` all differ. */
+function partText(value: Edn): string {
+  if (typeof value === 'string') return isEdnText(value) ? value : JSON.stringify(value);
+  return String(txnValue(value) ?? 'nil');
+}
+
+/** Whether a history has transfers, or else nothing but reads that return balances. */
+export function isBank(events: readonly RawEvent[]): boolean {
+  if (events.some(({ f }) => f === 'transfer')) return true;
+  if (!events.every(({ f, process }) => f === 'read' || process === 'nemesis')) return false;
+  const answers = events.filter(({ f, type, value }) => f === 'read' && type === 'ok' && value !== null);
+  const hasBalances = ({ value }: RawEvent): boolean =>
+    value instanceof Map && value.size > 1 && [...value].every((entry) => entry.every(Number.isSafeInteger));
+  return answers.length > 0 && answers.every(hasBalances);
+}
 
 /**
  * Banks as Jepsen writes them: `:transfer` has `{:from 0, :to 1, :amount 5}`. `:read` completes with a map from

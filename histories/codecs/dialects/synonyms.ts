@@ -1,0 +1,104 @@
+/**
+ * Renames the functions of workloads that use other names for a known object, or a known name for another object.
+ * The dialects then read them as usual. The model that the user chose decides where the events allow two readings.
+ */
+import type { Edn, RawEvent } from '../edn.ts';
+import { splitKey } from './dialect.ts';
+import { untagged } from './independent-keys.ts';
+import type { Prepared } from './processes.ts';
+
+const isClient = ({ process }: RawEvent): boolean => process !== 'nemesis';
+const isRegister = (model: string | undefined): boolean => model === 'register' || model === 'cas-register';
+const isReadOrWrite = (event: RawEvent): boolean => !isClient(event) || event.f === 'read' || event.f === 'write';
+
+/** Jepsen's long-fork workload has micro-operations under `:read` and `:write`. */
+export function renameLongFork(events: readonly RawEvent[], model: string | undefined): readonly RawEvent[] {
+  const isLongFork = (event: RawEvent): boolean =>
+    isReadOrWrite(event) && (!isClient(event) || event.type !== 'invoke' || isMicroOps(event.value));
+  if (isRegister(model) || !events.every(isLongFork)) return events;
+  if (!events.some((event) => isClient(event) && isMicroOps(event.value))) return events;
+  return events.map((event) => (isClient(event) ? { ...event, f: 'txn' } : event));
+}
+
+const isMicroOps = (value: Edn): boolean =>
+  Array.isArray(value) && value.length > 0 && value.every((op) => Array.isArray(op) && ['r', 'w'].includes(op[0]));
+
+/** Maelstrom's broadcast is a set. A message may arrive late, and programs in Go write an empty list as null. */
+export function renameBroadcast(events: readonly RawEvent[]): Prepared {
+  if (!events.some((event) => event.f === 'broadcast' && isClient(event))) return { events };
+  const renamed = events.map((event) => {
+    if (!isClient(event)) return event;
+    if (event.f === 'broadcast') return { ...event, f: 'add' };
+    return event.f === 'read' && event.type === 'ok' && event.value === null ? { ...event, value: [] } : event;
+  });
+  return { events: renamed, facts: { eventual: 'it broadcasts messages' } };
+}
+
+const REGISTER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['get', 'read'],
+  ['put', 'write'],
+  ['delete', 'write'],
+]);
+
+/**
+ * Maps whose events have no field for the key: `:put [key value]`, and `:get` or `:delete` with `[key nil]` or with the
+ * key alone. They are registers with independent keys, or with `:append` a map of strings. A get of nil found no value.
+ */
+export function renameGetAndPut(events: readonly RawEvent[], model: string | undefined): Prepared {
+  const isOfMap = (event: RawEvent): boolean => isClient(event) && (event.f === 'get' || event.f === 'put');
+  if (!events.some(isOfMap)) return { events };
+  // The harness's own vocabularies have maps as values.
+  if (events.some((event) => isOfMap(event) && (event.key !== undefined || event.value instanceof Map)))
+    return { events };
+  const hasKeys = events.every((event) => event.f !== 'put' || event.type !== 'invoke' || isPair(event.value));
+  const hasTexts = model === 'kv' || events.some(({ f }) => f === 'append');
+  const keys = new Map<RawEvent['process'], Edn>();
+  const renamed = events.map((event) => {
+    if (!isClient(event)) return event;
+    const { process, type } = event;
+    const f = hasTexts ? event.f : (REGISTER_NAMES.get(event.f) ?? event.f);
+    const given = untagged(event.value ?? null);
+    if (!hasKeys) return { ...event, f, value: given };
+    if (type === 'invoke') keys.set(process, isPair(given) ? given[0] : given);
+    const key = keys.get(process) ?? null;
+    const alone = type === 'invoke' ? null : given;
+    const value = event.f === 'delete' ? null : isPair(given) && isSameKey(given[0], key) ? given[1] : alone;
+    if (hasTexts) return { ...event, key: typeof key === 'number' ? String(key) : key, value: value ?? '' };
+    return { ...event, f, value: key === null ? value : [key, value] };
+  });
+  return { events: renamed, facts: { isNilSeen: true } };
+}
+
+const isPair = (value: Edn): value is readonly [Edn, Edn] => {
+  const pair = untagged(value);
+  return Array.isArray(pair) && pair.length === 2;
+};
+
+/** Only scalars are compared, because two equal collections are different objects. */
+const isSameKey = (one: Edn, other: Edn): boolean => one === other || (typeof one === 'object' && one !== null);
+
+/**
+ * In Jepsen's causal-reverse workload, `:write` adds an element and `:read` returns all of them. Expects that
+ * independent keys are marked.
+ */
+export function renameWritesToSet(events: readonly RawEvent[], model: string | undefined): Prepared {
+  if (isRegister(model)) return { events };
+  let readsCollection = false;
+  for (const event of events) {
+    if (!isReadOrWrite(event)) return { events };
+    const isWrite = event.f === 'write' && event.type === 'invoke';
+    if (!isClient(event) || !(isWrite || (event.f === 'read' && event.type === 'ok'))) continue;
+    const { value } = splitKey(event.value ?? null);
+    if (isWrite ? typeof value === 'object' : value !== null && !Array.isArray(value)) return { events };
+    readsCollection ||= Array.isArray(value);
+  }
+  if (!readsCollection || !events.some(({ f }) => f === 'write')) return { events };
+  return {
+    events: events.map((event) => (event.f === 'write' && isClient(event) ? { ...event, f: 'add' } : event)),
+    facts: {
+      notes: [
+        'Each write was taken as an add to a set, because reads return collections. If not, use --model register.',
+      ],
+    },
+  };
+}
