@@ -5,6 +5,7 @@
  * Sources: Adya, Weak Consistency (1999), for levels and cycles; Kingsbury, Alvaro, Elle (PVLDB 14(3), 2020), for the
  * inference from lists; Cerone, Gotsman, Analysing Snapshot Isolation (JACM 2018).
  */
+import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
 import { intAt } from '../out-of-range.ts';
 import { type CycleText, explainCycle } from './explanation.ts';
@@ -65,6 +66,13 @@ export interface IsolationResult {
   readonly unknownBecause?: string;
 }
 
+export interface IsolationOptions {
+  /** The value of registers before their first write: one for all, or an object with that of each key. Default: null. */
+  readonly first?: Json | undefined;
+  /** Levels that are not decided within this time are unknown. */
+  readonly timeLimitMs?: number | undefined;
+}
+
 const ALL = DEPENDENCIES;
 
 /** The cycles that each level forbids, from the weakest to the strongest. */
@@ -88,11 +96,12 @@ const TESTS = [
 ] as const satisfies readonly { readonly question: Question; readonly levels: readonly LevelName[] }[];
 
 /** Never throws because of the history. */
-export function checkTransactions(history: readonly Op[]): IsolationResult {
+export function checkTransactions(history: readonly Op[], options: IsolationOptions = {}): IsolationResult {
+  const deadline = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
   try {
-    const txns = transactionsOf(history);
+    const txns = transactionsOf(history, options.first);
     const result = judge(txns, history);
-    if (txns.kind !== 'register') return result;
+    if (txns.kind !== 'register' || performance.now() > deadline) return result;
     return BEGINNINGS.reduce((known, events) => decideByBeginning(known, history, events), result);
   } catch (error) {
     if (!(error instanceof Unjudgeable)) throw error;

@@ -4,7 +4,7 @@ import { checkTransactions, type IsolationResult } from './check.ts';
 import type { LevelName } from './levels.ts';
 import { verdictOf } from './verdict.ts';
 
-export { type Anomaly, checkTransactions, type IsolationResult } from './check.ts';
+export { type Anomaly, checkTransactions, type IsolationOptions, type IsolationResult } from './check.ts';
 export { type AnomalyName, type LevelName, type Levels, levelNames } from './levels.ts';
 
 /** Transactions must have this isolation level. */

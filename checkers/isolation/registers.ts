@@ -56,7 +56,7 @@ export function inferFromRegisters(txns: Transactions): Inferred {
           return `${name(txn)} read key ${valueText(keyName)} as ${readText(value)}, but after its own earlier operations it must find ${readText(expected)}.`;
         });
       }
-      if (value !== null && write === undefined) {
+      if (value !== txns.firstOf(keyName) && write === undefined) {
         observations.add('garbage-read', [txn], () => {
           return `${name(txn)} read ${valueText(value)} in key ${valueText(keyName)}, but nobody wrote it.`;
         });

@@ -52,5 +52,6 @@ function transactionsOf(operations: readonly Txn[], { call, return: end, events 
     returns: end,
     processes: Int32Array.from(operations, ({ process }) => process),
     ranks: Float64Array.from(events, (_, rank) => rank),
+    firstOf: () => null,
   };
 }

@@ -1,4 +1,5 @@
 /** Reads the transactions of a history into columns, because histories can have a million of them. */
+import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
 import { ranksOf } from '../../histories/operations.ts';
 import type { Key, TxnValue } from '../../histories/vocabularies.ts';
@@ -31,6 +32,8 @@ export interface Transactions {
   readonly processes: Int32Array;
   /** The rank of each event of the history in real time. See `ranksOf`. */
   readonly ranks: Float64Array;
+  /** The value of a register before its first write. */
+  firstOf(key: Key): TxnValue | null;
 }
 
 /** The history cannot be judged, because of the test and not because of the system. */
@@ -41,7 +44,7 @@ export class Unjudgeable extends Error {
 const KINDS: { readonly [f: string]: Kind } = { append: 'list', w: 'register', add: 'set', change: 'row' };
 
 /** Throws Unjudgeable if the history has other operations. */
-export function transactionsOf(history: readonly Op[]): Transactions {
+export function transactionsOf(history: readonly Op[], first: Json = null): Transactions {
   const ops: (readonly MicroOp[])[] = [];
   const outcomes: number[] = [];
   const ids: number[] = [];
@@ -88,7 +91,15 @@ export function transactionsOf(history: readonly Op[]): Transactions {
     returns: Int32Array.from(returns),
     processes: Int32Array.from(processes),
     ranks: ranksOf(history),
+    firstOf: firstValues(first),
   };
+}
+
+/** The names in a JSON object are texts, but in the history the same key can be a number or a keyword. */
+function firstValues(first: Json): Transactions['firstOf'] {
+  if (typeof first !== 'object' || first === null) return () => first as TxnValue | null;
+  const byName = new Map(Object.entries(first));
+  return (key) => (byName.get(String(key)) ?? byName.get(String(key).replace(/^:/, '')) ?? null) as TxnValue | null;
 }
 
 /** Otherwise a write that is missing in the answer would make reads of it look invented. */

@@ -1,5 +1,11 @@
 /** The isolation levels of transactions in a history, for `harness check`. */
-import { type Anomaly, checkTransactions, type LevelName, type Levels } from '../../checkers/isolation/index.ts';
+import {
+  type Anomaly,
+  checkTransactions,
+  type IsolationOptions,
+  type LevelName,
+  type Levels,
+} from '../../checkers/isolation/index.ts';
 import { levelNames, strongestOf, weakestViolated } from '../../checkers/isolation/levels.ts';
 import { anomalyAgainst, nameText, verdictOf } from '../../checkers/isolation/verdict.ts';
 import type { Op } from '../../histories/op.ts';
@@ -25,9 +31,15 @@ export function hasTransactions(history: readonly Op[]): boolean {
 const isMicroOp = (op: Json): boolean =>
   Array.isArray(op) && ['r', 'append', 'w', 'add', 'change'].includes(String(op[0]));
 
-export function judgeTransactions(history: readonly Op[], name: string, level: LevelName) {
+/** `options.first` is what follows the colon in `--model rw-register:0`, as `valueNamed` parses it. */
+export function judgeTransactions(
+  history: readonly Op[],
+  name: string,
+  level: LevelName,
+  options: IsolationOptions = {},
+) {
   const startedAt = performance.now();
-  const result = checkTransactions(history);
+  const result = checkTransactions(history, options);
   return {
     source: name,
     model: null,
