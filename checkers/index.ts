@@ -1,56 +1,17 @@
-/**
- * All checkers by name, and the library's `check`. A new checker needs a file and an entry here. Runs select checkers
- * by workload, `harness check` selects them by name.
- */
+/** The library's entry to the checkers: `check`, each checker under its own name, and the table of all of them. */
 
 import type { Vocabulary } from '../histories/op.ts';
 import { availability } from './availability.ts';
 import { type CheckableHistory, checkWithCore, type LibraryOptions } from './check.ts';
-import type { AnyChecker } from './checker.ts';
 import { consistency } from './consistency/index.ts';
 import { exceptions } from './exceptions.ts';
-import { isolation } from './isolation/index.ts';
 import { type LinearizabilityResult, type LinearizableOptions, linearizable } from './linearizable/index.ts';
 import { callWithTimeout, coreFromFile } from './linearizable/platform.ts';
-import { type LivenessOptions, liveness } from './liveness.ts';
+import { liveness } from './liveness.ts';
 import type { AnyModel } from './models/index.ts';
 import type { Model } from './models/model.ts';
 import { type NemesisPromise, nemesisBites } from './nemesis.ts';
 import { stats } from './stats.ts';
-
-/** What a checker can depend on. */
-export interface CheckerContext {
-  readonly model: AnyModel;
-  /** Client threads. */
-  readonly concurrency: number;
-  /** Time after which a client gives up a request. Default: 5. */
-  readonly opTimeoutSeconds?: number;
-  /** The nemeses of the plan. */
-  readonly nemeses: readonly NemesisPromise[];
-  readonly linearizable?: LinearizableOptions;
-}
-
-export interface CheckerEntry {
-  readonly summary: string;
-  create(context: CheckerContext): AnyChecker;
-}
-
-export const checkers = {
-  linearizable: {
-    summary: 'Operations took effect one at a time, between call and return, as the model says.',
-    create: (context) => linearizable(context.model, context.linearizable),
-  },
-  isolation: { summary: isolation().summary, create: () => isolation() },
-  consistency: { summary: consistency().summary, create: (context) => consistency(context.linearizable) },
-  stats: { summary: stats.summary, create: () => stats },
-  availability: { summary: availability.summary, create: () => availability },
-  exceptions: { summary: exceptions.summary, create: () => exceptions },
-  liveness: {
-    summary: liveness({ concurrency: 1 }).summary,
-    create: (context: CheckerContext | LivenessOptions) => liveness(context),
-  },
-  nemesis: { summary: nemesisBites([]).summary, create: (context) => nemesisBites(context.nemeses) },
-} as const satisfies Record<string, CheckerEntry>;
 
 /**
  * Judges a history against a model: `await check(history, models['cas-register'])`. The history consists of events or
@@ -65,13 +26,19 @@ export async function check<V extends Vocabulary, S>(
   return checkWithCore(await coreFromFile(), history, model, { interrupter: callWithTimeout, ...options });
 }
 
-export type CheckerName = keyof typeof checkers;
-export const checkerNames = Object.keys(checkers) as CheckerName[];
-
 export type { CheckableHistory, LibraryOptions } from './check.ts';
 export * from './checker.ts';
 export { checkAll, compose, type Verdicts } from './checker.ts';
 export { type ConsistencyOptions, type LevelName, levelNames } from './consistency/index.ts';
+export { bankTotals } from './contents/bank.ts';
+export { finalCount } from './contents/counter.ts';
+export { echo } from './contents/echo.ts';
+export { logOffsets } from './contents/log.ts';
+export { totalQueue } from './contents/queue.ts';
+export { setElements } from './contents/set.ts';
+export { barrierChecker } from './coordination/barrier.ts';
+export { configurationChecker } from './coordination/configuration.ts';
+export { discoveryChecker } from './coordination/discovery.ts';
 export {
   type Anomaly,
   type AnomalyName,
@@ -82,8 +49,27 @@ export {
   type Levels as IsolationLevels,
   levelNames as isolationLevels,
 } from './isolation/index.ts';
+export { agreedLeader, leaderReturns, oneLeader } from './leadership.ts';
 export { algorithmNames, checkLinearizable } from './linearizable/index.ts';
+export { belief } from './locks/belief.ts';
+export { exactlyOnce, lostUpdates } from './locks/effects.ts';
+export { expiry } from './locks/expiry.ts';
+export { fencedWrites } from './locks/fenced-writes.ts';
+export { tokenOrder } from './locks/tenures.ts';
 export { type ModelName, modelFor, modelNames, models, startingAt } from './models/index.ts';
 export type { Model, Replayer } from './models/model.ts';
+export { leases } from './mvcc/leases.ts';
+export { revisions } from './mvcc/revisions.ts';
+export { watch } from './mvcc/watch.ts';
+export { acknowledgedWrites, convergence, lastWrite, siblings } from './replication.ts';
+export {
+  type CheckerContext,
+  type CheckerEntry,
+  type CheckerName,
+  type CheckerOption,
+  type CheckerOptions,
+  checkerNames,
+  checkers,
+} from './table.ts';
 export type { AnyModel, LinearizabilityResult, LinearizableOptions, NemesisPromise };
 export { availability, consistency, exceptions, linearizable, liveness, nemesisBites, stats };

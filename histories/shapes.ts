@@ -53,14 +53,19 @@ export function fittingModels(history: readonly Op[]): readonly string[] {
 
 /** Throws a UserError if an event does not fit the vocabulary of the model. Accepts everything for unknown models. */
 export function assertFits(history: readonly Op[], model: string, file: string): void {
-  // The part after the colon is the size of the object, as in semaphore:3. It does not change the vocabulary.
-  const [name = model] = model.split(':', 1);
-  const vocabulary = lockShapes[name] ?? (Object.hasOwn(shapes, name) ? shapes[name] : undefined);
+  const vocabulary = shapesOfModel(model);
   if (vocabulary === undefined) return;
   for (const op of history) {
     const reason = mismatch(model, vocabulary, op);
     if (reason !== undefined) throw new UserError(`${file}: op ${op.index}: ${reason}`);
   }
+}
+
+/** What a model accepts if the user chose it. Undefined for an unknown model. */
+export function shapesOfModel(model: string): Shapes | undefined {
+  // The part after the colon is the size of the object, as in semaphore:3. It does not change the vocabulary.
+  const [name = model] = model.split(':', 1);
+  return lockShapes[name] ?? (Object.hasOwn(shapes, name) ? shapes[name] : undefined);
 }
 
 function mismatch(model: string, vocabulary: Shapes, op: Op): string | undefined {

@@ -17,7 +17,7 @@ export const register: Model<ReadWriteOps, RegisterValue> = {
   init: () => null,
   step(state, operation) {
     if (operation.f === 'write') return [operation.input.value];
-    return operation.outcome === 'info' || operation.output.value === state ? [state] : [];
+    return operation.outcome === 'info' || isSame(operation.output.value, state) ? [state] : [];
   },
   key: tag,
   partition: partitionByKey,
@@ -43,11 +43,11 @@ export const casRegister: Model<RegisterOps, RegisterValue> = {
   step(state, operation) {
     switch (operation.f) {
       case 'read':
-        return operation.outcome === 'info' || operation.output.value === state ? [state] : [];
+        return operation.outcome === 'info' || isSame(operation.output.value, state) ? [state] : [];
       case 'write':
         return [operation.input.value];
       case 'cas': {
-        const matches = state === operation.input.from;
+        const matches = isSame(state, operation.input.from);
         // A refused cas has no effect, and an operation of unknown outcome need not be placed.
         if (wasRefused(operation)) return matches ? [] : [state];
         return matches ? [operation.input.to] : [];
@@ -72,9 +72,13 @@ export const casRegister: Model<RegisterOps, RegisterValue> = {
   describeState: scalarText,
 };
 
+/** Agrees with `tag`, by which the search tells states apart: vectors and maps are equal if their contents are. */
+const isSame = (one: RegisterValue, other: RegisterValue): boolean =>
+  one === other || (typeof one === 'object' && typeof other === 'object' && tag(one) === tag(other));
+
 function neverChanges(operation: Operation<RegisterOps>): boolean {
   if (operation.f !== 'cas') return operation.f === 'read';
-  return wasRefused(operation) || operation.input.from === operation.input.to;
+  return wasRefused(operation) || isSame(operation.input.from, operation.input.to);
 }
 
 function wasRefused(operation: Operation<RegisterOps>): boolean {

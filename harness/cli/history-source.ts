@@ -30,9 +30,11 @@ interface SourceOptions {
   readonly reference: string;
   readonly store: string;
   readonly format: string | undefined;
+  /** See DecodeOptions. */
+  readonly model?: string | undefined;
 }
 
-export async function openSource({ reference, store, format }: SourceOptions, io: Io): Promise<HistorySource> {
+export async function openSource({ reference, store, format, model }: SourceOptions, io: Io): Promise<HistorySource> {
   const formats = Object.fromEntries(historyFormats.map((name) => [name, name]));
   const options = format === undefined ? {} : { format: lookUp<HistoryFormat>('format', formats, format) };
   if (reference === '') {
@@ -50,7 +52,7 @@ export async function openSource({ reference, store, format }: SourceOptions, io
   }
   const name = path ?? 'stdin';
   const { text, warnings } = path === undefined ? await historyText(io.stdin(), name) : await readHistoryFile(path);
-  const decoded = decodeHistory(text, name, options);
+  const decoded = decodeHistory(text, name, { ...options, ...(model === undefined ? {} : { model }) });
   return { kind: 'file', name, ...decoded, warnings: [...warnings, ...decoded.warnings] };
 }
 

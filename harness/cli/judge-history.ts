@@ -1,21 +1,14 @@
 /**
- * Checks histories for `harness check`. A stored run is judged with its plan. A file contains only operations, so this
- * module has to infer the model, the start state of the objects, and whether a read of nil returned a value. If the
- * verdict depends on such an assumption, it says so and names the flag that decides it.
+ * Checks histories for `harness check`, and prints the verdict. A stored run is judged with its plan. For a file, this
+ * module chooses between a model, isolation levels and other checkers. What the flags leave open is guessed from the
+ * operations, and the verdict says so.
  */
-import { stateThatFits } from '../../checkers/assumed-state.ts';
-import { mergeValidity, type Validity, type Verdict } from '../../checkers/checker.ts';
-import type { LevelName } from '../../checkers/isolation/levels.ts';
-import { checkLinearizable, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
-import { assertFits, fittingModels, type OpenedRun, operationsOf } from '../../histories/index.ts';
-import {
-  countNilReads,
-  type NilReading,
-  showsUnsetAsNil,
-  unknownReadError,
-  withoutNilReads,
-} from '../../histories/nil-reads.ts';
-import type { Op } from '../../histories/op.ts';
+import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
+import { implies } from '../../checkers/isolation/levels.ts';
+import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
+import type { CheckerName } from '../../checkers/table.ts';
+import { fittingModels, type OpenedRun } from '../../histories/index.ts';
+import { changedArgument, misfitOf, nearestMisfit } from '../../histories/misfit.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -23,144 +16,198 @@ import type { Json } from '../core/json.ts';
 import { type Canvas, labelled, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
 import { problems, witnessLines } from '../report/witness.ts';
 import { count, duration } from '../report/wording.ts';
-import { type JudgedHistory, judgeHistory, judgeRun } from '../runner/judge.ts';
+import { judgeRun } from '../runner/judge.ts';
 import { notValid, type Verdicts } from '../runner/result.ts';
 import { resolve, resolveForJudging } from '../test.ts';
 import { workloads } from '../workloads/index.ts';
 import type { Session } from './command.ts';
-import { hasTransactions, type IsolationJudgement, judgeTransactions, levelsText } from './judge-transactions.ts';
+import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
+import { judgeLevels } from './judge-levels.ts';
+import { judgeByModel } from './judge-model.ts';
+import { hasTransactions, levelsText } from './judge-transactions.ts';
+import type { FileToJudge, Judgement } from './judgement.ts';
 import { loadTargetOfRun } from './plan-flags.ts';
 import { modelNames } from './shared-flags.ts';
 import { planOfRun } from './stored-plan.ts';
 
-interface FileToJudge {
-  /** For messages. */
-  readonly name: string;
-  readonly history: readonly Op[];
-  /** The value of --model; undefined to infer the model from the operations. */
-  readonly model: string | undefined;
-  /** The value of --nil; undefined to infer it from the events. */
-  readonly nil: NilReading | undefined;
-  /** True if the format records that a read of nil returned nil, as the harness's own format does. */
-  readonly isNilSeen: boolean;
-  /** The isolation level that transactions must have. Default: strict serializability. */
-  readonly level?: LevelName | undefined;
-  readonly judging: LinearizableOptions & { readonly signal: AbortSignal };
-}
-
-/** Other models that have the same operations as the inferred one. The verdict can differ between them. */
-const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
-  'fifo-queue': ['unordered-queue'],
-  mutex: ['owner-aware-mutex', 'reentrant-mutex'],
-};
+export type { Judgement } from './judgement.ts';
 
 export async function judgeFile(file: FileToJudge): Promise<Judgement> {
-  // These options choose how a model reads and judges the history.
-  const isByModel = file.model !== undefined || file.nil !== undefined || file.judging.algorithm !== undefined;
-  if (!isByModel && hasTransactions(file.history)) {
-    return judgeTransactions(file.history, file.name, file.level ?? 'strict-serializable');
+  refuse(file, changedArgument(file.history));
+  const judged = await (file.checkers === undefined ? judgeByDefault(file) : judgeAsChosen(file, file.checkers));
+  return withNotes(judged, file.facts?.notes ?? []);
+}
+
+function withNotes(judged: Judgement, notes: readonly string[]): Judgement {
+  return notes.length === 0 ? judged : { ...judged, notes: [...(judged.notes ?? []), ...notes] };
+}
+
+async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
+  const ofOptions = checkersOfOptions(given);
+  // These flags choose how a model reads and judges the history.
+  const isByModel = given.model !== undefined || given.nil !== undefined || given.judging.algorithm !== undefined;
+  const needsLevels = given.levels !== undefined || given.facts?.lacksRealTime === true;
+  if ((needsLevels || !isByModel) && ofOptions.length === 0 && hasTransactions(given.history))
+    return judgeAsTransactions(given);
+  const model = given.model ?? fittingModels(given.history)[0];
+  const file = model === undefined ? given : shared(given);
+  if (file.levels !== undefined) return judgeBankAtLevels(file, model);
+  if (model === undefined) return judgeWithoutModel(file, ofOptions);
+  if (ofOptions.length > 0) return judgeByCheckers(file, ofOptions);
+  // `set` is also the name of Jepsen's checker, whose histories do not fit our model of that name.
+  if (model === 'set' && misfitOf(file.history, model, model) !== undefined && fittingCheckers(file).includes('set'))
+    return judgeByCheckers(file, ['set']);
+  const weaker = WEAKER[model.split(':', 1).join()];
+  const why = file.facts?.eventual;
+  if (!isByModel && why !== undefined && (weaker === 'set' || weaker === 'counter')) {
+    const assumed = `a ${weaker} whose reads may be stale until the end, because ${why}; for linearizability, use --model ${model}`;
+    return { ...(await judgeByCheckers(file, [weaker])), assumed };
   }
-  if (file.level !== undefined) {
-    throw new UserError(`${file.name}: --level judges transactions, without --model, --nil and --algorithm`);
+  const judged = await judgeAsModel(file, model);
+  return withNotes(judged, weaker === undefined ? [] : await otherVerdict(file, judged, weaker));
+}
+
+const shared = (file: FileToJudge): FileToJudge => ({ ...file, history: withSharedValues(file.history) });
+
+/** Checkers with which Jepsen's tests judge the histories of these models. They allow stale reads. */
+const WEAKER: { readonly [model: string]: CheckerName | undefined } = {
+  'g-set': 'set',
+  counter: 'counter',
+  bank: 'bank',
+  'fifo-queue': 'total-queue',
+  'unordered-queue': 'total-queue',
+};
+
+/** A note if the checker of Jepsen's test disagrees with the model. */
+async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerName): Promise<readonly string[]> {
+  // Only a bank has a rule that its model lacks: no account is overdrawn.
+  if (judged.valid === true ? name !== 'bank' : file.model !== undefined && judged.valid !== false) return [];
+  // These checkers know no start state.
+  if (name !== 'bank' && judged.model?.includes(':')) return [];
+  const { valid, because, promises } = await judgeByCheckers(file, [name]);
+  if (valid === 'unknown' || valid === judged.valid) return [];
+  if (valid)
+    return [
+      `If the test promises less than linearizability, use --checker ${name}, which it passes: ${promises?.[name]}`,
+    ];
+  return [`It fails --checker ${name}, the test of Jepsen: ${because}`];
+}
+
+async function judgeAsModel(file: FileToJudge, model: string): Promise<Judgement> {
+  refuse(file, misfitOf(file.history, model, `model ${model}`));
+  if (file.facts?.lacksRealTime)
+    throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
+  const judged = await judgeByModel(file, model);
+  if (file.model !== undefined) return judged;
+  return { ...judged, assumed: `model ${model}, because it fits the operations; change it with --model or --checker` };
+}
+
+function judgeAsTransactions(file: FileToJudge): Judgement {
+  const { name, model, history } = file;
+  if (file.nil !== undefined || file.judging.algorithm !== undefined)
+    throw new UserError(`${name}: --level judges transactions, without --nil and --algorithm`);
+  if (model !== undefined) {
+    if (!/^(?:list-append|rw-register)(?::|$)/.test(model))
+      throw new UserError(
+        `${name}: --level judges transactions, so --model must be list-append or rw-register, got ${model}`,
+      );
+    refuse(file, misfitOf(history, model, `model ${model}`));
   }
-  const { name, nil, judging } = file;
-  const history = withSharedValues(file.history);
-  const model = file.model ?? fittingModels(history)[0];
-  if (model === undefined) {
+  return judgeLevels(file);
+}
+
+/** The transfers of a bank do not show what they read, so below strict serializability only the totals can be judged. */
+async function judgeBankAtLevels(file: FileToJudge, model: string | undefined): Promise<Judgement> {
+  const { name, levels = [] } = file;
+  if (model === undefined) refuse(file, nearestMisfit(file.history));
+  if (model === undefined || !/^bank(?::|$)/.test(model))
     throw new UserError(
-      `${name}: no model supports all of its operations; choose one with --model: ${modelNames().join(', ')}`,
+      `${name}: --level judges transactions and banks, and this is ${model === undefined ? 'neither' : `a history of ${model}`}`,
     );
+  if (levels.includes('strict-serializable') && checkersOfOptions(file).length === 0) {
+    const judged = await judgeAsModel(file, model);
+    return withNotes(judged, await otherVerdict(file, judged, 'bank'));
   }
-  assertFits(history, model, name);
-  const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
-    judgeHistory(read, { ...judging, model: by });
-
-  const reads = countNilReads(history);
-  const ignoring = withoutNilReads(history);
-  let read = nil === 'unknown' ? ignoring : history;
-  let judged = await judge(read);
-  const notes: string[] = [];
-  const ignored = read.filter(
-    ({ type, ...op }) => type === 'fail' && 'error' in op && op.error === unknownReadError,
-  ).length;
-  if (ignored > 0) notes.push(`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`);
-
-  if (judged.valid === false && reads > 0 && nil === undefined && !file.isNilSeen) {
-    const without = await judge(ignoring);
-    if (!showsUnsetAsNil(history)) {
-      // The history does not show what nil means, so a verdict is certain only if it holds for both meanings.
-      if (without.valid === true) return { ...undecidedByNil(judged, reads), source: name, notes };
-      judged = without;
-      read = ignoring;
-    } else if (without.valid === true) notes.push(NIL_WAS_SEEN);
-  }
-  if (judged.valid === false && !model.includes(':')) {
-    const attempts = operationsOf(read.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
-    const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
-    const fits = await stateThatFits({ operations: operationsOf(read), attempts, blocked, model }, (operations, by) =>
-      checkLinearizable(operations, by, judging),
+  if (!levels.some((level) => implies(level, 'parallel-snapshot-isolation') || implies(level, 'repeatable-read')))
+    throw new UserError(
+      `${name}: the total of a bank may change at ${levels.join(', ')}; to check it all the same, use --checker bank`,
     );
-    if (fits !== undefined) return { ...undecidedByState(judged, fits), source: name, notes };
+  const note = `Only the balances were judged: transfers do not show what they read, so they cannot prove ${levels.join(', ')}.`;
+  const judged = await judgeByCheckers(file, ['bank']);
+  return withNotes(judged, judged.valid === true ? [note] : []);
+}
+
+async function judgeWithoutModel(file: FileToJudge, ofOptions: readonly CheckerName[]): Promise<Judgement> {
+  const names = [...new Set([...defaultCheckers(file), ...ofOptions])];
+  if (names.length > 0) {
+    if (file.nil !== undefined || file.judging.algorithm !== undefined)
+      throw new UserError(
+        `${file.name}: --nil and --algorithm need a model, and this history has none; it is judged by ${names.join(', ')}`,
+      );
+    const assumed = `the promises of ${names.join(', ')}, because the operations fit; change it with --checker`;
+    return { ...(await judgeByCheckers(names.includes('log') ? shared(file) : file, names)), assumed };
   }
-  if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
-  if (file.model === undefined) notes.push(...(await otherModels(judged, read, name, judge)));
-  return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
+  const fitting = fittingCheckers(file);
+  if (fitting.length > 0)
+    throw new UserError(
+      `${file.name}: the operations do not show what the system promises; choose with --checker: ${fitting.join(', ')}`,
+    );
+  refuse(file, nearestMisfit(file.history));
+  const first = file.history.find(({ process }) => process !== 'nemesis');
+  const advice = `choose one with --model: ${modelNames().join(', ')}`;
+  refuse(file, first && { index: first.index, problem: `no model supports the operation ${first.f}; ${advice}` });
+  throw new UserError(`${file.name}: no model supports all of its operations; ${advice}`);
 }
 
-const ANY_BALANCES =
-  'The accounts may have begun with any balances. To name them, use --model as in: --model \'bank:{"0":10,"1":10}\'.';
-
-const NIL_WAS_SEEN =
-  'Reads of nil were taken as reads of an unset register, because nil was read before the first write. ' +
-  'If nil means that the value is not known, use --nil unknown; the history is then linearizable.';
-
-function undecidedByNil(judged: JudgedHistory, reads: number): JudgedHistory {
-  const subject = reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`;
-  return {
-    ...judged,
-    valid: 'unknown',
-    because:
-      `The verdict depends on ${subject}. The history is not linearizable if nil means that the register was unset ` +
-      `(--nil seen). It is linearizable if nil means that the value is not known (--nil unknown), as in Knossos.`,
-  };
-}
-
-/**
- * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such
- * as `cas-register:0`.
- */
-function undecidedByState({ witness: _, ...judged }: JudgedHistory, fits: string): JudgedHistory {
-  const state = fits.slice(fits.indexOf(':') + 1);
-  const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
-  const flag = /^[\w:.-]+$/.test(fits) ? fits : `'${fits.replaceAll("'", "'\\''")}'`;
-  return {
-    ...judged,
-    valid: 'unknown',
-    because:
-      `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
-      `It is not linearizable if it began as ${judged.model} does by default.`,
-  };
-}
-
-/** Notes for other models with the same operations whose verdict differs. */
-async function otherModels(
-  judged: JudgedHistory,
-  history: readonly Op[],
-  name: string,
-  judge: (history: readonly Op[], model: string) => Promise<JudgedHistory>,
-): Promise<readonly string[]> {
-  // A history that is valid for a FIFO queue is also valid for an unordered queue.
-  const isSettled = judged.valid === 'unknown' || (judged.valid === true && judged.model === 'fifo-queue');
-  const others = isSettled ? [] : (ALTERNATIVES[judged.model] ?? []);
-  const notes: string[] = [];
-  for (const other of others) {
-    assertFits(history, other, name);
-    const { valid } = await judge(history, other);
-    if (valid === 'unknown' || valid === judged.valid) continue;
-    const what = valid ? 'linearizable' : 'not linearizable';
-    notes.push(`Judged as ${judged.model}. As ${other} the history is ${what}: use --model ${other} if it is one.`);
+async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): Promise<Judgement> {
+  const unused = checkersOfOptions(file).find((name) => !names.includes(name));
+  if (unused !== undefined)
+    throw new UserError(`an option of the checker ${unused} was given: add ${unused} to --checker`);
+  if (file.levels !== undefined && !names.includes('isolation'))
+    throw new UserError('--level is an option of the checker isolation: add isolation to --checker');
+  if (
+    !names.includes('linearizable') &&
+    (file.nil !== undefined || file.model?.includes(':')) &&
+    !names.includes('isolation')
+  )
+    throw new UserError(
+      '--nil and the start state of --model are options of the checker linearizable: add it to --checker',
+    );
+  const others = names.filter((name) => name !== 'linearizable' && name !== 'isolation');
+  const sharing = fittingModels(file.history).length > 0 || names.includes('log') ? shared(file) : file;
+  const parts: (readonly [CheckerName, Judgement])[] = [];
+  if (names.includes('linearizable')) {
+    const model = file.model ?? fittingModels(file.history)[0];
+    if (model === undefined)
+      throw new UserError(`${file.name}: no model supports its operations; leave out --checker to see what does`);
+    parts.push(['linearizable', await judgeAsModel(sharing, model)]);
   }
-  return notes;
+  if (names.includes('isolation')) {
+    if (!hasTransactions(file.history))
+      throw new UserError(`${file.name}: the checker isolation needs transactions with :r, :w or :append`);
+    parts.push(['isolation', judgeAsTransactions(file)]);
+  }
+  const [only] = parts;
+  if (only !== undefined && names.length === 1) return only[1];
+  return parts.reduce(together, await judgeByCheckers(sharing, others));
+}
+
+/** Adds the judgement of a model or of levels to that of other checkers. */
+function together(all: Judgement, [name, part]: readonly [CheckerName, Judgement]): Judgement {
+  const { valid, because = '', witness, elapsedMs, notes = [] } = part;
+  const verdict: Verdict =
+    valid === true ? { valid } : { valid, because, ...(witness === undefined ? {} : { witness }) };
+  const merged = mergeValidity([all.valid, valid]);
+  const promise =
+    name === 'isolation' ? `Transactions are ${part.isolation?.level}.` : `It is a linearizable ${part.model}.`;
+  const joined = {
+    ...all,
+    ...(merged === all.valid ? {} : verdict),
+    elapsedMs: all.elapsedMs + elapsedMs,
+    checkers: { [name]: verdict, ...all.checkers },
+    promises: { [name]: promise, ...all.promises },
+  };
+  return withNotes(joined, notes);
 }
 
 /**
@@ -214,27 +261,8 @@ function objectOf(value: Json | undefined): { readonly [name: string]: Json | un
   return value as { readonly [name: string]: Json | undefined };
 }
 
-export interface Judgement {
-  /** The file or directory. */
-  readonly source: string;
-  readonly valid: Validity;
-  /** Null if the checkers of the run use no model. */
-  readonly model: string | null;
-  readonly algorithm: string;
-  readonly operations: number;
-  readonly elapsedMs: number;
-  readonly because?: string;
-  readonly witness?: Json;
-  /** Assumptions that the verdict depends on, one sentence each. */
-  readonly notes?: readonly string[];
-  /** Only for transactions. */
-  readonly isolation?: IsolationJudgement;
-  /** The verdicts of all checkers of a stored run; undefined for a file. */
-  readonly checkers?: Verdicts;
-}
-
 export function checkReport(judgement: Judgement, canvas: Canvas): string {
-  const { source, model, algorithm, operations, elapsedMs } = judgement;
+  const { source, model, algorithm, operations, elapsedMs, assumed, promises = {} } = judgement;
   const by = model === null ? '' : ` against model ${model} by ${algorithm}`;
   const checked = `${count(operations, 'operations')}${by} in ${duration(elapsedMs)}`;
   const blocks = [
@@ -242,7 +270,12 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
     ...reasons(judgement, canvas),
     ...(judgement.notes ?? []).map((note) => paragraph(note, canvas.width)),
     ...(judgement.isolation === undefined ? [] : [levelsText(judgement.isolation, canvas)]),
-    [labelledPath('History', source, canvas), labelled('Checked', checked, canvas)].join('\n'),
+    [
+      labelledPath('History', source, canvas),
+      ...(assumed === undefined ? [] : [labelled('Assumed', assumed, canvas)]),
+      ...Object.entries(promises).map(([name, promise]) => labelled('Checker', `${name}: ${promise}`, canvas)),
+      labelled('Checked', checked, canvas),
+    ].join('\n'),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
 }
@@ -250,6 +283,9 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
 function meaning({ valid, checkers, isolation }: Judgement): string {
   if (checkers !== undefined) {
     const all = Object.values(checkers);
+    const [name] = Object.keys(checkers);
+    if (all.length === 1 && valid === 'unknown') return `the checker ${name} could not decide`;
+    if (all.length === 1) return `the history ${valid ? 'passes' : 'fails'} the checker ${name}`;
     const passed = all.filter((verdict) => verdict.valid === true).length;
     return passed === all.length ? `all ${passed} checkers passed` : `${passed} of ${all.length} checkers passed`;
   }

@@ -4,6 +4,7 @@
  */
 import { UserError } from '../../harness/core/errors.ts';
 import { HistoryBuilder } from '../history.ts';
+import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
 
 export interface Decoded {
@@ -27,6 +28,8 @@ export interface Facts {
   readonly initial?: number;
   /** Why the test seems to promise only that the reads at its end are up to date: `it marks its final reads`. */
   readonly eventual?: string;
+  /** The isolation levels that the test asked for. */
+  readonly levels?: readonly LevelName[];
   /** Assumptions in reading the events, one sentence each. */
   readonly notes?: readonly string[];
 }

@@ -1,23 +1,26 @@
 /**
  * `harness check`: checks a stored run again, or a history file of any known format. A stored run is judged by all
- * checkers of its plan. A file is checked for linearizability, against the model that --model names or that fits its
+ * checkers of its plan. A file is judged by the model, levels or checkers that the flags name, or that fit its
  * operations.
  */
-import { type LevelName, levelNames } from '../../../checkers/isolation/levels.ts';
+import { levelNames } from '../../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
+import { checkerNames } from '../../../checkers/table.ts';
 import { assertFits, historyFormats } from '../../../histories/index.ts';
-import type { NilReading } from '../../../histories/nil-reads.ts';
+import { withSharedValues } from '../../../histories/values.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { lookUp } from '../../names.ts';
 import { judgeHistory } from '../../runner/judge.ts';
-import type { Command, Input, Session } from '../command.ts';
+import { choicesOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
+import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { type HistorySource, openSource } from '../history-source.ts';
+import { CHECKER_FLAGS } from '../judge-checkers.ts';
 import { checkReport, type Judgement, judgeFile, rejudgeRun } from '../judge-history.ts';
+import type { Choices } from '../judgement.ts';
 import { storeOf } from '../output-file.ts';
 import { Progress } from '../progress.ts';
-import { JUDGING_FLAGS, judgingOf, modelNamed, modelNames } from '../shared-flags.ts';
+import { JUDGING_FLAGS, judgingOf, modelNames } from '../shared-flags.ts';
 
 export const check: Command = {
   name: 'check',
@@ -35,6 +38,13 @@ export const check: Command = {
       isConfigurable: false,
       values: () => modelNames(),
     },
+    checker: {
+      group: 'Judging:',
+      describe:
+        'Checkers for a file, separated by commas; harness list checkers shows them; default: what fits the operations',
+      isConfigurable: false,
+      values: () => checkerNames,
+    },
     nil: {
       group: 'Judging:',
       describe:
@@ -50,12 +60,14 @@ export const check: Command = {
     },
     level: {
       group: 'Judging:',
-      describe: 'Isolation level that transactions must have',
+      describe: 'Isolation level that transactions must have; also --consistency-models, as in elle-cli',
       fallback: 'strict-serializable',
       isConfigurable: false,
       values: () => levelNames,
     },
     ...JUDGING_FLAGS,
+    ...CHECKER_FLAGS,
+    ...ELLE_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
     ...OUTPUT_FLAGS,
@@ -65,18 +77,20 @@ export const check: Command = {
     ['bank.edn --level snapshot-isolation', 'Check transactions that promise snapshot isolation'],
     ['etcd.log --model cas-register:0', 'Check a Jepsen log of a register that started at 0'],
     ['queue.edn --model fifo-queue --algorithm jit', 'Choose the model and the algorithm'],
+    ['queue.edn --checker total-queue --redelivers', 'Check only that no value is lost'],
     ['- --json < history.edn', 'Read standard input and print JSON'],
   ],
   async run({ positional = '', values }, session) {
     const store = storeOf(values);
-    const model = modelFlag(values);
-    const nil = nilFlag(values);
+    const choices = choicesOf(values, session.warn);
+    const model =
+      choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
     const judging = judgingOf(values);
-    const source = await openSource({ reference: positional, store, format: values.text('format') }, session.io);
+    const source = await openSource({ reference: positional, store, format: formatOf(values), model }, session.io);
     const progress = new Progress(session);
     const judgement = await judgeSource(
       source,
-      { model, nil, level: levelFlag(values) },
+      choices,
       { ...judging, ...checkProgress(source, progress) },
       session,
     ).finally(() => progress.end());
@@ -86,24 +100,6 @@ export const check: Command = {
     return exitCodeOf(judgement.valid);
   },
 };
-
-function modelFlag(values: Input['values']): string | undefined {
-  const name = values.text('model');
-  return name === undefined ? undefined : modelNamed(name);
-}
-
-function levelFlag(values: Input['values']): LevelName | undefined {
-  const name = values.text('level');
-  const known = Object.fromEntries(levelNames.map((level) => [level, level]));
-  return name === undefined ? undefined : lookUp('isolation level', known, name);
-}
-
-function nilFlag(values: Input['values']): NilReading | undefined {
-  const name = values.text('nil');
-  return name === undefined ? undefined : lookUp<NilReading>('reading of nil', NIL_READINGS, name);
-}
-
-const NIL_READINGS = { seen: 'seen', unknown: 'unknown' } as const;
 
 /**
  * Shows how many operations are decided, because a search can take minutes. The number of operations is known only for
@@ -120,44 +116,26 @@ function checkProgress(source: HistorySource, progress: Progress): Pick<Lineariz
 
 async function judgeSource(
   source: HistorySource,
-  {
-    model,
-    nil,
-    level,
-  }: {
-    readonly model: string | undefined;
-    readonly nil: NilReading | undefined;
-    readonly level: LevelName | undefined;
-  },
-  judging: LinearizableOptions,
+  choices: Choices,
+  bounds: LinearizableOptions,
   session: Session,
 ): Promise<Judgement> {
-  const { interrupted: signal } = session.io;
+  const judging = { ...bounds, signal: session.io.interrupted };
   if (source.kind === 'file') {
     for (const warning of source.warnings) session.warn(warning);
-    const { name, history, isNilSeen } = source;
-    return judgeFile({ name, history, model, nil, isNilSeen, level, judging: { ...judging, signal } });
+    return judgeFile({ ...source, ...choices, judging });
   }
+  const { model, nil, levels, checkers, options = {} } = choices;
   if (nil !== undefined)
     throw new UserError('--nil applies only to history files: a stored run records what each read returned');
-  if (level !== undefined) {
-    const { history, warnings } = source.run.history();
-    for (const warning of warnings) session.warn(warning);
-    return judgeFile({
-      name: source.run.historyPath,
-      history,
-      model,
-      nil,
-      isNilSeen: true,
-      level,
-      judging: { ...judging, signal },
-    });
-  }
-  if (model === undefined) return rejudgeRun(source.run, judging, session);
+  const isAsFile =
+    levels !== undefined || checkers !== undefined || Object.values(options).some((one) => one !== undefined);
+  if (model === undefined && !isAsFile) return rejudgeRun(source.run, bounds, session);
   const { history, warnings } = source.run.history();
   for (const warning of warnings) session.warn(warning);
-  // The start state of the objects is that of the model.
   const name = source.run.historyPath;
+  if (model === undefined || isAsFile) return judgeFile({ ...choices, name, history, isNilSeen: true, judging });
+  // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return { source: name, ...(await judgeHistory(history, { ...judging, model, signal })) };
+  return { source: name, ...(await judgeHistory(withSharedValues(history), { ...judging, model })) };
 }

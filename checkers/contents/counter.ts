@@ -1,0 +1,79 @@
+/**
+ * Checks that a counter ends with the right value, as Maelstrom's g-counter and pn-counter do. Only final reads count:
+ * the last operation of a process, if it is a read that began after the last acknowledged add. Each must be the sum of
+ * the acknowledged adds and of some adds of unknown outcome. If every read must be up to date, use the model `counter`.
+ */
+import type { Operation } from '../../histories/op.ts';
+import { precedes } from '../../histories/operations.ts';
+import type { CounterOps, Key } from '../../histories/vocabularies.ts';
+import type { Checker } from '../checker.ts';
+import { counter } from '../models/counter.ts';
+import { afterAll, at, type Judgement, judgeKeys, ofKey, unknown, violation } from './history.ts';
+
+type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
+type Read = Extract<Operation<CounterOps>, { f: 'read'; outcome: 'ok' }>;
+
+export const finalCount: Checker<CounterOps> = {
+  name: 'counter',
+  summary: 'At the end a counter is the sum of all acknowledged adds, and of some whose outcome is unknown.',
+  async check(history) {
+    // Failed operations count, too: if the final read of a process failed, the read before it is not final.
+    const lastCalls = new Map<Key | undefined, Map<number, number>>();
+    for (const { type, process, index, value } of history) {
+      if (type !== 'invoke' || process === 'nemesis') continue;
+      lastCalls.set(value.key, (lastCalls.get(value.key) ?? new Map<number, number>()).set(process, index));
+    }
+    return judgeKeys<CounterOps>(history, (operations, key) =>
+      judge(operations, ofKey('counter', key), new Set(lastCalls.get(key)?.values())),
+    );
+  },
+};
+
+function judge(operations: readonly Operation<CounterOps>[], of: string, lastCalls: ReadonlySet<number>): Judgement {
+  const adds = operations.filter((operation) => operation.f === 'add');
+  const acknowledged = adds.filter(({ outcome }) => outcome === 'ok');
+  const isAtTheEnd = afterAll<CounterOps>(acknowledged);
+  const final = operations.filter(
+    (read): read is Read => read.f === 'read' && read.outcome === 'ok' && lastCalls.has(read.id) && isAtTheEnd(read),
+  );
+  const counts = { acknowledged: acknowledged.length, finalReads: final.length };
+  const sum = acknowledged.reduce((total, { input }) => total + BigInt(input.delta), 0n);
+  let undecided = final.length === 0 ? `No client ended with a read${of} after the last acknowledged add.` : undefined;
+  for (const read of final) {
+    const open = adds.filter((add) => add.outcome === 'info' && !precedes(read, add));
+    const isPossible = isSumOfSome(open, BigInt(read.output.value) - sum);
+    if (isPossible === undefined) undecided = `The ${open.length} adds${of} of unknown outcome allow too many sums.`;
+    if (isPossible !== false) continue;
+    const others =
+      open.length === 0 ? '' : `, and no choice among the ${open.length} of unknown outcome makes up for it`;
+    const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${at(read.returnTime)}, but the acknowledged adds sum to ${sum}${others}.`;
+    return { verdict: violation(because, counter.describe, acknowledged.at(-1), read), counts };
+  }
+  if (acknowledged.length === 0) undecided = `No add${of} was acknowledged, so none can be lost.`;
+  return { verdict: undecided === undefined ? undefined : unknown(undecided), counts };
+}
+
+/** Bounds the search, because the number of sums can double with each add. */
+const MOST_STEPS = 5_000_000;
+
+/** Whether the deltas of some of these adds sum to `wanted`. Undefined if there are too many sums. */
+function isSumOfSome(adds: readonly Add[], wanted: bigint): boolean | undefined {
+  const deltas = adds.map(({ input }) => BigInt(input.delta));
+  // What the remaining deltas can still add, at least and at most.
+  let low = deltas.reduce((sum, delta) => (delta < 0n ? sum + delta : sum), 0n);
+  let high = deltas.reduce((sum, delta) => (delta > 0n ? sum + delta : sum), 0n);
+  const missing = new Set([wanted]);
+  let steps = 0;
+  for (const delta of deltas) {
+    if (missing.has(0n)) return true;
+    steps += missing.size;
+    if (steps > MOST_STEPS) return undefined;
+    for (const rest of [...missing]) {
+      if (rest < low || rest > high) missing.delete(rest);
+      else missing.add(rest - delta);
+    }
+    if (delta < 0n) low -= delta;
+    else high -= delta;
+  }
+  return missing.has(0n);
+}

@@ -1,0 +1,118 @@
+/**
+ * Reads the flags of `harness check` that choose how a file is judged. Also understands the flags of elle-cli and the
+ * names that Elle has for levels, so that a command line for that tool works here.
+ */
+import { ANOMALIES, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
+import { type CheckerName, checkerNames } from '../../checkers/table.ts';
+import type { NilReading } from '../../histories/nil-reads.ts';
+import { UserError } from '../core/errors.ts';
+import { lookUp, unknownName } from '../names.ts';
+import type { Flag, Flags } from './command.ts';
+import type { Values } from './config.ts';
+import { checkerOptionsOf } from './judge-checkers.ts';
+import type { Choices } from './judgement.ts';
+import { modelNamed } from './shared-flags.ts';
+
+export const NIL_READINGS = { seen: 'seen', unknown: 'unknown' } as const;
+
+/** Flags of elle-cli that change no verdict here. */
+const WITHOUT_EFFECT = [
+  'cycle-search-timeout',
+  'directory',
+  'plot-format',
+  'plot-timeout',
+  'max-plot-bytes',
+  'group-size',
+  'max-transfer',
+];
+
+const hidden = (describe: string): Flag => ({ group: 'Judging:', describe, isHidden: true, isConfigurable: false });
+
+export const ELLE_FLAGS: Flags = {
+  m: hidden('The same as --model'),
+  f: hidden('The same as --format'),
+  c: hidden('The same as --level'),
+  'consistency-models': hidden('The same as --level'),
+  anomalies: hidden('Refused, with the level that forbids these anomalies'),
+  ...Object.fromEntries(WITHOUT_EFFECT.map((flag) => [flag, hidden('Has no effect')])),
+};
+
+/** The models of elle-cli that have another name here. */
+const ELLE_MODELS: { readonly [name: string]: Partial<Choices> } = {
+  'long-fork': { model: 'rw-register', levels: ['snapshot-isolation'] },
+  'set-full': { model: undefined, checkers: ['set'] },
+  comments: { model: 'g-set' },
+};
+
+/** Elle's other names for levels, in lower case. */
+const ELLE_LEVELS: { readonly [name: string]: LevelName } = {
+  'strong-serializable': 'strict-serializable',
+  'strict-1sr': 'strict-serializable',
+  'conflict-serializable': 'serializable',
+  'pl-1': 'read-uncommitted',
+  'pl-2': 'read-committed',
+  'pl-cs': 'cursor-stability',
+  'pl-2.99': 'repeatable-read',
+  'pl-si': 'snapshot-isolation',
+  'pl-3': 'serializable',
+  'pl-ss': 'strict-serializable',
+  'strong-session-pl-1': 'strong-session-read-uncommitted',
+  'strong-session-pl-2': 'strong-session-read-committed',
+  'strong-pl-1': 'strong-read-uncommitted',
+  'strong-pl-2': 'strong-read-committed',
+};
+
+/** Undefined for a level that is not judged here. Accepts the colon of a keyword. */
+export function levelNamed(text: string): LevelName | undefined {
+  const name = text.replace(/^:/, '').toLowerCase();
+  return Object.hasOwn(ELLE_LEVELS, name) ? ELLE_LEVELS[name] : levelNames.find((level) => level === name);
+}
+
+export function choicesOf(values: Values, warn: (text: string) => void): Choices {
+  refuseAnomalies(values.commaList('anomalies'));
+  for (const flag of WITHOUT_EFFECT)
+    if (values.text(flag) !== undefined) warn(`--${flag} is a flag of elle-cli, and has no effect here`);
+  const model = eitherOf(values, 'model', 'm');
+  const nil = values.text('nil');
+  const levels = ['level', 'consistency-models', 'c']
+    .flatMap((flag) => values.commaList(flag))
+    .map((name) => levelNamed(name) ?? raise(unknownName('isolation level', name, levelNames)));
+  const known: Record<string, CheckerName> = Object.fromEntries(checkerNames.map((name) => [name, name]));
+  const checkers = [...new Set(values.commaList('checker'))].map((name) => lookUp('checker', known, name));
+  return {
+    ...(model !== undefined && Object.hasOwn(ELLE_MODELS, model)
+      ? { model: undefined, ...ELLE_MODELS[model] }
+      : { model: model && modelNamed(model) }),
+    nil: nil === undefined ? undefined : lookUp<NilReading>('reading of nil', NIL_READINGS, nil),
+    ...(levels.length === 0 ? {} : { levels }),
+    ...(checkers.length === 0 ? {} : { checkers }),
+    options: checkerOptionsOf(values),
+  };
+}
+
+/** elle-cli calls Jepsen's events in JSON `json`. */
+export function formatOf(values: Values): string | undefined {
+  const format = eitherOf(values, 'format', 'f');
+  return format === 'json' ? 'jepsen-json' : format;
+}
+
+function eitherOf(values: Values, flag: string, letter: string): string | undefined {
+  const [long, short] = [values.text(flag), values.text(letter)];
+  if (long !== undefined && short !== undefined)
+    throw new UserError(`-${letter} means --${flag}: use only one of them`);
+  return long ?? short;
+}
+
+/** The search stops at one anomaly for each level, so it cannot prove that a single kind is absent. */
+function refuseAnomalies(names: readonly string[]): void {
+  if (names.length === 0) return;
+  const known: Record<string, readonly LevelName[]> = { ...ANOMALIES, G1: ['read-committed'] };
+  const levels = new Set(names.map((name) => lookUp('anomaly', known, name.replace(/^:/, ''))[0]));
+  throw new UserError(
+    `--anomalies: only whole levels are judged; to forbid these, use --level ${[...levels].join(',')}`,
+  );
+}
+
+function raise(error: Error): never {
+  throw error;
+}

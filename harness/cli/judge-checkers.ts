@@ -1,0 +1,138 @@
+/** Judges a history file with checkers from the table, for `harness check`. Also has the flags of their options. */
+import { checkAll, type Verdict } from '../../checkers/checker.ts';
+import { modelFor } from '../../checkers/models/index.ts';
+import { bitesOf } from '../../checkers/nemesis.ts';
+import {
+  type CheckerEntry,
+  type CheckerName,
+  type CheckerOption,
+  type CheckerOptions,
+  checkerNames,
+  checkers,
+} from '../../checkers/table.ts';
+import { type Misfit, misfitOf } from '../../histories/misfit.ts';
+import { UserError } from '../core/errors.ts';
+import { lookUp } from '../names.ts';
+import { notValid } from '../runner/result.ts';
+import type { Flags } from './command.ts';
+import type { Values } from './config.ts';
+import type { FileToJudge, Judgement } from './judgement.ts';
+
+const entryOf = (name: CheckerName): CheckerEntry => checkers[name];
+
+const allOptions = (): readonly (readonly [flag: string, option: CheckerOption, owner: CheckerName])[] =>
+  checkerNames.flatMap((name) =>
+    Object.entries(entryOf(name).options ?? {}).map(([flag, option]) => [flag, option, name] as const),
+  );
+
+export const CHECKER_FLAGS: Flags = Object.fromEntries(
+  allOptions().map(([flag, { describe, takes }, owner]) => [
+    flag,
+    {
+      group: 'Options of checkers:',
+      describe: `${describe} (${owner})`,
+      isConfigurable: false,
+      isSwitch: takes === undefined,
+      ...(typeof takes === 'object' ? { values: () => takes } : {}),
+    },
+  ]),
+);
+
+export function checkerOptionsOf(values: Values): CheckerOptions {
+  const valueOfFlag = (flag: string, { takes }: CheckerOption): CheckerOptions[string] => {
+    if (takes === undefined) return values.isOn(flag) || undefined;
+    if (takes === 'number') return values.wholeNumber(flag, { low: 0 });
+    const word = values.text(flag);
+    return word && lookUp(`value of --${flag}`, Object.fromEntries(takes.map((one) => [one, one])), word);
+  };
+  return Object.fromEntries(allOptions().map(([flag, option]) => [flag, valueOfFlag(flag, option)]));
+}
+
+/** The checkers whose options were given. */
+export function checkersOfOptions({ options = {} }: FileToJudge): readonly CheckerName[] {
+  return [...new Set(allOptions().flatMap(([flag, , owner]) => (options[flag] === undefined ? [] : [owner])))];
+}
+
+/** The checkers that understand all operations of the history, without those that understand any history. */
+export function fittingCheckers({ history }: FileToJudge): readonly CheckerName[] {
+  const fits = new Map<string, boolean>();
+  return checkerNames.filter((name) => {
+    const { vocabulary } = entryOf(name);
+    if (vocabulary === undefined) return false;
+    if (!fits.has(vocabulary)) fits.set(vocabulary, misfitOf(history, vocabulary, name) === undefined);
+    return fits.get(vocabulary);
+  });
+}
+
+/** The checkers for a history that no model fits. */
+export function defaultCheckers(file: FileToJudge): readonly CheckerName[] {
+  const functions = new Set<string>();
+  for (const { process, f } of file.history) if (process !== 'nemesis') functions.add(f);
+  return fittingCheckers(file).filter((name) => entryOf(name).chosenBy?.some((f) => functions.has(f)));
+}
+
+export function refuse({ name, lineOf }: FileToJudge, misfit: Misfit | undefined): void {
+  if (misfit === undefined) return;
+  const where = lineOf === undefined ? `${name}: op ${misfit.index}` : `${name}:${lineOf(misfit.index)}`;
+  throw new UserError(`${where}: ${misfit.problem}`);
+}
+
+/** `linearizable` and `isolation` are judged elsewhere, because files need more care for them. */
+export async function judgeByCheckers(file: FileToJudge, names: readonly CheckerName[]): Promise<Judgement> {
+  const startedAt = performance.now();
+  const { history, judging, options = {} } = file;
+  for (const name of names) {
+    const { vocabulary } = entryOf(name);
+    if (vocabulary !== undefined) refuse(file, misfitOf(history, vocabulary, `checker ${name}`));
+  }
+  const nemeses = [...new Set(bitesOf(history).map(({ nemesis }) => nemesis))].map((name) => ({ name, bites: 'hits' }));
+  const context = {
+    model: modelFor('register'),
+    concurrency: threadsOf(file),
+    nemeses,
+    linearizable: judging,
+    options,
+  };
+  const chosen = names.map((name) => entryOf(name).create(context));
+  const noFaults = chosen.map((checker) =>
+    checker.name === 'nemesis' && nemeses.length === 0 ? { ...checker, check: async () => NO_FAULTS } : checker,
+  );
+  const { valid, verdicts } = await checkAll(noFaults, history, judging.signal);
+  const [, problem] = notValid(verdicts).find(([, verdict]) => verdict.valid === valid) ?? [];
+  const reports = Object.values(verdicts).flatMap(({ evidence }) =>
+    typeof evidence?.says === 'string' ? evidence.says : [],
+  );
+  return {
+    source: file.name,
+    valid,
+    model: null,
+    algorithm: 'none',
+    operations: history.filter(({ type }) => type === 'invoke').length,
+    elapsedMs: performance.now() - startedAt,
+    ...(problem === undefined ? {} : { because: problem.because }),
+    ...(problem?.valid === false && problem.witness !== undefined ? { witness: problem.witness } : {}),
+    checkers: verdicts,
+    promises: Object.fromEntries(chosen.map(({ name, summary }) => [name, summary])),
+    ...(reports.length === 0 || valid !== true ? {} : { notes: reports }),
+  };
+}
+
+const NO_FAULTS: Verdict = { valid: 'unknown', because: 'The history does not record what any fault did.' };
+
+/**
+ * The number of client threads. After an unknown outcome a thread continues as a new process, whose number is greater by
+ * the number of threads. So it is the least number at which no two processes of one thread overlap.
+ */
+function threadsOf({ history }: FileToJudge): number {
+  const retired = new Set<number>();
+  let threads = 1;
+  for (const { process, type } of history) {
+    if (process === 'nemesis') continue;
+    if (type === 'info') retired.add(process);
+    while (process >= threads && !retired.has(process - threads)) threads++;
+    if (threads > MOST_THREADS) break;
+  }
+  return threads;
+}
+
+const MOST_THREADS = 100_000;

@@ -1,0 +1,111 @@
+/**
+ * Checks a history file for linearizability. A file contains only operations, so this module has to infer the start
+ * state of the objects, and whether a read of nil returned a value. If the verdict depends on such an assumption, it
+ * says so and names the flag that decides it.
+ */
+import { stateThatFits } from '../../checkers/assumed-state.ts';
+import { checkLinearizable } from '../../checkers/linearizable/index.ts';
+import { operationsOf } from '../../histories/index.ts';
+import { countNilReads, showsUnsetAsNil, unknownReadError, withoutNilReads } from '../../histories/nil-reads.ts';
+import type { Op } from '../../histories/op.ts';
+import { count } from '../report/wording.ts';
+import { type JudgedHistory, judgeHistory } from '../runner/judge.ts';
+import type { FileToJudge, Judgement } from './judgement.ts';
+
+/** Other models that have the same operations as the inferred one. The verdict can differ between them. */
+const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
+  'fifo-queue': ['unordered-queue'],
+  mutex: ['owner-aware-mutex', 'reentrant-mutex'],
+};
+
+/** Expects that the history fits the model, and that its equal values are shared. */
+export async function judgeByModel(file: FileToJudge, model: string): Promise<Judgement> {
+  const { name, history, nil, judging } = file;
+  const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
+    judgeHistory(read, { ...judging, model: by });
+
+  const reads = countNilReads(history);
+  const ignoring = withoutNilReads(history);
+  let read = nil === 'unknown' ? ignoring : history;
+  let judged = await judge(read);
+  const notes: string[] = [];
+  const ignored = read.filter(
+    ({ type, ...op }) => type === 'fail' && 'error' in op && op.error === unknownReadError,
+  ).length;
+  if (ignored > 0) notes.push(`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`);
+
+  if (judged.valid === false && reads > 0 && nil === undefined && !file.isNilSeen) {
+    const without = await judge(ignoring);
+    if (!showsUnsetAsNil(history)) {
+      // The history does not show what nil means, so a verdict is certain only if it holds for both meanings.
+      if (without.valid === true) return { ...undecidedByNil(judged, reads), source: name, notes };
+      judged = without;
+      read = ignoring;
+    } else if (without.valid === true) notes.push(NIL_WAS_SEEN);
+  }
+  if (judged.valid === false && !model.includes(':')) {
+    const attempts = operationsOf(read.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
+    const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
+    const fits = await stateThatFits({ operations: operationsOf(read), attempts, blocked, model }, (operations, by) =>
+      checkLinearizable(operations, by, judging),
+    );
+    if (fits !== undefined) return { ...undecidedByState(judged, fits), source: name, notes };
+  }
+  if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
+  if (file.model === undefined) notes.push(...(await otherModels(judged, read, judge)));
+  return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
+}
+
+const ANY_BALANCES =
+  'The accounts may have begun with any balances. To name them, use --model as in: --model \'bank:{"0":10,"1":10}\'.';
+
+const NIL_WAS_SEEN =
+  'Reads of nil were taken as reads of an unset register, because nil was read before the first write. ' +
+  'If nil means that the value is not known, use --nil unknown; the history is then linearizable.';
+
+function undecidedByNil(judged: JudgedHistory, reads: number): JudgedHistory {
+  const subject = reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`;
+  return {
+    ...judged,
+    valid: 'unknown',
+    because:
+      `The verdict depends on ${subject}. The history is not linearizable if nil means that the register was unset ` +
+      `(--nil seen). It is linearizable if nil means that the value is not known (--nil unknown), as in Knossos.`,
+  };
+}
+
+/**
+ * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such
+ * as `cas-register:0`.
+ */
+function undecidedByState({ witness: _, ...judged }: JudgedHistory, fits: string): JudgedHistory {
+  const state = fits.slice(fits.indexOf(':') + 1);
+  const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
+  const flag = /^[\w:.-]+$/.test(fits) ? fits : `'${fits.replaceAll("'", "'\\''")}'`;
+  return {
+    ...judged,
+    valid: 'unknown',
+    because:
+      `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
+      `It is not linearizable if it began as ${judged.model} does by default.`,
+  };
+}
+
+/** Notes for other models with the same operations whose verdict differs. */
+async function otherModels(
+  judged: JudgedHistory,
+  history: readonly Op[],
+  judge: (history: readonly Op[], model: string) => Promise<JudgedHistory>,
+): Promise<readonly string[]> {
+  // A history that is valid for a FIFO queue is also valid for an unordered queue.
+  const isSettled = judged.valid === 'unknown' || (judged.valid === true && judged.model === 'fifo-queue');
+  const others = isSettled ? [] : (ALTERNATIVES[judged.model] ?? []);
+  const notes: string[] = [];
+  for (const other of others) {
+    const { valid } = await judge(history, other);
+    if (valid === 'unknown' || valid === judged.valid) continue;
+    const what = valid ? 'linearizable' : 'not linearizable';
+    notes.push(`Judged as ${judged.model}. As ${other} the history is ${what}: use --model ${other} if it is one.`);
+  }
+  return notes;
+}

@@ -1,0 +1,52 @@
+/** What `harness check` is asked about a file, and what it answers. This file contains only types. */
+import type { Validity } from '../../checkers/checker.ts';
+import type { LevelName } from '../../checkers/isolation/levels.ts';
+import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
+import type { CheckerName, CheckerOptions } from '../../checkers/table.ts';
+import type { Decoded } from '../../histories/codecs/decoded.ts';
+import type { NilReading } from '../../histories/nil-reads.ts';
+import type { Json } from '../core/json.ts';
+import type { Verdicts } from '../runner/result.ts';
+import type { IsolationJudgement } from './judge-transactions.ts';
+
+/** The values of the flags. What is undefined is inferred from the operations. */
+export interface Choices {
+  /** With the start state, if there is one: `cas-register:0`. */
+  readonly model: string | undefined;
+  readonly nil: NilReading | undefined;
+  /** The isolation levels that transactions must have. */
+  readonly levels?: readonly LevelName[] | undefined;
+  readonly checkers?: readonly CheckerName[] | undefined;
+  readonly options?: CheckerOptions;
+}
+
+export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'facts'> {
+  /** For messages. */
+  readonly name: string;
+  /** True if the format records that a read of nil returned nil, as the harness's own format does. */
+  readonly isNilSeen: boolean;
+  readonly judging: LinearizableOptions & { readonly signal: AbortSignal };
+}
+
+export interface Judgement {
+  /** The file or directory. */
+  readonly source: string;
+  readonly valid: Validity;
+  /** Null if the checkers of the run use no model. */
+  readonly model: string | null;
+  readonly algorithm: string;
+  readonly operations: number;
+  readonly elapsedMs: number;
+  readonly because?: string;
+  readonly witness?: Json;
+  /** What was guessed about the kind of history, and the flag that changes it. */
+  readonly assumed?: string;
+  /** Assumptions that the verdict depends on, one sentence each. */
+  readonly notes?: readonly string[];
+  /** Only for transactions. */
+  readonly isolation?: IsolationJudgement;
+  /** The verdicts of all checkers of a stored run, or of those that were chosen for a file. */
+  readonly checkers?: Verdicts;
+  /** For a file: what each of these checkers demands. */
+  readonly promises?: { readonly [checker: string]: string };
+}
