@@ -11,6 +11,7 @@ import { reasonToSkip } from '../../core/optional.support.ts';
 import { notValid } from '../../runner/result.ts';
 import { findDiskObstacle } from '../local/disk/node-disk.ts';
 import { pairs, runPair } from './pairs.support.ts';
+import { reportedPairs } from './reported.support.ts';
 
 const seed = Number(process.env.HARNESS_SEED);
 /** Real time is not repeatable, and real races have shorter windows, so real runs are longer. */
@@ -19,6 +20,7 @@ const ENVIRONMENTS = {
   local: { stretch: 2 },
 };
 const MAX_SEEDS = 30;
+const all = [...pairs, ...reportedPairs];
 const noDisks = reasonToSkip('disk', await findDiskObstacle());
 const store = mkdtempSync(join(tmpdir(), 'harness-pairs-'));
 const seedsNeeded: { [mistake: string]: { [env: string]: number } } = {};
@@ -30,7 +32,7 @@ afterAll(() => {
 });
 
 describe.each(Object.entries(ENVIRONMENTS))('%s', (env, { stretch }) => {
-  test.for(pairs.map((pair) => [pair.mistake, pair] as const))('%s', async ([mistake, pair], { skip }) => {
+  test.for(all.map((pair) => [pair.mistake, pair] as const))('%s', async ([mistake, pair], { skip }) => {
     skip(env === 'local' && noDisks !== undefined && String(pair.options.nemesis).includes('disk'), noDisks);
     const options = { env, seed, store, timeLimitSeconds: stretch * (pair.options.timeLimitSeconds ?? 1) };
     const correct = await runPair(pair, 'correct', options);
