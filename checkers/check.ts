@@ -2,10 +2,13 @@
  * The linearizability checker as a library function, for Node and browsers. It reads no files: the caller loads the
  * compiled core. `index.ts` does so for Node, and `browser.ts` for browsers.
  */
+import type { Json } from '../harness/core/json.ts';
 import type { Op, Operation, Vocabulary } from '../histories/op.ts';
 import { operationsOf } from '../histories/operations.ts';
+import { withSharedValues } from '../histories/values.ts';
 import { type CheckOptions, checkOperations, type LinearizabilityResult } from './linearizable/check.ts';
 import type { Core } from './linearizable/core.ts';
+import { isBuiltIn } from './models/index.ts';
 import type { Model } from './models/model.ts';
 
 /** Recorded events, or operations that are already paired. */
@@ -23,8 +26,43 @@ export async function checkWithCore<V extends Vocabulary, S>(
   model: Model<V, S>,
   options: LibraryOptions & Pick<CheckOptions, 'interrupter'> = {},
 ): Promise<LinearizabilityResult> {
-  return checkOperations(isPaired(history) ? history : operationsOf(history), model, { ...options, core });
+  const operations = isPaired(history) ? history : operationsOf(history);
+  return checkOperations(isBuiltIn(model) ? withEqualValuesShared(operations) : operations, model, {
+    ...options,
+    core,
+  });
 }
+
+/** Built-in models compare values with `===`, but the search compares states by their contents. */
+function withEqualValuesShared<V extends Vocabulary>(operations: readonly Operation<V>[]): readonly Operation<V>[] {
+  if (!operations.some((one) => hasCollection(one.input) || (one.outcome === 'ok' && hasCollection(one.output))))
+    return operations;
+  const values = operations.flatMap((one) => [one.input, one.outcome === 'ok' ? one.output : null]);
+  const shared = withSharedValues(
+    values.map((value, index) => ({ index, time: 0, process: 0, type: 'ok', f: '', value })),
+  );
+  // Each value is replaced by an equal one, which the compiler cannot see.
+  return operations.map((one, at) => ({
+    ...one,
+    input: shared[2 * at]?.value,
+    ...(one.outcome === 'ok' ? { output: shared[2 * at + 1]?.value } : {}),
+  })) as Operation<V>[];
+}
+
+function hasCollection(fields: Json): boolean {
+  if (typeof fields !== 'object' || fields === null) return false;
+  const { value, element, id, from, to, decided } = fields as { readonly [field: string]: Json | undefined };
+  return (
+    isCollection(value) ||
+    isCollection(element) ||
+    isCollection(id) ||
+    isCollection(from) ||
+    isCollection(to) ||
+    isCollection(decided)
+  );
+}
+
+const isCollection = (value: Json | undefined): boolean => typeof value === 'object' && value !== null;
 
 function isPaired<V extends Vocabulary>(history: CheckableHistory<V>): history is readonly Operation<V>[] {
   const [first] = history;

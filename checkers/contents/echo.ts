@@ -24,7 +24,10 @@ export const echo: Checker<EchoOps> = {
         echoes++;
         continue;
       }
-      const got = op.type === 'ok' ? `${scalarText(op.value.echoed)} back` : `no echo (${op.error ?? op.type})`;
+      const got =
+        op.type === 'ok'
+          ? `${scalarText(op.value.echoed)} back`
+          : `no echo (${(op.error ?? op.type).split('\n', 1).join().slice(0, 80)})`;
       const because = `Client ${op.process} sent ${scalarText(value)}, but got ${got} at ${at(op.time)}.`;
       return { valid: false, because, evidence: { echoes } };
     }

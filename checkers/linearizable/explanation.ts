@@ -376,7 +376,8 @@ function fromKey(operation: Operation, before = ' from key '): string {
 
 /** Values that look equal when printed, such as "83" and 83. */
 function differsInType(a: Json | undefined, b: Json): boolean {
-  return a !== undefined && a !== null && typeof a !== typeof b && typeof a !== 'object' && String(a) === String(b);
+  if (a === undefined || typeof a === 'object' || typeof b === 'object') return false;
+  return typeof a !== typeof b && String(a) === String(b);
 }
 
 function typeText(value: Json): string {

@@ -3,6 +3,7 @@
  * names that Elle has for levels, so that a command line for that tool works here.
  */
 import { ANOMALIES, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
+import { valueNamed } from '../../checkers/models/beginnings.ts';
 import { type CheckerName, checkerNames } from '../../checkers/table.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
 import { UserError } from '../core/errors.ts';
@@ -80,14 +81,22 @@ export function choicesOf(values: Values, warn: (text: string) => void): Choices
   const known: Record<string, CheckerName> = Object.fromEntries(checkerNames.map((name) => [name, name]));
   const checkers = [...new Set(values.commaList('checker'))].map((name) => lookUp('checker', known, name));
   return {
-    ...(model !== undefined && Object.hasOwn(ELLE_MODELS, model)
-      ? { model: undefined, ...ELLE_MODELS[model] }
-      : { model: model && modelNamed(model) }),
+    ...modelOf(model),
     nil: nil === undefined ? undefined : lookUp<NilReading>('reading of nil', NIL_READINGS, nil),
     ...(levels.length === 0 ? {} : { levels }),
     ...(checkers.length === 0 ? {} : { checkers }),
     options: checkerOptionsOf(values),
   };
+}
+
+function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Choices> {
+  if (name === undefined) return { model: undefined };
+  if (Object.hasOwn(ELLE_MODELS, name)) return { model: undefined, ...ELLE_MODELS[name] };
+  const [, state] = /^rw-register:(.+)$/s.exec(name) ?? [];
+  if (state === undefined) return { model: modelNamed(name) };
+  const first = valueNamed(state);
+  // The model takes only a value for each key, but the checker of levels also one value for all keys.
+  return { model: typeof first === 'number' || typeof first === 'string' ? 'rw-register' : modelNamed(name), first };
 }
 
 /** elle-cli calls Jepsen's events in JSON `json`. */

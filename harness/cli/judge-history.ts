@@ -46,7 +46,11 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const ofOptions = checkersOfOptions(given);
   // These flags choose how a model reads and judges the history.
   const isByModel = given.model !== undefined || given.nil !== undefined || given.judging.algorithm !== undefined;
-  const needsLevels = given.levels !== undefined || given.facts?.lacksRealTime === true;
+  const hasOneFirstValue = given.first !== undefined && typeof given.first !== 'object';
+  const asked =
+    given.levels ??
+    (given.nil === undefined && given.judging.algorithm === undefined ? given.facts?.levels : undefined);
+  const needsLevels = asked !== undefined || hasOneFirstValue || given.facts?.lacksRealTime === true;
   if ((needsLevels || !isByModel) && ofOptions.length === 0 && hasTransactions(given.history))
     return judgeAsTransactions(given);
   const model = given.model ?? fittingModels(given.history)[0];
@@ -61,11 +65,15 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const why = file.facts?.eventual;
   if (!isByModel && why !== undefined && (weaker === 'set' || weaker === 'counter')) {
     const assumed = `a ${weaker} whose reads may be stale until the end, because ${why}; for linearizability, use --model ${model}`;
-    return { ...(await judgeByCheckers(file, [weaker])), assumed };
+    const judged = { ...(await judgeByCheckers(file, [weaker])), assumed };
+    return withNotes(judged, judged.valid === false && judged.because?.includes(' is lost') ? [EVERY_FINAL_READ] : []);
   }
   const judged = await judgeAsModel(file, model);
   return withNotes(judged, weaker === undefined ? [] : await otherVerdict(file, judged, weaker));
 }
+
+const EVERY_FINAL_READ =
+  'All reads at the end must have the element. Jepsen and Maelstrom look only at the one that began last, so they may pass this run.';
 
 const shared = (file: FileToJudge): FileToJudge => ({ ...file, history: withSharedValues(file.history) });
 

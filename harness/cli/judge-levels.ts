@@ -18,13 +18,14 @@ export function judgeLevels(file: FileToJudge): Judgement {
   const judged = all.find(({ valid }) => valid === false) ?? all.find(({ valid }) => valid !== true) ?? all[0];
   if (judged === undefined) throw new Error('no isolation level to judge');
   if (file.levels !== undefined) return judged;
-  const why = given === undefined ? lacking(facts) : 'the test was started so (jepsen.log)';
+  const why = given === undefined ? facts.lacksRealTime && lacking(facts) : 'jepsen.log says so';
   const assumed = `transactions that must be ${strongest.join(' and ')}${why === undefined ? '' : `, because ${why}`}`;
   return { ...judged, assumed: `${assumed}; change it with --level` };
 }
 
-function judgeLevel({ history, name, facts = {} }: FileToJudge, level: LevelName): Judgement {
-  const judged = judgeTransactions(history, name, level);
+function judgeLevel(file: FileToJudge, level: LevelName): Judgement {
+  const { history, name, facts = {}, first = facts.initial } = file;
+  const judged = judgeTransactions(history, name, level, { first, timeLimitMs: file.judging.timeLimitMs });
   const why = lacking(facts);
   if (why === undefined) return judged;
   const found = judged.isolation.levels;

@@ -16,6 +16,8 @@ export interface Choices {
   readonly nil: NilReading | undefined;
   /** The isolation levels that transactions must have. */
   readonly levels?: readonly LevelName[] | undefined;
+  /** The value of registers in transactions before their first write, from `rw-register:0`. */
+  readonly first?: Json | undefined;
   readonly checkers?: readonly CheckerName[] | undefined;
   readonly options?: CheckerOptions;
 }

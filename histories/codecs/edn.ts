@@ -19,7 +19,7 @@ export type Edn = unknown;
 
 export interface RawEvent {
   readonly line: number;
-  /** UNNUMBERED if the process has a name, or if a transaction has no process. */
+  /** UNNUMBERED if the process has a name, or if the event has no process. */
   readonly process: Process;
   readonly processName?: string;
   readonly type: OpType;
@@ -89,7 +89,7 @@ export function toRawEvent(fields: Fields, file: string, line: number, mark = ':
   const observed = fields.get('observed');
   const isNumbered = isNatural(process) || process === 'nemesis';
   const isNamed = !isNumbered && typeof process === 'string';
-  const isLeftOut = (process === undefined || process === null) && f === 'txn' && Array.isArray(value);
+  const isLeftOut = process === undefined || process === null;
   expect(isNumbered || isNamed || isLeftOut, 'process', `a whole number from 0, a name, or ${mark}nemesis`);
   expect(isType(type), 'type', `one of ${['invoke', 'ok', 'fail', 'info'].map((one) => mark + one).join(', ')}`);
   expect(typeof f === 'string' && f !== '', 'f', 'the name of a function');

@@ -15,6 +15,7 @@ import { choicesOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { type HistorySource, openSource } from '../history-source.ts';
+import { factsBeside } from '../jepsen-run.ts';
 import { CHECKER_FLAGS } from '../judge-checkers.ts';
 import { checkReport, type Judgement, judgeFile, rejudgeRun } from '../judge-history.ts';
 import type { Choices } from '../judgement.ts';
@@ -123,13 +124,18 @@ async function judgeSource(
   const judging = { ...bounds, signal: session.io.interrupted };
   if (source.kind === 'file') {
     for (const warning of source.warnings) session.warn(warning);
-    return judgeFile({ ...source, ...choices, judging });
+    const beside = await factsBeside(source.name);
+    const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
+    return judgeFile({ ...source, ...choices, facts: { ...source.facts, ...beside, notes }, judging });
   }
-  const { model, nil, levels, checkers, options = {} } = choices;
+  const { model, nil, levels, first, checkers, options = {} } = choices;
   if (nil !== undefined)
     throw new UserError('--nil applies only to history files: a stored run records what each read returned');
   const isAsFile =
-    levels !== undefined || checkers !== undefined || Object.values(options).some((one) => one !== undefined);
+    levels !== undefined ||
+    (first !== undefined && typeof first !== 'object') ||
+    checkers !== undefined ||
+    Object.values(options).some((one) => one !== undefined);
   if (model === undefined && !isAsFile) return rejudgeRun(source.run, bounds, session);
   const { history, warnings } = source.run.history();
   for (const warning of warnings) session.warn(warning);

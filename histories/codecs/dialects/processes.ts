@@ -15,32 +15,50 @@ export interface Prepared {
 export const firstFreeProcess = (events: readonly RawEvent[]): number =>
   events.reduce((free, { process }) => (process === 'nemesis' ? free : Math.max(free, process + 1)), 0);
 
-/** Gives each name a number of its own, and each transaction without a process a new process. */
+/** Gives each name a number of its own. If no event has a process, each operation gets a new one. */
 export function numberProcesses(events: readonly RawEvent[], file: string): Prepared {
   if (!events.some(({ process }) => process === UNNUMBERED)) return { events };
+  const without = events.find(hasNoProcess);
+  if (without === undefined) return { events: numberNames(events) };
+  const other = events.find((event) => event.process !== 'nemesis' && !hasNoProcess(event));
+  if (other !== undefined)
+    throw malformed(file, without.line, `expected a process, as on line ${other.line}, got nothing`);
+  return { events: pairByFunction(events, file), facts: { lacksSessions: true } };
+}
+
+const hasNoProcess = ({ process, processName }: RawEvent): boolean =>
+  process === UNNUMBERED && processName === undefined;
+
+function numberNames(events: readonly RawEvent[]): readonly RawEvent[] {
   let next = firstFreeProcess(events);
   const numbers = new Map<string, number>();
-  let open: { readonly process: number; readonly line: number } | undefined;
-  let hasSessions = true;
-  const numberOf = ({ processName, type, line }: RawEvent): number => {
-    if (processName !== undefined) {
-      const number = numbers.get(processName) ?? next++;
-      numbers.set(processName, number);
-      return number;
-    }
-    hasSessions = false;
-    if (type === 'invoke' && open !== undefined) {
-      const problem = `expected a process, because the transaction of line ${open.line} is still open, got nothing`;
-      throw malformed(file, line, problem);
-    }
-    const process = open?.process ?? next++;
-    open = type === 'invoke' ? { process, line } : undefined;
-    return process;
-  };
-  const numbered = events.map((event) =>
-    event.process === UNNUMBERED ? { ...event, process: numberOf(event) } : event,
-  );
-  return { events: numbered, facts: hasSessions ? {} : { lacksSessions: true } };
+  return events.map((event) => {
+    if (event.processName === undefined) return event;
+    const process = numbers.get(event.processName) ?? next++;
+    numbers.set(event.processName, process);
+    return { ...event, process };
+  });
+}
+
+/** A completion belongs to the open invocation of the same function. Two of them could not be told apart. */
+function pairByFunction(events: readonly RawEvent[], file: string): readonly RawEvent[] {
+  const open = new Map<string, { readonly process: number; readonly line: number }>();
+  let next = 0;
+  return events.map((event) => {
+    const { f, type, line } = event;
+    if (event.process === 'nemesis') return event;
+    const call = open.get(f);
+    if (type === 'invoke' && call !== undefined)
+      throw malformed(
+        file,
+        line,
+        `expected a process, because the ${f} of line ${call.line} is still open, got nothing`,
+      );
+    const process = call?.process ?? next++;
+    if (type === 'invoke') open.set(f, { process, line });
+    else open.delete(f);
+    return { ...event, process };
+  });
 }
 
 /**

@@ -23,15 +23,23 @@ export function renameLongFork(events: readonly RawEvent[], model: string | unde
 const isMicroOps = (value: Edn): boolean =>
   Array.isArray(value) && value.length > 0 && value.every((op) => Array.isArray(op) && ['r', 'w'].includes(op[0]));
 
-/** Maelstrom's broadcast is a set. A message may arrive late, and programs in Go write an empty list as null. */
+/**
+ * Maelstrom's broadcast is a set. A message may arrive late or twice, and programs in Go write an empty list as null.
+ */
 export function renameBroadcast(events: readonly RawEvent[]): Prepared {
   if (!events.some((event) => event.f === 'broadcast' && isClient(event))) return { events };
+  let repeats: RawEvent | undefined;
   const renamed = events.map((event) => {
-    if (!isClient(event)) return event;
-    if (event.f === 'broadcast') return { ...event, f: 'add' };
-    return event.f === 'read' && event.type === 'ok' && event.value === null ? { ...event, value: [] } : event;
+    const { f, type, value = null } = event;
+    if (f === 'broadcast' && isClient(event)) return { ...event, f: 'add' };
+    if (f !== 'read' || type !== 'ok' || !(value === null || Array.isArray(value))) return event;
+    const messages = new Set(value);
+    if (value !== null && messages.size === value.length) return event;
+    if (value !== null) repeats ??= event;
+    return { ...event, value: [...messages] };
   });
-  return { events: renamed, facts: { eventual: 'it broadcasts messages' } };
+  const notes = repeats && [`The read on line ${repeats.line} has a message twice. As in Maelstrom, that is allowed.`];
+  return { events: renamed, facts: { eventual: 'it broadcasts messages', ...(notes && { notes }) } };
 }
 
 const REGISTER_NAMES: ReadonlyMap<string, string> = new Map([

@@ -1,0 +1,40 @@
+/**
+ * Finds out what a test promised from the other files in the directory of a Jepsen or Maelstrom run. The history alone
+ * does not say which isolation level was asked for, or that reads may be stale.
+ */
+import { open, readdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { Facts } from '../../histories/codecs/decoded.ts';
+import { levelNamed } from './check-flags.ts';
+
+/** Only Maelstrom stores these. */
+const OF_MAELSTROM = ['node-logs', 'net-journal', 'messages.svg'];
+/** The log begins with the options of the test. */
+const START_BYTES = 65_536;
+
+export async function factsBeside(path: string): Promise<Facts> {
+  if (!/^(?:history\.(?:edn|txt)|jepsen\.log)(?:\.gz)?$/.test(basename(path))) return {};
+  const entries = await readdir(dirname(path), { withFileTypes: true }).catch(() => []);
+  const hasLog = entries.some((entry) => entry.name === 'jepsen.log' && entry.isFile());
+  const log = hasLog ? await startOf(join(dirname(path), 'jepsen.log')) : '';
+  const isMaelstrom = entries.some(({ name }) => OF_MAELSTROM.includes(name)) || /\bmaelstrom\.(?:net|db)\b/.test(log);
+  const names = /:consistency-models\s+(?:[[(]|#\{)([^\])}]*)/.exec(log)?.[1]?.match(/[^\s,]+/g) ?? [];
+  const levels = names.flatMap((name) => levelNamed(name) ?? []);
+  const others = names.filter((name) => levelNamed(name) === undefined);
+  return {
+    ...(isMaelstrom ? { eventual: 'it is a run of Maelstrom' } : {}),
+    ...(levels.length > 0 && others.length === 0 ? { levels } : {}),
+    ...(others.length > 0 ? { notes: [`The test asked for ${others.join(', ')}, which is not judged here.`] } : {}),
+  };
+}
+
+/** Empty if the file cannot be read, because the history can be judged without it. */
+async function startOf(path: string): Promise<string> {
+  const file = await open(path).catch(() => undefined);
+  try {
+    const read = await file?.read(Buffer.alloc(START_BYTES));
+    return read?.buffer.toString('utf8', 0, read.bytesRead) ?? '';
+  } finally {
+    await file?.close();
+  }
+}
