@@ -108,10 +108,13 @@ export const checkers = {
     vocabulary: 'fifo-queue',
     options: { redelivers: { describe: 'The queue delivers at least once, so a value may come several times' } },
   }),
-  log: entry(({ duplicates }) => logOffsets({ duplicates: duplicates === true }), {
+  log: entry(({ duplicates, unread }) => logOffsets({ duplicates: duplicates === true, unread: unread === true }), {
     vocabulary: 'log',
     chosenBy: ['append', 'poll'],
-    options: { duplicates: { describe: 'Producers retry, so a record may be at several offsets' } },
+    options: {
+      duplicates: { describe: 'Producers retry, so a record may be at several offsets' },
+      unread: { describe: 'The test may end before the last records of a log are polled' },
+    },
   }),
   bank: entry(totalOfAllAccounts, {
     vocabulary: 'bank',

@@ -28,6 +28,8 @@ import {
 interface LogOffsetsOptions {
   /** Whether producers may retry, so that one append can be stored at several offsets. Default: false. */
   readonly duplicates?: boolean | undefined;
+  /** Whether the test may end before the last records are polled. They are then not checked. Default: false. */
+  readonly unread?: boolean | undefined;
 }
 
 type Append = Extract<Operation<LogOps>, { f: 'append' }>;
@@ -35,17 +37,19 @@ type Appended = Extract<Append, { outcome: 'ok' }>;
 type Poll = Extract<Operation<LogOps>, { f: 'poll'; outcome: 'ok' }>;
 type Wrong = Violation | Undecided | undefined;
 
-export const logOffsets = ({ duplicates = false }: LogOffsetsOptions = {}): Checker<LogOps> => ({
+export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOptions = {}): Checker<LogOps> => ({
   name: 'log',
-  summary: 'Every acknowledged record stays at its offset, polls skip nothing, and offsets follow real time.',
+  summary: `Every ${unread ? 'polled' : 'acknowledged'} record stays at its offset, polls skip nothing, and offsets follow real time.`,
   async check(history) {
     const hasFailed = failedValues(history, (op) => (op.f === 'append' ? op.value : undefined));
-    return judgeKeys<LogOps>(history, (operations, key) =>
+    const verdict = judgeKeys<LogOps>(history, (operations, key) =>
       judge(
         partitionOf(operations, key, (value) => hasFailed(key, value)),
-        duplicates,
+        { duplicates, unread },
       ),
     );
+    if (verdict.valid !== true || verdict.evidence?.polled !== 0) return verdict;
+    return { ...verdict, ...unknown('No poll returned a record, so nothing shows that the log keeps them.') };
   },
 });
 
@@ -89,7 +93,7 @@ function partitionOf(
   return { of: ofKey('partition', key), appends, repeated, acknowledged, polls, hasFailed };
 }
 
-function judge(partition: Partition, duplicates: boolean): Judgement {
+function judge(partition: Partition, { duplicates = false, unread = false }: LogOffsetsOptions): Judgement {
   const { acknowledged, polls, of } = partition;
   const counts = {
     acknowledged: acknowledged.length,
@@ -101,7 +105,7 @@ function judge(partition: Partition, duplicates: boolean): Judgement {
     untypedOffset(partition) ??
     misplacedRecord(partition, known, duplicates) ??
     unorderedOffsets(partition) ??
-    lostRecord(partition, known) ??
+    lostRecord(partition, known, unread) ??
     (acknowledged.length === 0 ? unknown(`No append${of} was acknowledged, so no record can be lost.`) : undefined);
   return { verdict, counts };
 }
@@ -206,7 +210,7 @@ function unorderedOffsets({ acknowledged, of }: Partition): Violation | undefine
 }
 
 /** Finds a record that a poll skipped, or that is missing at the end of the log. */
-function lostRecord(partition: Partition, known: ReadonlyMap<number, KnownRecord>): Wrong {
+function lostRecord(partition: Partition, known: ReadonlyMap<number, KnownRecord>, mayBeUnread: boolean): Wrong {
   const { polls, of } = partition;
   const records = [...known.values()].sort((a, b) => a.offset - b.offset);
   for (const poll of polls) {
@@ -215,7 +219,7 @@ function lostRecord(partition: Partition, known: ReadonlyMap<number, KnownRecord
     const because = `Client ${poll.process}'s poll from offset ${poll.input.from}${of} skipped offset ${skipped.offset} at ${at(poll.returnTime)}: ${holds(skipped)}.`;
     return violation(because, describeLogOperation, skipped.by, poll);
   }
-  return truncatedRecord(partition, records);
+  return mayBeUnread ? undefined : truncatedRecord(partition, records);
 }
 
 /** Finds a record at or after the end of the log, as polls found it after the last acknowledged append. */

@@ -10,6 +10,7 @@ import {
   checkerNames,
   checkers,
 } from '../../checkers/table.ts';
+import { unrecordedPollError } from '../../histories/codecs/dialects/kafka.ts';
 import { type Misfit, misfitOf } from '../../histories/misfit.ts';
 import { UserError } from '../core/errors.ts';
 import { lookUp } from '../names.ts';
@@ -80,7 +81,10 @@ export function refuse({ name, lineOf }: FileToJudge, misfit: Misfit | undefined
 /** `linearizable` and `isolation` are judged elsewhere, because files need more care for them. */
 export async function judgeByCheckers(file: FileToJudge, names: readonly CheckerName[]): Promise<Judgement> {
   const startedAt = performance.now();
-  const { history, judging, options = {} } = file;
+  const { history, judging } = file;
+  const lacksPolls =
+    names.includes('log') && history.some((op) => op.type === 'fail' && op.error === unrecordedPollError);
+  const options: CheckerOptions = { ...file.options, ...(lacksPolls ? { unread: true } : {}) };
   for (const name of names) {
     const { vocabulary } = entryOf(name);
     if (vocabulary !== undefined) refuse(file, misfitOf(history, vocabulary, `checker ${name}`));
@@ -97,11 +101,13 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
   const noFaults = chosen.map((checker) =>
     checker.name === 'nemesis' && nemeses.length === 0 ? { ...checker, check: async () => NO_FAULTS } : checker,
   );
-  const { valid, verdicts } = await checkAll(noFaults, history, judging.signal);
+  const { valid, verdicts: found } = await checkAll(noFaults, history, judging.signal);
+  const verdicts = Object.fromEntries(Object.entries(found).map(([name, verdict]) => [name, forFile(verdict)]));
   const [, problem] = notValid(verdicts).find(([, verdict]) => verdict.valid === valid) ?? [];
   const reports = Object.values(verdicts).flatMap(({ evidence }) =>
     typeof evidence?.says === 'string' ? evidence.says : [],
   );
+  const notes = [...reports, ...(lacksPolls ? [POLLS_UNKNOWN] : [])];
   return {
     source: file.name,
     valid,
@@ -113,9 +119,18 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
     ...(problem?.valid === false && problem.witness !== undefined ? { witness: problem.witness } : {}),
     checkers: verdicts,
     promises: Object.fromEntries(chosen.map(({ name, summary }) => [name, summary])),
-    ...(reports.length === 0 || valid !== true ? {} : { notes: reports }),
+    ...(notes.length === 0 || valid !== true ? {} : { notes }),
   };
 }
+
+/** Leaves out advice to run the test with another --recovery, because `harness check` has no such flag. */
+const forFile = (verdict: Verdict): Verdict =>
+  verdict.valid === true
+    ? verdict
+    : { ...verdict, because: verdict.because.replace(/(?<=\.) [^.]*--recovery[^.]*\.$/, '') };
+
+const POLLS_UNKNOWN =
+  'The file does not say what some polls returned. So a record at the end of a log that no other poll returned may be lost.';
 
 const NO_FAULTS: Verdict = { valid: 'unknown', because: 'The history does not record what any fault did.' };
 

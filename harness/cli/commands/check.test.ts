@@ -21,13 +21,14 @@ describe('harness check', () => {
     algorithm: text,
     operations: number,
     elapsedMs: number,
+    assumed: expect.stringMatching(/^model cas-register, .* --model/),
   };
 
   test('checks a file', async () => {
     const { code, result } = await sandbox.json(`check ${fixture('register.jsonl')}`);
     expect({ code, result }).toEqual({ code: 0, result: { ...judged, operations: 3 } });
     expect((await sandbox.run(`check ${fixture('register.jsonl')}`)).out).toMatch(
-      /^VALID {2}the history is linearizable\n\nHistory\s+\S+register\.jsonl\nChecked\s+3 operations against model cas-/,
+      /^VALID {2}the history is linearizable\n\nHistory\s+\S+register\.jsonl\nAssumed\s+model cas-register[^]*\nChecked\s+3 operations against model cas-/,
     );
   });
 

@@ -12,8 +12,13 @@ import type { Edn, RawEvent } from '../edn.ts';
 import { atLineOf, DialectMismatch, element, excerptOfEdn, key, Translated, wholeNumber } from './dialect.ts';
 import { firstFreeProcess } from './processes.ts';
 
+/** The error of a poll that succeeded, but whose records the file does not have: the final polls of Maelstrom 0.2.3. */
+export const unrecordedPollError = 'records of the poll not known';
+
 /** Functions that change no log. */
 const OF_CONSUMERS: ReadonlySet<string> = new Set(['assign', 'subscribe', 'crash', 'debug-topic-partitions']);
+
+const POLL = '[[:poll {key [[offset value] ...]}]]';
 
 export const isKafka = (events: readonly RawEvent[]): boolean =>
   events.some(({ f, value }) => (f === 'send' || f === 'poll') && Array.isArray(value) && isStep(value[0], f));
@@ -29,6 +34,8 @@ interface Poll {
   readonly records: readonly LogRecord[];
 }
 
+const UNRECORDED: readonly Poll[] = [];
+
 /** Returns events with translated values, in the vocabulary `LogOps`. */
 export function translateKafka(events: readonly RawEvent[], file: string): readonly RawEvent[] {
   const pollsOf = followConsumers(events, file);
@@ -39,6 +46,10 @@ export function translateKafka(events: readonly RawEvent[], file: string): reado
     if (OF_CONSUMERS.has(event.f)) return [];
     if (event.f === 'send') return [{ ...event, f: 'append', value: atLineOf(event, file, () => sendOf(event)) }];
     const polls = pollsOf.get(event);
+    if (polls === UNRECORDED) {
+      const outcome = event.type === 'ok' ? ({ type: 'fail', error: unrecordedPollError } as const) : {};
+      return [{ ...event, ...outcome, value: new Translated({ from: 0 }) }];
+    }
     // A poll without an answer shows nothing.
     if (polls === undefined) return [];
     const { process } = event;
@@ -93,7 +104,8 @@ function followConsumers(events: readonly RawEvent[], file: string): ReadonlyMap
     const positions = consumers.get(process);
     if (f === 'send') {
       if (type === 'ok') written.add(keyOf(stepOf(event, '[[:send key [offset value]]]')[1]));
-    } else if (type !== 'ok') {
+    } else if (type !== 'ok' || (f === 'poll' && stepOf(event, POLL).length === 1)) {
+      if (type === 'ok') pollsOf.set(call, UNRECORDED).set(event, UNRECORDED);
       // A poll can fail after it has moved the positions.
       for (const key of positions?.keys() ?? []) positions?.set(key, undefined);
     } else if (f === 'poll') {
@@ -114,7 +126,7 @@ function assigned({ value, seeksToBeginning }: RawEvent, before: Positions | und
 
 /** Splits a poll by key, and moves the positions. */
 function pollsIn(event: RawEvent, positions: Positions | undefined): readonly Poll[] {
-  const found = stepOf(event, '[[:poll {key [[offset value] ...]}]]')[1] ?? new Map();
+  const found = stepOf(event, POLL)[1] ?? new Map();
   if (!(found instanceof Map)) throw new DialectMismatch(`a map from keys to records, got ${excerptOfEdn(found)}`);
   const byKey = new Map<string, readonly LogRecord[]>(Array.from(positions?.keys() ?? [], (key) => [key, []]));
   for (const [name, records] of found) {
