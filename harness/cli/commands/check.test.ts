@@ -28,7 +28,7 @@ describe('harness check', () => {
     const { code, result } = await sandbox.json(`check ${fixture('register.jsonl')}`);
     expect({ code, result }).toEqual({ code: 0, result: { ...judged, operations: 3 } });
     expect((await sandbox.run(`check ${fixture('register.jsonl')}`)).out).toMatch(
-      /^VALID {2}the history is linearizable\n\nHistory\s+\S+register\.jsonl\nAssumed\s+model cas-register[^]*\nChecked\s+3 operations against model cas-/,
+      /^VALID {2}the history is linearizable\n\nHistory\s+\S+register\.jsonl\nAssumed\s+model cas-register[\s\S]*\nChecked\s+3 operations against model cas-/,
     );
   });
 
@@ -117,6 +117,7 @@ describe('harness check', () => {
     expect(code).toBe(0);
     expect(result).toEqual({
       ...judged,
+      assumed: undefined,
       source: run.result.run,
       operations: run.result.operations,
       checkers: result.checkers,
