@@ -5,13 +5,17 @@
  * compiled core.
  */
 import type { Operation, Vocabulary } from '../../histories/op.ts';
+import type { SetOps } from '../../histories/vocabularies.ts';
 import { isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
+import { set } from '../models/sets.ts';
 import { algorithmsOf } from './algorithms/index.ts';
+import { setTurns } from './algorithms/set-turns.ts';
 import { ALL_RULES, type Core, type CoreSearch, type HashSeeds, type SearchName } from './core.ts';
 import type { Explanation, Part, Witness } from './explanation.ts';
 import { type Interrupter, Limits } from './limits.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
+import { type ProvedElements, proveElements } from './set-elements.ts';
 import { modelError } from './states.ts';
 import { hasTies } from './timeline.ts';
 
@@ -136,18 +140,25 @@ async function checkWith<V extends Vocabulary, S>(
   const limits = new Limits({ signal, timeLimitMs, interrupter });
   const { onProgress = () => {} } = options;
   const builderOf = (parts: number) => new ResultBuilder({ operations: operations.length, parts, limits, onProgress });
-  const unsupported = findUnsupportedOperation(model, operations);
+  const { algorithm = 'auto', explain = true } = options;
+  const isSet = (model as unknown) === set && (algorithm === 'auto' || algorithm === setTurns.name);
+  // The model says which vocabulary the operations have, which the compiler cannot see.
+  const proved =
+    isSet && limits.stopReason() === undefined
+      ? proveElements(operations as unknown as readonly Operation<SetOps>[])
+      : undefined;
+  const unsupported = proved === undefined && findUnsupportedOperation(model, operations);
   if (unsupported) {
     const { id, f } = unsupported;
     const supported = model.fs.join(', ');
     const because = `operation ${id} is a ${f}, which model ${model.name} does not support (it supports ${supported})`;
     return builderOf(0).unknown(because);
   }
-  const parts = partsOf(operations, model, limits);
+  const parts = (proved?.left as readonly Part<V>[] | undefined) ?? partsOf(operations, model, limits);
   if (parts instanceof Error) return builderOf(0).unknown(parts.message);
 
-  const builder = builderOf(parts.length);
-  const { algorithm = 'auto', explain = true } = options;
+  const builder = builderOf(proved?.count ?? parts.length);
+  if (proved !== undefined) builder.addProved(proved);
   const search = SEARCHES.find((name) => name === algorithm) ?? (algorithm === 'auto' ? 'jit' : undefined);
   const checkerOptions: PartCheckerOptions<V, S> = {
     model,
@@ -159,7 +170,7 @@ async function checkWith<V extends Vocabulary, S>(
     seeds: options.seeds ?? DEFAULT_SEEDS,
     limits,
     memoryLimitBytes: options.memoryLimitBytes ?? DEFAULT_MEMORY_BYTES,
-    hasTies: hasTies(operations),
+    hasTies: proved !== undefined || hasTies(operations),
     onConfigurations: (explored) => {
       builder.configurations += explored;
     },
@@ -294,6 +305,7 @@ class ResultBuilder {
   readonly #algorithms: string[] = [];
   readonly #linearizations: Linearization[] = [];
   readonly #undecided: PartProgress[] = [];
+  #proved: ProvedElements | undefined;
   #decided = 0;
 
   constructor({ operations, parts, limits, onProgress }: ResultBuilderOptions) {
@@ -307,6 +319,14 @@ class ResultBuilder {
     this.#addAlgorithm(by);
     this.#linearizations.push(key === undefined ? { order } : { key, order });
     this.#decided += operations.length;
+    this.#onProgress(this.#decided);
+  }
+
+  addProved(proved: ProvedElements): void {
+    if (proved.left.length === proved.count) return;
+    this.#proved = proved;
+    this.#addAlgorithm(setTurns.name);
+    this.#decided = proved.left.reduce((rest, { operations }) => rest - operations.length, this.#operations);
     this.#onProgress(this.#decided);
   }
 
@@ -326,10 +346,25 @@ class ResultBuilder {
 
   build(): LinearizabilityResult {
     const [first] = this.#undecided;
-    if (first === undefined) return { valid: true, linearizations: this.#linearizations, ...this.#report() };
+    if (first === undefined) return this.#valid();
     const placed = first.placed === undefined ? '' : ` with ${first.placed} of ${first.operations} operations placed`;
     const rest = this.#parts > 1 ? `; ${this.#undecided.length} of ${this.#parts} keys are undecided` : '';
     return this.unknown(`${first.reason}${placed}${rest}`);
+  }
+
+  #valid(): LinearizabilityResult {
+    const proved = this.#proved;
+    const others = this.#linearizations;
+    if (proved === undefined) return { valid: true, linearizations: others, ...this.#report() };
+    let all: readonly Linearization[] | undefined;
+    return {
+      valid: true,
+      get linearizations() {
+        all ??= [...proved.linearizations(), ...others];
+        return all;
+      },
+      ...this.#report(),
+    };
   }
 
   #addAlgorithm(name: string): void {

@@ -54,6 +54,62 @@ export function replay<V extends Vocabulary, S>(
   return ids;
 }
 
+/** Replays one growing order of the operations of many parts, for a deterministic model. Throws ReplayError. */
+export class PartsReplay<V extends Vocabulary, S> {
+  readonly #operations: readonly Operation<V>[];
+  readonly #model: Model<V, S>;
+  readonly #partOf: Int32Array;
+  readonly #placed: Uint8Array;
+  readonly #states: S[] = [];
+  readonly #latestCalls: Float64Array;
+  #replayed = 0;
+
+  /** `partOf` has the number of the part for each position. All parts begin in the same state. */
+  constructor(operations: readonly Operation<V>[], model: Model<V, S>, partOf: Int32Array) {
+    this.#operations = operations;
+    this.#model = model;
+    this.#partOf = partOf;
+    this.#latestCalls = new Float64Array(operations.length);
+    this.#placed = new Uint8Array(operations.length);
+  }
+
+  /** Replays the positions that were added to the order since the last call. */
+  follow(order: Int32Array): void {
+    const placed = this.#placed;
+    const states = this.#states;
+    const latestCalls = this.#latestCalls;
+    for (let at = this.#replayed; at < order.length; at++) {
+      const i = intAt(order, at);
+      const operation = this.#operations[i];
+      if (operation === undefined || placed[i] === 1)
+        throw new ReplayError(`the order contains operation ${i} twice, or there is no such operation`);
+      placed[i] = 1;
+      const part = intAt(this.#partOf, i);
+      while (states.length <= part) {
+        latestCalls[states.length] = -Infinity;
+        states.push(this.#model.init());
+      }
+      const latestCall = latestCalls[part] ?? outOfRange();
+      if (operation.return < latestCall) throw new ReplayError(`operation ${operation.id} was placed after its return`);
+      latestCalls[part] = Math.max(latestCall, operation.call);
+      const after = this.#model.step(states[part] as S, operation);
+      if (after.length !== 1)
+        throw new ReplayError(`operation ${operation.id} (${operation.f}) is illegal where it was placed`);
+      states[part] = after[0] as S;
+    }
+    this.#replayed = order.length;
+  }
+
+  /** Checks that no completed operation is missing, except in the marked parts, which are not proved. */
+  end(isLeft: Uint8Array): void {
+    for (let i = this.#placed.indexOf(0); i !== -1; i = this.#placed.indexOf(0, i + 1)) {
+      const operation = this.#operations[i] ?? outOfRange();
+      if (isCompleted(operation) && isLeft[intAt(this.#partOf, i)] !== 1)
+        throw new ReplayError(`operation ${operation.id} was never placed`);
+    }
+  }
+}
+
 function replayerOf<V extends Vocabulary, S>(
   model: Model<V, S>,
   first: Operation<V> | undefined,

@@ -8,7 +8,6 @@ import { intAt } from '../../out-of-range.ts';
 import type { Timeline } from '../timeline.ts';
 import { type Decision, illegal } from './algorithm.ts';
 import { type Container, covering, type Items, operationsOn } from './items.ts';
-import { sortByKey } from './orders.ts';
 
 /** The gaps in which no item is certainly inside. */
 export function freeGapsOf(items: Items, timeline: Timeline): FreeGaps {
@@ -63,25 +62,37 @@ export interface Placement {
  */
 export function orderByGaps(items: Items, placement: Placement, timeline: Timeline): Int32Array {
   const { sequence, putGap, takeGap, emptyGap } = placement;
-  const order = new Int32Array(2 * items.put.length + emptyGap.length);
-  const keys = new Int32Array(order.length);
-  let size = 0;
-  const place = (position: number, key: number): void => {
-    order[size] = position;
-    keys[size++] = key;
+  const { put, take, empties } = items;
+  // A counting sort: first the number of operations before each gap, then the next free place of each gap.
+  const next = new Int32Array(timeline.events.length + 1);
+  const count = (gap: number): void => {
+    next[gap + 1] = intAt(next, gap + 1) + 1;
+  };
+  for (let item = 0; item < put.length; item++) {
+    count(intAt(putGap, item));
+    if (take[item] !== -1) count(intAt(takeGap, item));
+  }
+  emptyGap.forEach(count);
+  for (let gap = 1; gap < next.length; gap++) next[gap] = intAt(next, gap) + intAt(next, gap - 1);
+  const order = new Int32Array(intAt(next, next.length - 1));
+  const place = (position: number, gap: number): void => {
+    const at = intAt(next, gap);
+    order[at] = position;
+    next[gap] = at + 1;
   };
   for (let i = 0; i < sequence.length; i++) {
     const item = intAt(sequence, i);
-    const put = intAt(items.put, item);
-    const take = intAt(items.take, item);
-    const putAt = intAt(putGap, item);
-    const takeAt = intAt(takeGap, item);
-    const atOnce = take !== -1 && putAt === takeAt;
-    place(put, atOnce ? 3 * putAt : 3 * putAt + 2);
-    if (take !== -1) place(take, 3 * takeAt);
+    if (take[item] === -1) continue;
+    const gap = intAt(takeGap, item);
+    if (putGap[item] === gap) place(intAt(put, item), gap);
+    place(intAt(take, item), gap);
   }
-  for (let i = 0; i < emptyGap.length; i++) place(intAt(items.empties, i), 3 * intAt(emptyGap, i) + 1);
-  return sortByKey(order.subarray(0, size), keys.subarray(0, size), 3 * timeline.events.length);
+  for (let i = 0; i < emptyGap.length; i++) place(intAt(empties, i), intAt(emptyGap, i));
+  for (let i = 0; i < sequence.length; i++) {
+    const item = intAt(sequence, i);
+    if (take[item] === -1 || putGap[item] !== takeGap[item]) place(intAt(put, item), intAt(putGap, item));
+  }
+  return order;
 }
 
 /**

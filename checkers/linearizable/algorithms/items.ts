@@ -56,30 +56,32 @@ export function itemsOf<V extends Vocabulary>(
 ): Items | Decision {
   const found = pair(operations, timeline, container);
   if ('decision' in found) return found;
-  const { values, put, take, empties, openTakes } = found;
-  const happened = (id: number): boolean => take[id] !== -1 || operations[put[id] ?? outOfRange()]?.outcome === 'ok';
-  const kept = new Int32Array(values.length);
-  const itemOfPut = new Int32Array(operations.length).fill(-1);
-  let count = 0;
-  for (let id = 0; id < values.length; id++) {
-    if (!happened(id)) continue;
-    itemOfPut[put[id] ?? outOfRange()] = count;
-    kept[count++] = id;
-  }
-  const ids = kept.subarray(0, count);
+  const { put, take } = found;
+  const returnOf = (item: number): number => intAt(timeline.return, intAt(put, item));
+  const { values } = found;
   const left: number[] = [];
-  for (const event of timeline.events) {
-    const item = event & 1 ? intAt(itemOfPut, event >> 1) : -1;
-    if (item >= 0 && take[intAt(ids, item)] === -1) left.push(item);
+  let count = 0;
+  for (let id = 0; id < put.length; id++) {
+    if (intAt(take, id) === -1) {
+      if (returnOf(id) === NEVER) continue;
+      left.push(count);
+    }
+    if (count < id) {
+      put[count] = intAt(put, id);
+      take[count] = intAt(take, id);
+      values[count] = values[id] ?? outOfRange();
+    }
+    count++;
   }
+  values.length = count;
   return inRanks(
     {
-      values: count === values.length ? values : Array.from(ids, (id) => values[id] ?? outOfRange()),
-      put: ids.map((id) => put[id] ?? outOfRange()),
-      take: ids.map((id) => intAt(take, id)),
-      left: Int32Array.from(left),
-      empties: Int32Array.from(empties),
-      openTakes: Int32Array.from(openTakes),
+      values,
+      put: put.subarray(0, count),
+      take: take.subarray(0, count),
+      left: Int32Array.from(left.sort((a, b) => returnOf(a) - returnOf(b))),
+      empties: Int32Array.from(found.empties),
+      openTakes: Int32Array.from(found.openTakes),
     },
     timeline,
   );
@@ -113,7 +115,7 @@ function withoutLeft(items: Items, timeline: Timeline): Items {
 
 interface Pairs {
   readonly values: Element[];
-  readonly put: readonly number[];
+  readonly put: Int32Array;
   readonly take: Int32Array;
   readonly empties: readonly number[];
   readonly openTakes: readonly number[];
@@ -126,38 +128,43 @@ function pair<V extends Vocabulary>(
 ): Pairs | Decision {
   const ids = new Numbering<Element>(2 * operations.length);
   const { values } = ids;
-  const put: number[] = [];
-  for (let i = 0; i < operations.length; i++) {
-    const operation = operations[i];
-    const value = operation && container.putOf(operation);
-    if (value === undefined) continue;
-    if (ids.add(value) < put.length) return undecided(`Value ${text(value)} is ${container.put} more than once.`);
-    put.push(i);
-  }
-  const take = new Int32Array(values.length).fill(-1);
+  const put = new Int32Array(operations.length);
   const empties: number[] = [];
   const openTakes: number[] = [];
+  // Each operation is read once, because long histories spend most of their time waiting for memory. `source` is the
+  // id of the value that an operation took plus 1, or -1 if the put of this value comes later or never.
+  const source = new Int32Array(operations.length);
   for (let i = 0; i < operations.length; i++) {
-    const operation = operations[i];
-    if (operation === undefined || container.putOf(operation) !== undefined) continue;
-    const value = container.takenOf(operation);
-    if (value === null) empties.push(i);
-    else if (value === undefined) openTakes.push(i);
-    else {
-      const id = ids.find(value);
-      if (id === -1) {
-        return illegal(`Value ${text(value)} was ${container.taken}, but never ${container.put}.`, [i]);
-      }
-      const source = put[id] ?? outOfRange();
-      const other = intAt(take, id);
-      if (other !== -1) return illegal(`Value ${text(value)} was ${container.taken} twice.`, [source, other, i]);
-      if (intAt(timeline.return, i) < intAt(timeline.call, source)) {
-        return illegal(`Value ${text(value)} was ${container.taken} before it was ${container.put}.`, [i, source]);
-      }
-      take[id] = i;
+    const operation = operations[i] ?? outOfRange();
+    const value = container.putOf(operation);
+    if (value !== undefined) {
+      const id = values.length;
+      if (ids.add(value) < id) return undecided(`Value ${text(value)} is ${container.put} more than once.`);
+      put[id] = i;
+      continue;
     }
+    const taken = container.takenOf(operation);
+    if (taken === null) empties.push(i);
+    else if (taken === undefined) openTakes.push(i);
+    else source[i] = ids.find(taken) + 1 || -1;
   }
-  return { values, put, take, empties, openTakes };
+  const take = new Int32Array(values.length).fill(-1);
+  const takenBy = (i: number): Element => container.takenOf(operations[i] ?? outOfRange()) ?? outOfRange();
+  const wrong = (i: number, how: string, named: readonly number[]): Decision =>
+    illegal(`Value ${text(takenBy(i))} was ${container.taken}${how}.`, named);
+  for (let i = 0; i < source.length; i++) {
+    const known = intAt(source, i);
+    if (known === 0) continue;
+    const id = known > 0 ? known - 1 : ids.find(takenBy(i));
+    if (id === -1) return wrong(i, `, but never ${container.put}`, [i]);
+    const from = intAt(put, id);
+    const other = intAt(take, id);
+    if (other !== -1) return wrong(i, ' twice', [from, other, i]);
+    if (intAt(timeline.return, i) < intAt(timeline.call, from))
+      return wrong(i, ` before it was ${container.put}`, [i, from]);
+    take[id] = i;
+  }
+  return { values, put: put.subarray(0, values.length), take, empties, openTakes };
 }
 
 function inRanks(

@@ -38,10 +38,15 @@ export const fifoQueuePatterns: Algorithm<QueueOps> = {
 function peel(items: Items, timeline: Timeline): Int32Array | undefined {
   const count = items.put.length;
   const ranks = timeline.events.length;
-  const putCallAt = byRank(items.putCall, ranks);
-  const putEndAt = byRank(items.putEnd, ranks);
-  const takeStartAt = byRank(items.takeStart, ranks);
-  const takeEndAt = byRank(items.takeEnd, ranks);
+  const { events } = timeline;
+  const { putCall, putEnd, takeStart, takeEnd } = items;
+  // All four ranks of an item are events of its put or its take.
+  const itemOf = new Int32Array(timeline.call.length).fill(-1);
+  for (let item = 0; item < count; item++) {
+    itemOf[intAt(items.put, item)] = item;
+    const take = intAt(items.take, item);
+    if (take !== -1) itemOf[take] = item;
+  }
   const sequence = new Int32Array(count);
   let peeled = 0;
   // A value can be removed if no put and no take of a remaining value must precede its own: one count for each.
@@ -59,22 +64,22 @@ function peel(items: Items, timeline: Timeline): Int32Array | undefined {
   let puts = 0;
   for (let takes = 0; takes <= ranks; takes++) {
     for (; puts < ranks; puts++) {
-      const ending = intAt(putEndAt, puts);
-      if (ending !== -1 && cleared[ending] !== PEELED) break;
-      const called = intAt(putCallAt, puts);
-      if (called !== -1) clear(called);
+      const item = intAt(itemOf, intAt(events, puts) >> 1);
+      if (item === -1) continue;
+      if (putEnd[item] === puts && cleared[item] !== PEELED) break;
+      if (putCall[item] === puts) clear(item);
     }
     if (takes === ranks) break;
-    const ending = intAt(takeEndAt, takes);
-    if (ending !== -1 && cleared[ending] !== PEELED) break;
-    const called = intAt(takeStartAt, takes);
-    if (called !== -1) clear(called);
+    const item = intAt(itemOf, intAt(events, takes) >> 1);
+    if (item === -1) continue;
+    if (takeEnd[item] === takes && cleared[item] !== PEELED) break;
+    if (takeStart[item] === takes) clear(item);
   }
   // Values that stay in the queue come last.
-  for (let rank = 0; rank < ranks; rank++) {
-    const item = intAt(putCallAt, rank);
-    if (item === -1 || cleared[item] === PEELED) continue;
-    if (intAt(items.takeStart, item) < NEVER) return undefined;
+  for (let rank = 0; peeled < count; rank++) {
+    const item = intAt(itemOf, intAt(events, rank) >> 1);
+    if (item === -1 || putCall[item] !== rank || cleared[item] === PEELED) continue;
+    if (intAt(takeStart, item) < NEVER) return undefined;
     sequence[peeled++] = item;
   }
   return sequence;
@@ -98,7 +103,8 @@ function placementOf(sequence: Int32Array, emptyGap: Int32Array, items: Items): 
   const putGap = new Int32Array(sequence.length);
   const takeGap = new Int32Array(sequence.length);
   let earliest = 0;
-  for (const item of sequence) {
+  for (let i = 0; i < sequence.length; i++) {
+    const item = intAt(sequence, i);
     earliest = Math.max(earliest, intAt(items.takeStart, item));
     takeGap[item] = earliest;
   }

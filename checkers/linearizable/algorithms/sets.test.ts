@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { gSet, set } from '../../models/sets.ts';
 import { agreesWithBruteForce } from './agreement.support.ts';
 import { oneElement, uniqueAdds } from './draws.support.ts';
-import { gSetInclusion, setTurns } from './sets.ts';
+import { setTurns } from './set-turns.ts';
+import { gSetInclusion } from './sets.ts';
 import { operationsFromLines, type Written } from './written.support.ts';
 
 test('brute force agrees', () => {

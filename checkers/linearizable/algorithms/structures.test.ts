@@ -6,7 +6,7 @@ import { NEVER, timelineOf } from '../timeline.ts';
 import { FreeGaps } from './gaps.ts';
 import { Numbering } from './orders.ts';
 import { indicesByNumber } from './priority-queue.ts';
-import { Heap } from './sets.ts';
+import { LinkedHeaps } from './set-turns.ts';
 import { MaximumTree, ZeroTree } from './stack.ts';
 import { operationsFromLines, type Written } from './written.support.ts';
 
@@ -96,21 +96,22 @@ test.each([10, 9_000])('%i numbers are sorted as by comparing them', (count) => 
 
 test('a heap returns the smallest key first', () => {
   const random = randomOf(5);
-  const keys = Int32Array.from({ length: 200 }, () => random.int(1_000));
-  const heap = new Heap(keys);
+  const keys = Float64Array.from({ length: 200 }, () => random.int(1_000));
+  const heaps = new LinkedHeaps(keys);
+  let heap = 0;
   const left: number[] = [];
+  const takeFirst = (): void => {
+    left.sort((a, b) => a - b);
+    expect(keys[heap - 1]).toBe(left.shift());
+    heap = heaps.rest(heap);
+  };
   for (let i = 0; i < keys.length; i++) {
-    heap.push(i);
+    heap = heaps.merge(heap, i + 1);
     left.push(keys[i] ?? 0);
-    if (random.chance(0.5)) continue;
-    left.sort((a, b) => a - b);
-    expect(keys[heap.pop() ?? -1]).toBe(left.shift());
+    if (random.chance(0.5)) takeFirst();
   }
-  while (left.length > 0) {
-    left.sort((a, b) => a - b);
-    expect(keys[heap.pop() ?? -1]).toBe(left.shift());
-  }
-  expect(heap.pop()).toBeUndefined();
+  while (left.length > 0) takeFirst();
+  expect(heap).toBe(0);
 });
 
 test('every value has its own number', () => {
