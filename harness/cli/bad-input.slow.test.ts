@@ -262,9 +262,9 @@ describe('histories', () => {
       'own.jsonl',
       register.replace('write', 'brew'),
       '',
-      'own.jsonl: no model supports all of its operations; choose one',
+      'own.jsonl:1: no model supports the operation brew; choose one',
     ],
-    ['a.jsonl', register, '--model kv', 'a.jsonl: op 0: expected an operation of model kv', 'got write'],
+    ['a.jsonl', register, '--model kv', 'a.jsonl:1: expected an operation of model kv', 'got write'],
     [
       'a.jsonl',
       register.replace('{"value":1}', '{"val":1}'),

@@ -155,7 +155,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // The fuzzer writes bad inputs as files and starts processes.
   /^harness\/cli\/fuzz\//,
   // Files that a user names on the command line.
-  /^harness\/cli\/(?:campaign-flags|config|history-source|output-file)\.ts$/,
+  /^harness\/cli\/(?:campaign-flags|config|history-source|jepsen-run|output-file)\.ts$/,
   // Writes the example files of `harness init` and starts the test runner.
   /^harness\/cli\/commands\/init\.ts$/,
   // Reads the WebAssembly module and the fonts that draw PNGs from their packages.

@@ -127,7 +127,12 @@ describe('harness check', () => {
       expect((await sandbox.json<Judgement>(`check ${reference}`)).result.source).toBe(run.result.run);
     }
     const linearizable = await sandbox.json('check latest --model cas-register');
-    expect(linearizable.result).toEqual({ ...judged, source: `${run.result.run}/history.jsonl`, operations: number });
+    expect(linearizable.result).toEqual({
+      ...judged,
+      assumed: undefined,
+      source: `${run.result.run}/history.jsonl`,
+      operations: number,
+    });
   });
 
   test('finds the same violation in an invalid run again', async () => {

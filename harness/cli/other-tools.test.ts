@@ -1,0 +1,342 @@
+/** `harness check` with the workloads, short forms and flags of other tools, and with checkers that are chosen by name. */
+import { mkdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import * as library from '../../checkers/index.ts';
+import { decodeHistory } from '../../histories/index.ts';
+import { expectRefusal, Sandbox } from './cli.support.ts';
+
+const sandbox = new Sandbox();
+const answer = (file: string): string =>
+  fileURLToPath(new URL(`../../histories/fixtures/answers/${file}`, import.meta.url));
+
+/** Events such as `0 ok read [1 2]`, separated by `|`. The process `-` is left out. More fields may follow the value. */
+const edn = (events: string): string =>
+  events
+    .split('|')
+    .map((event) => {
+      const [, process, type, f, rest] = /^\s*(\S+) (\w+) (\w+) ?(.*?)\s*$/.exec(event) ?? [];
+      return `{${process === '-' ? '' : `:process ${process} `}:type :${type} :f :${f} :value ${rest || 'nil'}}\n`;
+    })
+    .join('');
+
+/** An operation that completes before the next one begins. */
+const op = (process: number | string, f: string, input = '', output = input, type = 'ok'): string =>
+  `${process} invoke ${f} ${input} | ${process} ${type} ${f} ${output}`;
+const all = (...operations: readonly string[]): string => edn(operations.join('|'));
+
+const FINAL = ':final? true';
+const finalRead = (process: number, found: string): string => op(process, 'read', `nil ${FINAL}`, `${found} ${FINAL}`);
+const send = (offset: number, value: number, key = 'a'): string =>
+  op(0, 'send', `[[:send "${key}" ${value}]]`, `[[:send "${key}" [${offset} ${value}]]]`);
+const poll = (records: string): string => op(1, 'poll', '[[:poll]]', `[[:poll ${records}]]`);
+const assign = (keys: string): string => op(1, 'assign', keys);
+const seek = op(1, 'assign', '["a"] :seek-to-beginning? true');
+const sent = [send(0, 7), send(1, 8), send(2, 9)];
+const staleSet = all(op(0, 'add', '1'), op(1, 'read', '', '[]'), op(1, 'read', '', '[1]'));
+const staleList = all(op(0, 'txn', '[[:append 1 5]]'), op(1, 'txn', '[[:r 1]]', '[[:r 1 []]]'));
+const twice = all(op(0, 'enqueue', '1'), op(1, 'dequeue', '', '1'), op(1, 'dequeue', '', '1'));
+const overdrawn = all(
+  op(0, 'read', '', '{0 2, 1 10}'),
+  op(0, 'transfer', '{:from 0 :to 1 :amount 5}'),
+  op(0, 'read', '', '{0 -3, 1 15}'),
+);
+const rows = op(9, 'init', '{1 1, 2 2}');
+const document = (text: string, read: string): string =>
+  all(op(0, 'txn', `[[:w 1 ${text}]]`), op(1, 'txn', '[[:r 1 nil]]', `[[:r 1 ${read}]]`));
+
+type Case = readonly [what: string, text: string, flags: string, code: 0 | 1 | 2, says: string];
+
+const cases: readonly Case[] = [
+  [
+    'a broadcast that never arrives',
+    all(op(0, 'broadcast', '4'), finalRead(0, '[4]'), finalRead(1, 'nil')),
+    '',
+    1,
+    'Element 4 is lost',
+  ],
+  [
+    'a broadcast that arrives twice',
+    all(op(0, 'broadcast', '4'), finalRead(1, '[4 4]')),
+    '',
+    0,
+    'line 4 has a message twice',
+  ],
+  ['a broadcast that is never read', all(op(0, 'broadcast', '4')), '', 2, 'not read at the end'],
+  ['a stale read of a set', staleSet, '', 1, 'use --checker set, which it passes'],
+  ['the same, with the checker', staleSet, '--checker set', 0, 'passes the checker set'],
+  ['the same, as in elle-cli', staleSet, '-m set-full', 0, 'passes the checker set'],
+  ['the same, with both checkers', staleSet, '--checker set,linearizable', 1, '1 of 2 checkers passed'],
+  ['a counter that ends too low', all(op(0, 'add', '2'), finalRead(1, '0')), '', 1, 'adds sum to 2'],
+  ['an echo', all(op(0, 'echo', '"a"', '{:type "echo_ok" :echo "a"}')), '', 0, 'checker echo'],
+  ['a wrong echo', all(op(0, 'echo', '"a"', '{:type "echo_ok" :echo "b"}')), '', 1, 'sent "a", but got "b" back'],
+  ['no echo', all(op(0, 'echo', '"a"', '"a" :error :net-timeout', 'info')), '', 1, 'no echo (net-timeout)'],
+  [
+    'a poll that skips',
+    all(assign('["a"]'), ...sent, poll('{"a" [[0 7]]}'), poll('{"a" [[2 9]]}')),
+    '',
+    1,
+    'skipped offset 1',
+  ],
+  [
+    'a poll that goes back',
+    all(assign('["a"]'), ...sent, poll('{"a" [[0 7] [1 8]]}'), poll('{"a" [[1 8] [2 9]]}')),
+    '',
+    1,
+    'got offset 1',
+  ],
+  [
+    'the same, after the key was given up',
+    all(
+      assign('["a"]'),
+      ...sent,
+      poll('{"a" [[0 7] [1 8]]}'),
+      assign('[]'),
+      assign('["a"]'),
+      poll('{"a" [[1 8] [2 9]]}'),
+    ),
+    '',
+    0,
+    'checker log',
+  ],
+  [
+    'a poll of two keys',
+    all(send(0, 7), send(0, 7, 'b'), poll('{"a" [[0 7]], "b" [[0 6]]}')),
+    '',
+    1,
+    'polled 6 of partition "b"',
+  ],
+  [
+    'a record that final polls lack',
+    all(...sent, seek, poll('{"a" [[0 7] [1 8]]}'), poll('{}')),
+    '',
+    1,
+    'Offset 2 of partition "a" is lost',
+  ],
+  [
+    'final polls without their records',
+    all(...sent, poll('{"a" [[0 7]]}'), seek, poll('')),
+    '',
+    0,
+    'does not say what some polls returned',
+  ],
+  ['the same, if no record was polled', all(...sent, seek, poll('')), '', 2, 'No poll returned a record'],
+  ['a value that is delivered twice', twice, '--checker total-queue', 1, 'delivered twice'],
+  ['the same, if that is allowed', twice, '--redelivers', 0, 'checker total-queue'],
+  ['an overdrawn account', overdrawn, '', 0, 'fails --checker bank, the test of Jepsen: Account 0 is overdrawn'],
+  ['the same, at a level', overdrawn, '--level serializable', 1, 'Account 0 is overdrawn'],
+  ['the same, if that is allowed', overdrawn, '--model bank --allow-negative-balances', 0, 'checker bank'],
+  ['another total', overdrawn, '--allow-negative-balances --total-amount 13', 1, 'hold 13 together'],
+  [
+    'a weaker level of registers',
+    all(op(0, 'write', '1'), op(0, 'write', '2'), op(1, 'read', '', '1')),
+    '--at-least sequential',
+    0,
+    'Not linearizable',
+  ],
+  ['faults that a file does not record', staleSet, '--checker nemesis', 2, 'does not record'],
+  [
+    "Elle's name of a level",
+    staleList,
+    '--model list-append --consistency-models strong-serializable',
+    1,
+    'not strict-serializable',
+  ],
+  ['several levels', staleList, '-c PL-3,strong-read-committed', 0, 'VALID'],
+  [
+    'several levels, of which one fails',
+    staleList,
+    '-c serializable,strong-snapshot-isolation',
+    1,
+    'not strong-snapshot-isolation',
+  ],
+  [
+    'a first state and a level',
+    all(op(0, 'txn', '[[:r 1 nil]]', '[[:r 1 0]]')),
+    '--model rw-register:0 --level serializable',
+    0,
+    'VALID',
+  ],
+  ['another first state', all(op(0, 'txn', '[[:r 1 nil]]', '[[:r 1 0]]')), '--model rw-register:1', 1, 'INVALID'],
+  [
+    'completions, whose order is no real time',
+    edn('0 ok txn [[:append 1 5]] | 1 ok txn [[:r 1 []]]'),
+    '',
+    0,
+    'because the file has no real time',
+  ],
+  [
+    'the same, at a level of real time',
+    edn('0 ok txn [[:append 1 5]] | 1 ok txn [[:r 1 []]]'),
+    '--level strict-serializable',
+    2,
+    'cannot show strict-serializable',
+  ],
+  [
+    'completions in one session',
+    edn('0 ok txn [[:append 1 5]] | 0 ok txn [[:r 1 []]]'),
+    '',
+    1,
+    'not strong-session-serializable',
+  ],
+  [
+    'completions without processes',
+    edn('- ok txn [[:append 1 5]] | - ok txn [[:r 1 []]]'),
+    '--level strong-session-serializable',
+    2,
+    'no real time and no processes',
+  ],
+  [
+    'a stale read without processes',
+    all(op('-', 'txn', '[[:append 1 5]]'), op('-', 'txn', '[[:r 1]]', '[[:r 1 []]]')),
+    '',
+    1,
+    'not strict-serializable',
+  ],
+  [
+    'a long fork',
+    edn(
+      '0 ok write [[:w 0 1]] | 1 ok write [[:w 1 1]] | 2 ok read [[:r 0 1] [:r 1 nil]] | 3 ok read [[:r 0 nil] [:r 1 1]]',
+    ),
+    '--model long-fork',
+    1,
+    'not snapshot-isolation',
+  ],
+  ['a map in another order', document('{:a 1 :b 2}', '{:b 2 :a 1}'), '', 0, 'VALID'],
+  ['vectors that differ in their quotes', document('["a b"]', '["a" "b"]'), '', 1, 'nobody wrote'],
+  ['a lost row', all(rows, op(0, 'txn', '[[:r 1 nil]]')), '', 1, 'INVALID'],
+  [
+    'a row that does not match',
+    all(rows, op(0, 'txn', '[[:rp [:= 1] nil]]', '[[:rp [:= 1] {1 1, 2 2}]]')),
+    '',
+    1,
+    'INVALID',
+  ],
+  [
+    'the text of PolySI, which begins at 0',
+    'r(1,0,0,0)\r\nw(1,5,0,0)\r\n\r\nr(1,5,1,1)\r\n',
+    '',
+    0,
+    'are strong-session-serializable',
+  ],
+  ['a session of PolySI that misses its write', 'w(1,5,0,0)\nr(1,0,0,1)\n', '', 1, 'not strong-session-serializable'],
+  ['an aborted write of PolySI', 'w(1,5,0,-1)\nr(1,5,1,1)\n', '--level read-committed', 1, 'G1a'],
+  [
+    'named processes',
+    edn('"a" invoke write 1 | :b invoke read | "a" ok write 1 | :b ok read 1'),
+    '',
+    0,
+    'Assumed model cas-register',
+  ],
+  ['a get of nil after a put', all(op(0, 'put', '[1 2]'), op(1, 'get', '[1 nil]')), '', 1, 'read null from key 1'],
+  [
+    'a get with the key alone',
+    all(op(0, 'put', '["x" 2]'), op(1, 'get', '"x"', '2'), op(1, 'delete', '"x"'), op(1, 'get', '"x"', '["x" nil]')),
+    '',
+    0,
+    'VALID',
+  ],
+  [
+    'appends with pairs',
+    all(op(0, 'put', '[1 "a"]'), op(0, 'append', '[1 "b"]'), op(1, 'get', '[1 nil]', '[1 "ab"]')),
+    '',
+    0,
+    'model kv',
+  ],
+  [
+    'a fence that falls',
+    all(
+      op(0, 'acquire', '{:owner "a"}', '{:owner "a" :fence 2}'),
+      op(0, 'release', '{:owner "a"}'),
+      op(1, 'acquire', '{:owner "b"}', '{:owner "b" :fence 1}'),
+    ),
+    '',
+    1,
+    'model fenced-lock',
+  ],
+  [
+    'fences as in Hazelcast',
+    all(
+      op(0, 'acquire', '"a"', '{:client "a" :fence 2}'),
+      op(1, 'release', '"b"', '"b"', 'fail'),
+      op(0, 'release', '"a"', '{:client "a" :fence 0}'),
+      op(1, 'acquire', '"b"', '{:client "b" :fence 3}'),
+    ),
+    '',
+    0,
+    'model fenced-lock',
+  ],
+  [
+    'an owner that only the completion names',
+    all(op(0, 'acquire', '', '{:owner "a" :token 2}'), op(1, 'acquire', '', '{:owner "b" :token 3}')),
+    '',
+    1,
+    'model fenced-lock',
+  ],
+  [
+    'a vector in a register of numbers',
+    all(op(0, 'write', '7'), op(1, 'read', '', '[7]')),
+    '--model register',
+    1,
+    'nobody had written',
+  ],
+  ['a vector as the first state', all(op(0, 'read', '', '[1 2]')), '--model register:[1,2]', 0, 'VALID'],
+];
+
+test.each(cases)('%s', async (_what, text, flags, code, says) => {
+  const result = await sandbox.run(`check ${sandbox.write('h.edn', text)} ${flags}`);
+  expect(result.code, result.out + result.err).toBe(code);
+  expect(result.out.replaceAll(/\s+/g, ' ')).toContain(says);
+  expect(result.out).not.toContain('--recovery');
+});
+
+describe('refusals', () => {
+  const ours = (f: string, value: string): string =>
+    `{"index":0,"time":0,"process":0,"type":"invoke","f":"${f}","value":${value}}\n`;
+
+  test.each([
+    [ours('write', '{"key":"a"}'), '', /:1: .* the field value is missing/],
+    [ours('tryAcquire', '{"resource":"r","owner":1}'), '', /:1: .* the field ttlMs is missing/],
+    [ours('tryAcquire', '{"resource":"r","owner":1,"ttlMs":5}'), '', /choose with --checker: tokens, belief/],
+    [ours('frobnicate', '{}'), '', /:1: no model supports the operation frobnicate/],
+    [`; a comment\n\n${staleSet}`, '--checker counter', /:3: expected a valid input of add for checker counter/],
+    [staleSet, '--checker sett', /did you mean set/],
+    [staleSet, '--checker set --redelivers', /add total-queue to --checker/],
+    [staleSet, '--level serializable', /judges transactions and banks/],
+    [overdrawn, '--level read-committed', /total of a bank may change/],
+    [staleList, '--model rw-register --level serializable', /:1: expected a valid input of txn for model rw-register/],
+    [staleList, '--anomalies G1c', /use --level read-committed/],
+    [edn('- invoke txn [[:r 1]] | - invoke txn [[:r 2]]'), '', /:2: expected a process, because the txn of line 1/],
+    [all(send(0, 7), op(0, 'txn', '[[:poll]]')), '', /:3: .*transactions of Kafka are not judged/],
+    ['w(1,5,0,0)\nr(1,5,1,0)\n', '', /:2: expected session 0 for transaction 0, got 1/],
+    ['w(1,5,0,0)\nr(1,5,1)\n', '', /:2: expected r\(key,value,session,transaction\)/],
+  ])('%s with "%s"', async (text, flags, message) => {
+    expectRefusal(await sandbox.run(`check ${sandbox.write('h', text)} ${flags}`), message);
+  });
+
+  test.each([
+    ['extra-field.jsonl', /:1: .* the field "remarks" does not belong to it/],
+    ['other-key-in-completion.jsonl', /:2: ok write: expected key to be "SEAT", as in the invocation, got "seat"/],
+  ])('%s', async (file, message) => expectRefusal(await sandbox.run(['check', answer(file)]), message));
+});
+
+test('the directory of a run says what its test promised', async () => {
+  mkdirSync(sandbox.path('run/node-logs'), { recursive: true });
+  sandbox.write('run/history.edn', staleSet);
+  const check = async () => (await sandbox.json(`check ${sandbox.path('run')}`)).result;
+  expect(await check()).toMatchObject({ valid: true, assumed: expect.stringContaining('a run of Maelstrom') });
+  sandbox.write('run/history.edn', staleList);
+  expect(await check()).toMatchObject({ valid: false, level: 'strict-serializable' });
+  sandbox.write('run/jepsen.log', '{:rate 5.0\n :consistency-models (:read-committed)\n :topology :grid}\n');
+  expect(await check()).toMatchObject({ valid: true, level: 'read-committed' });
+});
+
+test('the library compares vectors by their contents', async () => {
+  const read = (text: string) => decodeHistory(text, 'h.edn').history;
+  const queue = (taken: string) => read(all(op(0, 'enqueue', '[1 2 3]'), op(1, 'dequeue', '', taken)));
+  for (const algorithm of ['auto', 'wgl'] as const) {
+    const valid = async (taken: string) =>
+      (await library.check(queue(taken), library.modelFor('fifo-queue'), { algorithm })).valid;
+    expect([await valid('[1 2 3]'), await valid('[1 2 4]')]).toEqual([true, false]);
+  }
+});
