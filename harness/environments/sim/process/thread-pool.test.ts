@@ -16,8 +16,13 @@ const optionsFor = (change: string) => ({
 });
 
 // Idle threads must not expire while a busy machine prepares the next run.
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
-afterEach(() => void vi.runAllTimers().useRealTimers());
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const faked = setTimeout;
+  // On a busy machine the checker yields with a timer of 0 ms, which has to fire.
+  vi.stubGlobal('setTimeout', (fire: () => void, ms: number) => (ms === 0 ? setImmediate(fire) : faked(fire, ms)));
+});
+afterEach(() => void vi.unstubAllGlobals().runAllTimers().useRealTimers());
 
 test.each([
   ['none', 0],
