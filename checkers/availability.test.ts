@@ -91,3 +91,14 @@ test('time in which nothing was asked is no gap', async () => {
   const { evidence } = await availability.check(history, signal);
   expect(evidence).toMatchObject({ longestGapMs: 20, gapsOverOneSecond: 0, loadMs: 20_000, outageMs: 0 });
 });
+
+test.each([
+  [10, 600],
+  [300, 0],
+])('if answers usually take %i ms, a gap of 600 ms is an outage of %i ms', async (usualMs, outageMs) => {
+  const ends = [1, 2, 3, 4, 5].map((i) => i * usualMs).concat(5 * usualMs + 600);
+  const history = historyFrom(
+    ends.flatMap((end, i) => [[ends[i - 1] ?? 0, 0, 'invoke', 'read'] as const, [end, 0, 'ok', 'read'] as const]),
+  );
+  expect((await availability.check(history, signal)).evidence).toMatchObject({ outageMs });
+});

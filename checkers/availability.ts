@@ -11,6 +11,7 @@ import { type Contacts, type Side, sidesIn } from './sides.ts';
 
 const GAP_NS = NS_PER_S;
 const MOST_GAPS = 20;
+const MIN_OUTAGE_NS = secondsToNs(0.25);
 /** At a low rate, a gap is an outage only if this many operations were due in it. */
 const OPERATIONS_PER_OUTAGE = 20;
 
@@ -62,7 +63,10 @@ export const availability = availabilityWith();
 
 /** How long the load lasted, and how much of it was an outage: a long gap, or a load without any success. */
 function outageEvidence(gaps: readonly Gap[], rate = Number.POSITIVE_INFINITY) {
-  const overNs = Math.max(GAP_NS, secondsToNs(OPERATIONS_PER_OUTAGE / rate));
+  // A system that is slow all the time has no outage between two answers.
+  const usualNs = gaps[gaps.length >> 1]?.lengthNs ?? 0;
+  const shortestNs = Math.min(GAP_NS, Math.max(MIN_OUTAGE_NS, 5 * usualNs));
+  const overNs = Math.max(shortestNs, secondsToNs(OPERATIONS_PER_OUTAGE / rate));
   const outages = gaps.length === 1 ? gaps : gaps.filter(({ lengthNs }) => lengthNs > overNs);
   const totalMs = (some: readonly Gap[]): number => nsToMs(some.reduce((sum, { lengthNs }) => sum + lengthNs, 0));
   return {

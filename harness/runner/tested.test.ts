@@ -120,7 +120,7 @@ test('a run that was mostly an outage has a warning, and figures that agree with
       const isOpen = 2 * before.filter(({ type }) => type === 'invoke').length > before.length;
       return isOpen ? time : (ofClients[before.length]?.time ?? time);
     };
-    const outages = ends.map((time, i) => (time - askedAt(ends[i - 1] ?? startNs)) / 1e6).filter((ms) => ms > 1_000);
+    const outages = ends.map((time, i) => (time - askedAt(ends[i - 1] ?? startNs)) / 1e6).filter((ms) => ms > 250);
     const outageMs = outages.reduce((sum, ms) => sum + ms, 0);
     expect(result).toMatchObject({ valid: true, tested: { warning: 'mostly-outage' } });
     expect(result.tested?.served).toMatchObject({ outages: outages.length, outageMs: expect.closeTo(outageMs, 2) });
