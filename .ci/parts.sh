@@ -44,6 +44,8 @@ part_suites() {
   local files=()
   is_full || mapfile -t files < <(grep '^[^#]' .ci/gate-suites)
   step 'slow suites' counted npm run test:slow -- "${files[@]}"
+  # The full run has these among its slow suites, and also with real processes.
+  is_full || step 'pairs in the simulation' vitest harness/environments/pairs -t '^sim'
 }
 
 part_browser() {
@@ -137,5 +139,6 @@ part_soak() {
 
 part_fuzz() {
   step 'fuzz the checkers for 30 s' npm run fuzz checker -- --seconds 30 --seed "$seed"
+  step 'false alarms in 1,000 runs with extreme options' npm run fuzz alarms -- --count 1000 --seed "$seed"
   step 'fuzz the command line with 300 inputs' npm run fuzz input -- --count 300 --seed "$seed"
 }
