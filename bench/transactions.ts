@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { type BlindSource, blindStores } from './transactions/blind-writes.ts';
 import { type Source, storeNames, stores } from './transactions/history.ts';
 import { measureOurs } from './transactions/ours.ts';
 import { buildPeers, type PeerResult, type TransactionPeer } from './transactions/peers.ts';
@@ -15,12 +16,18 @@ import { compareVerdicts } from './transactions/verdict.ts';
 const SIZES = [1_000, 10_000, 100_000];
 const REPETITION = { runs: 20, maxMs: 3_000 };
 const WORKLOADS = { list: 'list-append', register: 'rw-register' } as const;
+const BLIND = { size: 10_000, keys: 1_000 };
 const BAD_ARGUMENTS = 254;
-const USAGE = `npm run bench transactions -- [SIZE ...] [--no-peers] [--peer-seconds N: time limit per history; default 10]`;
+const USAGE = `npm run bench transactions -- [SIZE ...] [--no-peers] [--peer-seconds N: time limit per history; default 10] [--blind: only the table of blind writes] [--before DIR: add the built checkout of another commit to that table]`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { 'no-peers': { type: 'boolean' }, 'peer-seconds': { type: 'string', default: '10' } },
+  options: {
+    'no-peers': { type: 'boolean' },
+    'peer-seconds': { type: 'string', default: '10' },
+    blind: { type: 'boolean' },
+    before: { type: 'string' },
+  },
 });
 const sizes = positionals.length === 0 ? SIZES : positionals.map(Number);
 const timeoutMs = 1_000 * Number(values['peer-seconds']);
@@ -30,14 +37,14 @@ if (!sizes.every((size) => Number.isSafeInteger(size) && size > 0) || !(timeoutM
 }
 
 console.log(`${cpus()[0]?.model ?? 'unknown'}, ${availableParallelism()} cores, Node ${process.version}`);
-const built = values['no-peers'] ? [] : await buildPeers();
+const built = values['no-peers'] || values.blind ? [] : await buildPeers();
 const peers = built.filter((peer): peer is TransactionPeer => typeof peer !== 'string');
 for (const peer of built) console.log(typeof peer === 'string' ? `Without ${peer}.` : `Peer: ${peer.version}`);
 const names = peers.map(({ name }) => name);
 
 const folder = mkdtempSync(path.join(tmpdir(), 'bench-transactions-'));
 try {
-  for (const kind of ['list', 'register'] as const) {
+  for (const kind of values.blind ? [] : (['list', 'register'] as const)) {
     console.log(`\n${WORKLOADS[kind]}; processor time in ms, peak memory in MB\n`);
     printRow([
       'transactions',
@@ -53,6 +60,29 @@ try {
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });
+}
+
+console.log(`\nblind writes: ${BLIND.size} transactions of 24 sessions; processor time in ms for all levels\n`);
+const before = values.before === undefined ? [] : ['before'];
+printRow(['times', 'store', ...before, 'ours', `${[...before, 'ours'].join(' / ')}: serializable, snapshot isolation`]);
+printRow(['---:', '---', ...before.map(() => '---:'), '---:', '---']);
+for (const hasTimes of [true, false]) {
+  for (const store of Object.keys(blindStores) as BlindSource['store'][]) {
+    await measureBlind({ kind: 'blind', store, hasTimes, ...BLIND });
+  }
+}
+
+async function measureBlind(source: BlindSource): Promise<void> {
+  const results = [];
+  for (const checkout of [...(values.before === undefined ? [] : [values.before]), undefined]) {
+    results.push(await measureOurs({ source, checkout, runs: 1, maxMs: 0 }));
+  }
+  printRow([
+    source.hasTimes ? 'yes' : 'no',
+    blindStores[source.store],
+    ...results.map(({ firstCpuMs }) => ms(firstCpuMs)),
+    results.map(({ levels }) => `${levels.serializable}, ${levels['snapshot-isolation']}`).join(' / '),
+  ]);
 }
 
 async function compare(source: Source): Promise<void> {

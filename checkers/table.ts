@@ -85,7 +85,11 @@ export const checkers = {
     summary: 'Operations took effect one at a time, between call and return, as the model says.',
     create: (context) => linearizable(context.model, context.linearizable),
   },
-  isolation: { summary: isolation().summary, create: (context?: CheckerContext) => isolation(context?.level) },
+  isolation: {
+    summary: isolation().summary,
+    create: (context?: CheckerContext) =>
+      isolation(context?.level, { timeLimitMs: context?.linearizable?.timeLimitMs }),
+  },
   consistency: {
     summary: consistency().summary,
     vocabulary: 'cas-register',

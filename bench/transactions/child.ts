@@ -3,16 +3,21 @@
  * has its own process, so that its peak memory is exact. Started with `--expose-gc`.
  */
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
+import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import { checkTransactions } from '../../checkers/isolation/index.ts';
+import { pathToFileURL } from 'node:url';
+import * as ours from '../../checkers/isolation/index.ts';
 import { encodeJsonl } from '../../histories/codecs/jsonl.ts';
 import type { Op } from '../../histories/op.ts';
-import { type Source, transactionHistory } from './history.ts';
+import { blindHistory } from './blind-writes.ts';
+import { transactionHistory } from './history.ts';
 import type { Measurement, Task } from './ours.ts';
 
 const EVENTS_PER_WRITE = 10_000;
 
 const task = JSON.parse(await text(process.stdin)) as Task;
+const other = task.checkout && pathToFileURL(path.resolve(task.checkout, 'dist/checkers/isolation/index.js')).href;
+const { checkTransactions } = other ? ((await import(other)) as typeof ours) : ours;
 console.log(JSON.stringify(measure(task)));
 
 function measure({ source, file, runs, maxMs }: Task): Measurement {
@@ -33,8 +38,8 @@ function measure({ source, file, runs, maxMs }: Task): Measurement {
 }
 
 /** Generates the history, and writes it for the peers. */
-function load(source: Source, file: string | undefined): readonly Op[] {
-  const history = transactionHistory(source);
+function load(source: Task['source'], file: string | undefined): readonly Op[] {
+  const history = source.kind === 'blind' ? blindHistory(source) : transactionHistory(source);
   if (file === undefined) return history;
   const output = openSync(file, 'w');
   for (let at = 0; at < history.length; at += EVENTS_PER_WRITE)

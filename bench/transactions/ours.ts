@@ -2,12 +2,15 @@
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { Levels } from '../../checkers/isolation/index.ts';
+import type { BlindSource } from './blind-writes.ts';
 import type { Source } from './history.ts';
 
 const CHILD = fileURLToPath(new URL('./child.js', import.meta.url));
 
 export interface Task {
-  readonly source: Source;
+  readonly source: Source | BlindSource;
+  /** Measure the checker in this built checkout of another commit. */
+  readonly checkout?: string | undefined;
   /** Write the history for the peers to this file. */
   readonly file?: string | undefined;
   /** Check so often, but start no new run after this time. */

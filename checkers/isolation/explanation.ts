@@ -1,9 +1,9 @@
 /** Tells in words why the transactions of a cycle fit into no order. */
-import { contradictionOf } from '../transactions/contradiction.ts';
-import { ANY_RW, PREDICATE_RW, PROCESS, REALTIME, RW, type Step, WR, WW } from './graph.ts';
+import { outOfRange } from '../out-of-range.ts';
+import { ANY_RW, ANY_WW, PROCESS, REALTIME, SEEN_BEFORE, type Step, WR } from './graph.ts';
 import type { Inferred } from './inferred.ts';
 import type { Transactions } from './transactions.ts';
-import { nameOf, readText, valueText } from './words.ts';
+import { listed, nameOf, readText, valueText } from './words.ts';
 
 export type Relation = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
 
@@ -20,14 +20,16 @@ export interface CycleText {
   }[];
 }
 
-const RELATIONS: { readonly [relation: number]: Relation } = {
-  [WW]: 'ww',
-  [WR]: 'wr',
-  [RW]: 'rw',
-  [PREDICATE_RW]: 'rw',
-  [PROCESS]: 'process',
-  [REALTIME]: 'realtime',
-};
+function relationOf({ relation }: Step): Relation {
+  if ((relation & ANY_RW) !== 0) return 'rw';
+  if (relation === PROCESS) return 'process';
+  if (relation === REALTIME) return 'realtime';
+  return relation === WR ? 'wr' : 'ww';
+}
+
+/** The transactions without which a dependency is not certain: its first one, and readers that show it. */
+export const transactionsOfStep = ({ from, shownBy }: Step, { seenBy }: Inferred): readonly number[] =>
+  [from, shownBy, seenBy.get(from) ?? -1].filter((txn) => txn !== -1);
 
 export function explainCycle(cycle: readonly Step[], inferred: Inferred, txns: Transactions): CycleText {
   const reasons = cycle.map((step) => ({
@@ -36,15 +38,33 @@ export function explainCycle(cycle: readonly Step[], inferred: Inferred, txns: T
     because: reasonOf(step, inferred, txns),
   }));
   return {
-    because: lateText(cycle, inferred, txns) ?? contradictionOf(reasons),
-    transactions: [...new Set(cycle.flatMap((step) => [step.from, ...(inferred.proofOf?.(step) ?? [])]))],
-    steps: cycle.map(({ from, to, relation }, at) => ({
-      from: txns.ids[from] ?? -1,
-      to: txns.ids[to] ?? -1,
-      relation: RELATIONS[relation] ?? 'ww',
+    because: lateText(cycle, inferred, txns) ?? mixedText(cycle, inferred, txns) ?? contradictionOf(reasons),
+    transactions: [...new Set(cycle.flatMap((step) => transactionsOfStep(step, inferred)))],
+    steps: cycle.map((step, at) => ({
+      from: txns.ids[step.from] ?? -1,
+      to: txns.ids[step.to] ?? -1,
+      relation: relationOf(step),
       because: reasons[at]?.because ?? '',
     })),
   };
+}
+
+/** Each reason begins with the transaction with which the previous one ends. */
+function contradictionOf(reasons: readonly { before: string; after: string; because: string }[]): string {
+  const sentences = reasons.map(
+    ({ before, after, because }) => `${before} must come before ${after}, because ${because}.`,
+  );
+  return `${listed(reasons.map(({ before }) => before))} fit into no order. ${sentences.join(' ')}`;
+}
+
+/** Two transactions wrote the same two keys, and a third one saw one key from each. */
+function mixedText(cycle: readonly Step[], { writes }: Inferred, txns: Transactions): string | undefined {
+  const [one = outOfRange(), other = outOfRange()] = cycle.toSorted((a, b) => a.to - b.to);
+  if (cycle.length !== 2 || cycle.some(({ relation }) => relation !== SEEN_BEFORE) || one.shownBy !== other.shownBy)
+    return undefined;
+  const [first, second] = [nameOf(txns, one.to), nameOf(txns, other.to)];
+  const keys = `${writes.keyText(one.write)} and ${writes.keyText(other.write)}`;
+  return `${first} and ${second} both wrote ${keys}, but ${nameOf(txns, one.shownBy)} read one as ${first} left it and the other as ${second} did.`;
 }
 
 /** Most violations have two transactions, of which one had returned before the other was called. */
@@ -57,7 +77,7 @@ function lateText(cycle: readonly Step[], inferred: Inferred, txns: Transactions
     return `${reasonOf(data, inferred, txns)}, although ${first} was called only after ${second} had returned.`;
   }
   const { writes } = inferred;
-  const found = foundText(txns, data.from, writes.keys[writes.keyOf[data.write] ?? -1]);
+  const found = foundText(txns, inferred, data);
   const write = `${second}'s ${VERBS[txns.kind][0]} of ${valueText(writes.values[data.write] ?? null)}`;
   const read = `${first} read ${writes.keyText(data.write)}`;
   return found === ''
@@ -65,14 +85,16 @@ function lateText(cycle: readonly Step[], inferred: Inferred, txns: Transactions
     : `${read}${found} although ${write} to it had returned before.`;
 }
 
-const VERBS = {
+export const VERBS = {
   list: ['append', 'appended'],
   register: ['write', 'wrote'],
   set: ['row', 'added'],
   row: ['change', 'changed'],
 } as const;
 
-function reasonOf({ from, to, relation, write }: Step, inferred: Inferred, txns: Transactions): string {
+/** Why the first transaction of a dependency comes before the second, as a clause after "because". */
+export function reasonOf(step: Step, inferred: Inferred, txns: Transactions): string {
+  const { from, to, relation, write, shownBy } = step;
   const { writes } = inferred;
   const [first, second] = [nameOf(txns, from), nameOf(txns, to)];
   if (relation === PROCESS) return `the same client ran ${first} before ${second}`;
@@ -81,19 +103,27 @@ function reasonOf({ from, to, relation, write }: Step, inferred: Inferred, txns:
   if (relation === WR) return `${second} read ${first}'s ${noun} of ${writes.text(write)}`;
   const value = valueText(writes.values[write] ?? null);
   const key = writes.keyText(write);
-  if (relation === WW) {
-    const [reader] = inferred.proofOf?.({ from, to, relation, write }).slice(-1) ?? [];
-    const shown = reader === undefined ? '' : `, as ${nameOf(txns, reader)} shows`;
+  if (relation === SEEN_BEFORE) {
+    return `both wrote ${key}, and ${nameOf(txns, shownBy)} read ${second}'s ${value} in it although it saw a write of ${first}`;
+  }
+  if ((relation & ANY_WW) !== 0) {
+    if (txns.kind === 'register' && !step.isSupposed) {
+      return `${second} wrote ${writes.text(write)} after it had read ${first}'s write to that key`;
+    }
+    const shown = shownBy === -1 ? '' : `, as ${nameOf(txns, shownBy)} shows`;
     return `${second} ${verb} ${writes.text(write)} after ${first} had changed it${shown}`;
   }
-  const found = foundText(txns, from, writes.keys[writes.keyOf[write] ?? -1]);
+  const found = foundText(txns, inferred, step);
   return `${first} read ${key}${found === '' ? '' : `${found},`} without ${second}'s ${noun} of ${value}`;
 }
 
-/** ` as [1 2]` unless the list is long. */
-function foundText({ kind, ops }: Transactions, reader: number, key: unknown): string {
+/** ` as [1 2]` for the read that has missed the write of an rw edge, unless the list is long. */
+function foundText({ kind, ops }: Transactions, { writes }: Inferred, { from, write }: Step): string {
   if (kind === 'row') return '';
-  const found = ops[reader]?.find(([f, name]) => f === 'r' && name === key)?.[2];
+  const key = writes.keys[writes.keyNumberOf(write)];
+  const hasMissed = (value: unknown): boolean =>
+    kind === 'register' || !Array.isArray(value) || !value.includes(writes.values[write]);
+  const found = ops[from]?.find(([f, name, value]) => f === 'r' && name === key && hasMissed(value))?.[2];
   return Array.isArray(found) && found.length > MOST_SHOWN ? '' : ` as ${readText(found)}`;
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { intAt } from '../out-of-range.ts';
+import type { Budget } from './budget.ts';
 
 /** Relations between transactions, as bits. */
 export const WW = 1;
@@ -17,9 +18,12 @@ export const REALTIME = 32;
 export const THROUGH = 64;
 /** The first transaction wrote a key before the second one, because somebody saw both. Holds at read atomic only. */
 export const SEEN_BEFORE = 128;
+/** A ww edge about a value that a failed transaction wrote too. It holds only if there are no reads of aborted writes. */
+export const WW_IF_COMMITTED = 256;
 
+export const ANY_WW = WW | WW_IF_COMMITTED;
 export const ANY_RW = RW | PREDICATE_RW;
-export const DEPENDENCIES = WW | WR | ANY_RW | THROUGH;
+export const DEPENDENCIES = ANY_WW | WR | ANY_RW | THROUGH;
 
 /** An edge. `write` is the write that it is about, or -1. */
 export interface Step {
@@ -27,6 +31,10 @@ export interface Step {
   readonly to: number;
   readonly relation: number;
   readonly write: number;
+  /** A third transaction whose read shows the dependency, or -1. */
+  readonly shownBy: number;
+  /** It was added to a copy of the graph, to try an order of the writes. */
+  readonly isSupposed: boolean;
 }
 
 /** Which cycles are forbidden. */
@@ -46,10 +54,13 @@ export class DependencyGraph {
   readonly transactions: number;
   #nodes: number;
   #size = 0;
-  #from = new Int32Array(1024);
-  #to = new Int32Array(1024);
-  #relations = new Uint8Array(1024);
-  #writes = new Int32Array(1024);
+  #from = new Int32Array(16);
+  #to = new Int32Array(16);
+  #relations = new Int32Array(16);
+  #writes = new Int32Array(16);
+  #shownBy = new Int32Array(16);
+  /** The number of edges that a copy has from its original. */
+  #copied = Number.POSITIVE_INFINITY;
   /** For each node the position of its first edge in `#edges`. Undefined after a change. */
   #starts: Int32Array | undefined;
   #edges = new Int32Array(0);
@@ -68,12 +79,13 @@ export class DependencyGraph {
   }
 
   /** Ignores an edge from a transaction to itself. */
-  add(from: number, to: number, relation: number, write = -1): void {
+  add(from: number, to: number, relation: number, write = -1, shownBy = -1): void {
     if (from === to) return;
     if (this.#size === this.#from.length) this.#grow();
     this.#from[this.#size] = from;
     this.#to[this.#size] = to;
     this.#relations[this.#size] = relation;
+    this.#shownBy[this.#size] = shownBy;
     this.#writes[this.#size++] = write;
     this.#starts = undefined;
   }
@@ -93,6 +105,8 @@ export class DependencyGraph {
       to: intAt(this.#to, at),
       relation: this.#relations[at] as number,
       write: intAt(this.#writes, at),
+      shownBy: intAt(this.#shownBy, at),
+      isSupposed: at >= this.#copied,
     };
   }
 
@@ -105,6 +119,8 @@ export class DependencyGraph {
     copy.#to = this.#to.slice();
     copy.#relations = this.#relations.slice();
     copy.#writes = this.#writes.slice();
+    copy.#shownBy = this.#shownBy.slice();
+    copy.#copied = this.#size;
     return copy;
   }
 
@@ -115,71 +131,65 @@ export class DependencyGraph {
     return this.#withoutHubs(this.#shortCycle(question, left));
   }
 
-  isAcyclic(question: Question): boolean {
-    return this.#afterRemovingSources(question) === undefined;
-  }
-
-  /** The transactions in an order that follows all edges of these relations. Undefined if there is a cycle. */
-  order(relations: number): Int32Array | undefined {
-    const { states, left } = this.#withoutSources({ relations, isSnapshot: false });
-    return left === undefined
-      ? states.map((state) => state >> 1).filter((node) => node < this.transactions)
-      : undefined;
+  /** The place of each transaction in an order of commits that the question allows. Undefined if there is none. */
+  places(question: Question): Int32Array | undefined {
+    const { states, left } = this.#withoutSources(question);
+    if (left !== undefined) return undefined;
+    const places = new Int32Array(this.transactions);
+    // With snapshots, the later of the two states of a transaction is its commit.
+    states.forEach((state, place) => {
+      if (state >> 1 < this.transactions) places[state >> 1] = place;
+    });
+    return places;
   }
 
   /**
-   * A cycle with exactly one rw edge, which parallel snapshot isolation forbids (Adya's G-single). `unknown` if the search
-   * was given up.
+   * A cycle of one rw edge and edges of these other relations, which parallel snapshot isolation forbids (Adya's
+   * G-single). The others must have no cycle by themselves. Throws GivenUp.
    */
-  cycleWithOneRw(): readonly Step[] | 'unknown' | undefined {
-    const question = { relations: DEPENDENCIES, isSnapshot: true };
-    const left = this.#afterRemovingSources(question);
+  cycleWithOneRw(others: number, budget: Budget): readonly Step[] | undefined {
+    const left = this.#afterRemovingSources({ relations: others | ANY_RW | THROUGH, isSnapshot: true });
     if (left === undefined) return undefined;
+    const places = new Int32Array(this.#nodes);
+    for (const [place, state] of this.#withoutSources({ relations: others, isSnapshot: false }).states.entries()) {
+      places[state >> 1] = place;
+    }
     const starts = this.#index();
-    let budget = MOST_VISITED;
     for (let reader = 0; reader < this.transactions; reader++) {
       if (left[2 * reader] !== 1) continue;
       // States: 2 * node before the rw edge has reached a transaction, 2 * node + 1 afterwards.
       const cameBy = new Map<number, readonly [state: number, edge: number]>();
       const queue = [2 * reader];
       for (const state of queue) {
+        const needed = (state & 1) === 1 ? others : state === 2 * reader ? ANY_RW : THROUGH;
         for (let at = intAt(starts, state >> 1); at < intAt(starts, (state >> 1) + 1); at++) {
+          budget.spend(5);
           const edge = intAt(this.#edges, at);
-          const relation = this.#relations[edge] ?? 0;
-          const isNeeded = (state & 1) === 1 ? WW | WR : state === 2 * reader ? ANY_RW : THROUGH;
-          if ((relation & isNeeded) === 0) continue;
+          if ((intAt(this.#relations, edge) & needed) === 0) continue;
           const node = intAt(this.#to, edge);
-          const next = 2 * node + (node < this.transactions ? 1 : 0);
-          if (cameBy.has(next) || left[2 * node] !== 1) continue;
+          const next = 2 * node + (node < this.transactions ? 1 : state & 1);
+          // The other relations lead only to later places.
+          if (cameBy.has(next) || ((next & 1) === 1 && intAt(places, node) > intAt(places, reader))) continue;
           cameBy.set(next, [state, edge]);
-          if (node === reader) {
-            const path: Step[] = [];
-            for (let to = next; to !== 2 * reader; ) {
-              const [from, by] = cameBy.get(to) as readonly [number, number];
-              path.push(this.edge(by));
-              to = from;
-            }
-            return this.#withoutHubs(path.reverse());
-          }
+          if (node === reader) return this.#withoutHubs(pathTo(next, 2 * reader, cameBy).map((by) => this.edge(by)));
           queue.push(next);
         }
-        budget -= 1;
-        if (budget <= 0) return 'unknown';
       }
     }
     return undefined;
   }
 
   #grow(): void {
-    const grown = <A extends Int32Array | Uint8Array>(old: A, make: (length: number) => A): A => {
-      const wider = make(2 * old.length);
+    const grown = (old: Int32Array): Int32Array<ArrayBuffer> => {
+      const wider = new Int32Array(2 * old.length);
       wider.set(old);
       return wider;
     };
-    this.#from = grown(this.#from, (length) => new Int32Array(length));
-    this.#to = grown(this.#to, (length) => new Int32Array(length));
-    this.#relations = grown(this.#relations, (length) => new Uint8Array(length));
-    this.#writes = grown(this.#writes, (length) => new Int32Array(length));
+    this.#from = grown(this.#from);
+    this.#to = grown(this.#to);
+    this.#relations = grown(this.#relations);
+    this.#writes = grown(this.#writes);
+    this.#shownBy = grown(this.#shownBy);
   }
 
   /** Sorts the edges by their first node. */
@@ -325,7 +335,7 @@ export class DependencyGraph {
           const to = this.#follow(state, edge, search.question);
           if (to < 0 || search.component[to] !== search.component[start] || cameBy.has(to)) continue;
           cameBy.set(to, [state, edge]);
-          if (to === start) return pathTo(start, cameBy);
+          if (to === start) return pathTo(start, start, cameBy);
           next.push(to);
         }
       }
@@ -356,9 +366,13 @@ function increment(array: Int32Array, at: number, by = 1): number {
   return before;
 }
 
-function pathTo(start: number, cameBy: ReadonlyMap<number, readonly [state: number, edge: number]>): readonly number[] {
+function pathTo(
+  end: number,
+  start: number,
+  cameBy: ReadonlyMap<number, readonly [state: number, edge: number]>,
+): readonly number[] {
   const path: number[] = [];
-  let state = start;
+  let state = end;
   do {
     const [from, edge] = cameBy.get(state) as readonly [number, number];
     path.push(edge);
@@ -377,7 +391,8 @@ export function nameOfCycle(cycle: readonly Step[]): string {
   const rws = cycle.filter((_, at) => isRw(at)).length;
   const isAdjacent = rws > 1 && cycle.some((_, at) => isRw(at) && isRw(at + 1));
   const suffix = has(REALTIME) ? '-realtime' : has(PROCESS) ? '-process' : '';
-  if (rws === 0) return `${has(WR) ? 'G1c' : 'G0'}${suffix}`;
+  if (has(SEEN_BEFORE)) return 'fractured-read';
+  if (rws === 0) return `${has(WR | WW_IF_COMMITTED) ? 'G1c' : 'G0'}${suffix}`;
   const kind = rws === 1 ? 'G-single' : isAdjacent ? 'G2' : 'G-nonadjacent';
   return `${kind}${has(PREDICATE_RW) ? '' : '-item'}${suffix}`;
 }

@@ -1,8 +1,10 @@
 /** What the reads of a history show: anomalies, dependencies, and keys whose writes have no known order. */
 import type { Key, TxnValue } from '../../histories/vocabularies.ts';
-import type { DependencyGraph, Step } from './graph.ts';
+import { intAt, outOfRange } from '../out-of-range.ts';
+import type { Budget } from './budget.ts';
+import type { DependencyGraph } from './graph.ts';
 import type { AnomalyName } from './levels.ts';
-import { COMMITTED, FAILED, type MicroOp, type Transactions, Unjudgeable } from './transactions.ts';
+import { COMMITTED, FAILED, type Transactions, Unjudgeable } from './transactions.ts';
 import { nameOf, valueText } from './words.ts';
 
 /** An anomaly that is visible without a cycle. */
@@ -19,16 +21,38 @@ export interface Version {
   readonly readers: readonly number[];
 }
 
+/** Takes the place of a write if a read saw the value that a register had at first. */
+export const FIRST_VALUE = -1;
+
+/** The versions of a key whose order the reads do not show. Other versions of the key come before them. */
+export interface OpenKey {
+  readonly key: number;
+  /** In a chain, the writer of each version had read the one before. So no other version may come between them. */
+  readonly chains: readonly (readonly Version[])[];
+  /** The first chain begins with a writer that had read the version before all these. */
+  readonly isFirstKnown: boolean;
+}
+
+/** A read of a register that several writes can explain, such as nil after a delete. It has no edges in the graph. */
+export interface AmbiguousRead {
+  readonly reader: number;
+  readonly key: number;
+  /** The writes of the value, and perhaps FIRST_VALUE. One can be the reader's own, which does not count. */
+  readonly sources: ReadonlySet<number>;
+}
+
 export interface Inferred {
   readonly writes: Writes;
   readonly graph: DependencyGraph;
   readonly observations: Observations;
-  /** 1 for transactions that took effect: completed, or of unknown outcome and seen by a read. */
+  /** 1 for transactions that count: completed, or of unknown outcome with a write that a read may have seen. */
   readonly isCommitted: Uint8Array;
-  /** For each key, the versions whose order the reads do not show. Other versions of the key come before them. */
-  readonly open: readonly (readonly Version[])[];
-  /** Other transactions, whose reads show this dependency. */
-  proofOf?(step: Step): readonly number[];
+  /** A reader of each transaction of unknown outcome that certainly took effect. */
+  readonly seenBy: ReadonlyMap<number, number>;
+  readonly open: readonly OpenKey[];
+  readonly ambiguous: readonly AmbiguousRead[];
+  /** Adds what only read atomic needs, which is slow for long transactions. Throws GivenUp. */
+  findFracturedReads(budget: Budget): void;
 }
 
 /** The first example of each anomaly, and how many there are. */
@@ -39,7 +63,7 @@ export class Observations {
   add(name: AnomalyName, transactions: readonly number[], because: () => string): void {
     const count = this.counts.get(name) ?? 0;
     this.counts.set(name, count + 1);
-    if (count === 0) this.first.set(name, { name, transactions, because: because() });
+    if (count === 0) this.first.set(name, { name, transactions: [...new Set(transactions)], because: because() });
   }
 }
 
@@ -50,43 +74,59 @@ export class Writes {
   /** The position of the key in `keys`. */
   readonly keyOf: number[] = [];
   readonly values: TxnValue[] = [];
-  /** 1 if the same transaction wrote the key again. */
-  readonly isIntermediate: Uint8Array;
+  /** The next write of the same transaction to the same key, or -1. */
+  readonly next: number[] = [];
+  /** The first write of each transaction. Its others follow, up to the first of the next one. */
+  readonly starts: Int32Array;
   readonly #numbers = new Map<Key, number>();
-  /** For each key the write of each value. */
+  /** For each key the write of each value: one that did not fail, if there is one. */
   readonly #byValue: Map<TxnValue, number>[] = [];
+  /** For each write whose value was written to its key more than once, all those writes. */
+  readonly #repeated = new Map<number, number[]>();
 
-  /** Throws Unjudgeable if a value was written twice to a key. */
-  constructor(txns: Transactions) {
+  /**
+   * Throws Unjudgeable if a value was written twice to a key. Failed writes do not count, because clients retry. Nor do
+   * writes of nil and of the first value to a register, because that is how keys are deleted.
+   */
+  constructor(txns: Transactions, budget: Budget) {
     const { ops, count } = txns;
-    const intermediate: number[] = [];
     const last: number[] = [];
+    this.starts = new Int32Array(count + 1);
     for (let txn = 0; txn < count; txn++) {
-      for (const [f, key, value] of ops[txn] ?? []) {
+      const own = ops[txn] ?? outOfRange();
+      budget.spend(10 * own.length);
+      for (const [f, key, value] of own) {
         const number = this.#register(key);
         if (f === 'r') continue;
-        const write = this.txns.length;
-        const byValue = this.#byValue[number] as Map<TxnValue, number>;
-        const same = byValue.get(value as TxnValue);
-        if (same !== undefined) {
-          const first = this.txns[same] as number;
-          const who =
-            first === txn ? `${nameOf(txns, txn)} twice` : `${nameOf(txns, first)} and by ${nameOf(txns, txn)}`;
-          throw new Unjudgeable(
-            `${valueText(value as TxnValue)} was written to key ${valueText(key)} by ${who}, so reads do not show which write they saw. Let the test write each value once per key.`,
-          );
-        }
-        byValue.set(value as TxnValue, write);
-        this.txns.push(txn);
+        const write = this.txns.push(txn) - 1;
         this.keyOf.push(number);
-        this.values.push(value as TxnValue);
-        const before = last[number];
-        if (before !== undefined && this.txns[before] === txn) intermediate.push(before);
+        this.values.push((value ?? null) as TxnValue);
+        this.next.push(-1);
+        this.#index(write, txns);
+        const before = last[number] ?? -1;
+        if (before >= intAt(this.starts, txn)) this.next[before] = write;
         last[number] = write;
       }
+      this.starts[txn + 1] = this.txns.length;
     }
-    this.isIntermediate = new Uint8Array(this.txns.length);
-    for (const write of intermediate) this.isIntermediate[write] = 1;
+  }
+
+  #index(write: number, txns: Transactions): void {
+    const byValue = this.#byValue[this.keyNumberOf(write)] ?? outOfRange();
+    const value = this.values[write] as TxnValue;
+    const same = byValue.get(value);
+    if (same === undefined || hasFailed(txns, this.txnOf(same))) byValue.set(value, write);
+    if (same === undefined) return;
+    const all = this.#repeated.get(same) ?? [same];
+    all.push(write);
+    this.#repeated.set(same, all).set(write, all);
+    const [first, txn, key] = [this.txnOf(same), this.txnOf(write), this.keys[this.keyNumberOf(write)] as Key];
+    if (hasFailed(txns, first) || hasFailed(txns, txn)) return;
+    if (txns.kind === 'register' && (value === null || value === txns.firstOf(key))) return;
+    const who = first === txn ? `${nameOf(txns, txn)} twice` : `${nameOf(txns, first)} and by ${nameOf(txns, txn)}`;
+    throw new Unjudgeable(
+      `${valueText(value)} was written to key ${valueText(key)} by ${who}, so reads do not show which write they saw. Let the test write each value once per key.`,
+    );
   }
 
   #register(key: Key): number {
@@ -108,6 +148,20 @@ export class Writes {
     return this.#byValue[key]?.get(value);
   }
 
+  /** All writes of the same value to the same key. Undefined if this is the only one. */
+  repetitionsOf(write: number): readonly number[] | undefined {
+    return this.#repeated.size === 0 ? undefined : this.#repeated.get(write);
+  }
+
+  /** Whether the same transaction wrote the key again. */
+  isIntermediate(write: number): boolean {
+    return this.next[write] !== -1;
+  }
+
+  keyNumberOf(write: number): number {
+    return this.keyOf[write] ?? outOfRange();
+  }
+
   txnOf(write: number): number {
     const txn = this.txns[write];
     if (txn === undefined) throw new RangeError(`unknown write ${write}`);
@@ -122,20 +176,6 @@ export class Writes {
   keyText(write: number): string {
     return `key ${valueText(this.keys[this.keyOf[write] ?? -1] ?? null)}`;
   }
-}
-
-/** The writes of each committed transaction whose order in their keys is unknown, by key. */
-export function lastWrites(
-  writes: Writes,
-  isCommitted: Uint8Array,
-  isPlaced: (write: number) => boolean,
-): readonly Map<number, number>[] {
-  const byKey = writes.keys.map(() => new Map<number, number>());
-  writes.txns.forEach((txn, write) => {
-    if (isCommitted[txn] === 1 && writes.isIntermediate[write] === 0 && !isPlaced(write))
-      byKey[writes.keyOf[write] ?? -1]?.set(txn, write);
-  });
-  return byKey;
 }
 
 export const committedAtFirst = ({ outcomes }: Transactions): Uint8Array =>
@@ -156,9 +196,22 @@ export function abortedRead(
 
 export const hasFailed = ({ outcomes }: Transactions, txn: number): boolean => outcomes[txn] === FAILED;
 
-/** The micro-operation before `at` that used the same key last. */
-export function previousUse(ops: readonly MicroOp[], at: number): number {
-  const key = ops[at]?.[1];
-  for (let before = at - 1; before >= 0; before--) if (ops[before]?.[1] === key) return before;
-  return -1;
+/** A read that contains an element twice. If a failed transaction wrote it too, one of the two is that write. */
+export function repeatedElement(
+  found: Pick<Inferred, 'observations' | 'writes'>,
+  txns: Transactions,
+  reader: number,
+  write: number,
+): void {
+  const { observations, writes } = found;
+  const failed = writes.repetitionsOf(write)?.find((other) => hasFailed(txns, writes.txnOf(other)));
+  if (failed !== undefined) {
+    abortedRead(found, txns, reader, failed);
+    return;
+  }
+  const writer = writes.txnOf(write);
+  observations.add('duplicate-elements', [writer, reader], () => {
+    const [element, verb] = [valueText(writes.values[write] ?? null), txns.kind === 'list' ? 'appended' : 'added'];
+    return `${nameOf(txns, reader)} read ${element} in ${writes.keyText(write)} twice, but ${nameOf(txns, writer)} ${verb} it once.`;
+  });
 }

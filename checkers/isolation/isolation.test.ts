@@ -1,15 +1,15 @@
-/** The checker of isolation levels agrees with a brute-force search, and explains what it finds. */
+/** The checker of isolation levels agrees with their definitions, and explains what it finds. */
 import { expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
-import { DECIDED } from './fuzz/brute-force.ts';
 import { compare } from './fuzz/compare.ts';
+import { randomHistory } from './fuzz/random-history.ts';
 import { historyOf, WITHOUT_ORDER } from './history.support.ts';
 import { checkTransactions, isolation } from './index.ts';
 import { implies, type LevelName, levelNames } from './levels.ts';
 
 const HISTORIES = 2_000;
 
-test('agrees with a brute-force search on small random histories', () => {
+test('agrees with the definitions on small random histories, and each proof violates its level', () => {
   const counts = new Map<string, number>();
   for (let seed = 1; seed <= HISTORIES; seed++) {
     const { truth, differences } = compare(seed);
@@ -19,8 +19,8 @@ test('agrees with a brute-force search on small random histories', () => {
     }
   }
   // Both answers must occur for each level, or the comparison proves little.
-  for (const level of DECIDED) {
-    for (const held of [true, false]) expect(counts.get(`${level} ${held}`), `${level} ${held}`).toBeGreaterThan(50);
+  for (const level of levelNames) {
+    for (const held of [true, false]) expect(counts.get(`${level} ${held}`), `${level} ${held}`).toBeGreaterThan(15);
   }
 });
 
@@ -207,7 +207,7 @@ const EXAMPLES: readonly (readonly [
   ],
   [
     'writes whose every order is impossible',
-    'G2-item',
+    'fractured-read',
     ['cursor-stability', 'strong-read-committed'],
     historyOf(WITHOUT_ORDER),
   ],
@@ -256,7 +256,7 @@ test('finds the order of registers if clients call again at the time of a return
 
 test('a level that holds implies the weaker ones', () => {
   for (let seed = 1; seed <= 500; seed++) {
-    const { levels } = checkTransactions(compare(seed).history);
+    const { levels } = checkTransactions(randomHistory(seed).history);
     for (const strong of levelNames) {
       for (const weak of levelNames) {
         if (levels[strong] === true && implies(strong, weak)) expect(levels[weak]).toBe(true);

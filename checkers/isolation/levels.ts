@@ -12,7 +12,7 @@ export type Levels = { readonly [level in LevelName]: boolean | 'unknown' };
  * - internal: a transaction does not see its own writes, or reads one version and then another
  * - garbage-read: a read of a value that nobody wrote
  * - fractured-read: a transaction saw one write of another one, but not its other write
- * - lost-update: two transactions read the same version of a key, and both replaced it
+ * - lost-update: a write came between the read and the write of a key by another transaction (Adya's G-cursor)
  */
 export const ANOMALIES = {
   'duplicate-elements': ['read-uncommitted'],

@@ -4,17 +4,20 @@
  * of it. Appends that no read contains came later.
  */
 import type { TxnValue } from '../../histories/vocabularies.ts';
-import { DependencyGraph, RW, replaced, type Step, WR, WW } from './graph.ts';
+import { intAt, outOfRange } from '../out-of-range.ts';
+import type { Budget } from './budget.ts';
+import { DependencyGraph, RW, replaced, WR, WW, WW_IF_COMMITTED } from './graph.ts';
 import {
   abortedRead,
   committedAtFirst,
   hasFailed,
   type Inferred,
   Observations,
-  type Version,
+  type OpenKey,
+  repeatedElement,
   Writes,
 } from './inferred.ts';
-import { COMMITTED, type MicroOp, type Transactions } from './transactions.ts';
+import { COMMITTED, type Transactions } from './transactions.ts';
 import { nameOf, readText, valueText } from './words.ts';
 
 type List = readonly TxnValue[];
@@ -28,10 +31,20 @@ interface Read {
   readonly value: List;
   /** Without the transaction's own appends at the end. */
   readonly length: number;
-  /** The appends of the transaction to this list after the read. */
-  readonly later: readonly TxnValue[];
+  /** The next append of the transaction to this list, or -1. */
+  nextAppend: number;
   /** The transaction read the list before its first append. */
   readonly isFirst: boolean;
+}
+
+/** What a transaction has done with one list so far. */
+interface Use {
+  readonly txn: number;
+  lastRead: Read | undefined;
+  /** The appends since the last read, and the reads since the last append. */
+  appended: TxnValue[];
+  reads: Read[];
+  hasAppended: boolean;
 }
 
 /** The order of one list. */
@@ -42,7 +55,7 @@ interface Order {
   places: number[];
   /** The first place with an append of a failed transaction. */
   firstFailed: number;
-  /** Two reads disagree about the order, so it proves nothing. */
+  /** Two reads disagree about the order, so each one shows only the order of its own elements. */
   isDisputed: boolean;
   /** Reads that see the whole list. */
   readonly upToDate: number[];
@@ -50,12 +63,13 @@ interface Order {
   readonly replacing: Map<number, number>;
 }
 
-export function inferFromLists(txns: Transactions): Inferred {
-  return new ListInference(txns).run();
+export function inferFromLists(txns: Transactions, budget: Budget): Inferred {
+  return new ListInference(txns, budget).run();
 }
 
 class ListInference {
   readonly #txns: Transactions;
+  readonly #budget: Budget;
   readonly #writes: Writes;
   readonly #observations = new Observations();
   readonly #graph: DependencyGraph;
@@ -64,12 +78,16 @@ class ListInference {
   /** The place of each write in the order of its list. */
   readonly #placeOf: Int32Array;
   readonly #reads: Read[] = [];
-  /** A reader of each transaction of unknown outcome that took effect. */
+  /** The appends in each read that contradicts the longest one. */
+  readonly #disputing: Pick<Order, 'places' | 'reader'>[] = [];
+  /** By list, its use by the last transaction that had one. */
+  readonly #uses = new Map<number, Use>();
   readonly #seenBy = new Map<number, number>();
 
-  constructor(txns: Transactions) {
+  constructor(txns: Transactions, budget: Budget) {
+    this.#budget = budget;
     this.#txns = txns;
-    this.#writes = new Writes(txns);
+    this.#writes = new Writes(txns, budget);
     this.#graph = new DependencyGraph(txns.count);
     this.#isCommitted = committedAtFirst(txns);
     this.#placeOf = new Int32Array(this.#writes.txns.length).fill(NO_PLACE);
@@ -91,53 +109,66 @@ class ListInference {
     for (const [key, order] of this.#orders.entries()) this.#placeElements(order, key);
     for (const read of this.#reads) this.#examine(read);
     const later = this.#appendsWithoutPlace();
-    for (const order of this.#orders) this.#orderAppends(order);
+    for (const { places, reader } of [...this.#orders, ...this.#disputing]) this.#orderAppends(places, reader);
     for (const read of this.#reads) this.#addRead(read);
-    this.#findFracturedReads(later);
-    const open = this.#orders.map((order, key) => this.#addLater(order, later[key] ?? new Map()));
+    const open = this.#orders.flatMap((order, key) => this.#addLater(order, key, later[key] ?? outOfRange()));
     return {
       writes: this.#writes,
       graph: this.#graph,
       observations: this.#observations,
       isCommitted: this.#isCommitted,
-      open: open.filter((versions) => versions.length > 1),
-      proofOf: (step) => this.#proofOf(step),
+      seenBy: this.#seenBy,
+      open,
+      ambiguous: [],
+      findFracturedReads: (budget) => this.#findFracturedReads(budget),
     };
   }
 
-  #proofOf({ from, to, relation, write }: Step): readonly number[] {
-    const order = relation === WW ? this.#orders[this.#writes.keyOf[write] ?? -1] : undefined;
-    const proof = [this.#seenBy.get(from), order?.reader];
-    return proof.filter((txn): txn is number => txn !== undefined && txn !== -1 && txn !== from && txn !== to);
+  #collectReads(txn: number): void {
+    let write = intAt(this.#writes.starts, txn);
+    for (const [f, name, value] of this.#txns.ops[txn] ?? outOfRange()) {
+      const key = this.#writes.numberOf(name);
+      let use = this.#uses.get(key);
+      if (use?.txn !== txn) {
+        use = { txn, lastRead: undefined, appended: [], reads: [], hasAppended: false };
+        this.#uses.set(key, use);
+      }
+      if (f === 'r') {
+        this.#collectRead(use, key, (value ?? null) as List | null);
+        continue;
+      }
+      for (const read of use.reads) read.nextAppend = write;
+      write++;
+      use.reads = [];
+      use.appended.push(value as TxnValue);
+      use.hasAppended = true;
+    }
   }
 
-  /** Compares the reads of a transaction with its own earlier reads and appends. */
-  #collectReads(txn: number): void {
-    const ops = this.#txns.ops[txn] ?? [];
-    for (let at = 0; at < ops.length; at++) {
-      const [f, name, found] = ops[at] as MicroOp;
-      if (f !== 'r') continue;
-      const value = (found ?? EMPTY) as List;
-      const { own, before } = ownAppends(ops, at);
-      const known = before === undefined ? own : [...(before ?? EMPTY), ...own];
-      const isConsistent = before === undefined ? endsWith(value, own) : isEqual(value, known);
-      if (!isConsistent) {
-        this.#observations.add('internal', [txn], () => {
-          const expected = `${before === undefined ? 'a list that ends in ' : ''}${readText(known)}`;
-          return `${this.#name(txn)} read key ${valueText(name)} as ${readText(found)}, but after its own earlier operations it must find ${expected}.`;
-        });
-      } else if (before !== undefined) continue; // A second read shows nothing new.
-      const key = this.#writes.numberOf(name);
-      const length = isConsistent ? value.length - own.length : value.length;
-      const later = ops.flatMap(([g, other, element], i) => {
-        return i > at && g === 'append' && other === name ? [element as TxnValue] : [];
+  /** Compares a read with the earlier reads and appends of its transaction. */
+  #collectRead(use: Use, key: number, found: List | null): void {
+    const { txn, lastRead, appended } = use;
+    const value = found ?? EMPTY;
+    this.#budget.spend(20 + value.length);
+    const known = lastRead === undefined ? appended : [...lastRead.value, ...appended];
+    const isConsistent = lastRead === undefined ? endsWith(value, known) : isEqual(value, known);
+    if (!isConsistent) {
+      this.#observations.add('internal', [txn], () => {
+        const expected = `${lastRead === undefined ? 'a list that ends in ' : ''}${readText(known)}`;
+        const name = valueText(this.#writes.keys[key] ?? null);
+        return `${this.#name(txn)} read key ${name} as ${readText(found)}, but after its own earlier operations it must find ${expected}.`;
       });
-      this.#reads.push({ txn, key, value, length, later, isFirst: own.length === 0 && before === undefined });
-      const order = this.#orders[key] as Order;
-      if (value.length <= order.longest.length) continue;
-      order.longest = value;
-      order.reader = txn;
     }
+    const length = isConsistent ? (lastRead?.length ?? value.length - appended.length) : value.length;
+    const read = { txn, key, value, length, nextAppend: -1, isFirst: !use.hasAppended };
+    this.#reads.push(read);
+    use.reads.push(read);
+    use.lastRead = read;
+    use.appended = [];
+    const order = this.#orders[key] as Order;
+    if (value.length <= order.longest.length) return;
+    order.longest = value;
+    order.reader = txn;
   }
 
   /** The longest read gives each append its place. */
@@ -157,10 +188,7 @@ class ListInference {
   }
 
   #addDuplicate(reader: number, write: number): void {
-    this.#observations.add('duplicate-elements', [this.#writes.txnOf(write), reader], () => {
-      const element = valueText(this.#writes.values[write] ?? null);
-      return `${this.#name(reader)} read ${element} in ${this.#writes.keyText(write)} twice, but ${this.#name(this.#writes.txnOf(write))} appended it once.`;
-    });
+    repeatedElement({ observations: this.#observations, writes: this.#writes }, this.#txns, reader, write);
   }
 
   /** Notes that a read contains this element. Returns its append, if there is one. */
@@ -182,7 +210,8 @@ class ListInference {
   }
 
   #examine(read: Read): void {
-    const { txn, key, value, length, later, isFirst } = read;
+    const { txn, key, value, length, nextAppend, isFirst } = read;
+    this.#budget.spend(20 + value.length);
     const order = this.#orders[key] as Order;
     if (!isPrefix(value, order.longest)) {
       this.#examineAlone(read, order);
@@ -197,22 +226,36 @@ class ListInference {
       );
     }
     this.#examineLast(read, order.places[length - 1] ?? -1);
-    if (later.length === 0) return;
-    for (const element of later) {
-      const write = this.#writes.of(key, element) as number;
-      const place = this.#placeOf[write] as number;
+    for (let write = nextAppend; write !== -1; write = this.#writes.next[write] ?? outOfRange()) {
+      const place = intAt(this.#placeOf, write);
       if (place !== NO_PLACE && place < length) this.#addFutureRead(txn, write);
     }
-    if (!isFirst) return;
-    const other = order.replacing.get(length);
-    if (other === undefined) order.replacing.set(length, txn);
-    else {
+    if (isFirst && nextAppend !== -1) this.#examineUpdate(read, order);
+  }
+
+  /** A transaction has read a list, and then appended to it. No other append may come between. */
+  #examineUpdate({ txn, key, value }: Read, order: Order): void {
+    const found = (): string => `key ${valueText(this.#writes.keys[key] ?? null)} as ${readText(value)}`;
+    const other = order.replacing.get(value.length);
+    if (other === undefined) order.replacing.set(value.length, txn);
+    else if (other !== txn) {
       this.#observations.add('lost-update', [other, txn], () => {
-        const name = valueText(this.#writes.keys[key] ?? null);
-        const found = readText(value.slice(0, length));
-        return `${this.#name(other)} and ${this.#name(txn)} both read key ${name} as ${found}, and then both appended to it.`;
+        return `${this.#name(other)} and ${this.#name(txn)} both read ${found()}, and then both appended to it.`;
       });
     }
+  }
+
+  /** Reports a lost update if the append that came between was blind, so that `#examineUpdate` has not found it. */
+  #examineNext({ txn, value, nextAppend, isFirst }: Read, order: Order, between: number): void {
+    const writer = this.#writes.txnOf(between);
+    if (!isFirst || nextAppend === -1 || writer === txn || this.#observations.first.has('lost-update')) return;
+    const place = intAt(this.#placeOf, nextAppend);
+    if (place !== NO_PLACE && place < value.length) return;
+    this.#observations.add('lost-update', [writer, txn, order.reader], () => {
+      const [own, other] = [nextAppend, between].map((write) => valueText(this.#writes.values[write] ?? null));
+      const read = `${this.#name(txn)} read ${this.#writes.keyText(between)} as ${readText(value)} and then appended ${own} to it`;
+      return `${read}, but ${this.#name(writer)}'s append of ${other} came between, as ${this.#name(order.reader)} shows.`;
+    });
   }
 
   /** The last append of each transaction that no read contains, by list. */
@@ -221,13 +264,25 @@ class ListInference {
     for (const [write, txn] of this.#writes.txns.entries()) {
       if (this.#placeOf[write] !== NO_PLACE || this.#isCommitted[txn] !== 1) continue;
       byList[this.#writes.keyOf[write] ?? -1]?.set(txn, write);
+      const next = this.#writes.next[write] ?? outOfRange();
+      if (next !== -1 && this.#placeOf[next] !== NO_PLACE) this.#addSkipped(write, next);
     }
     return byList;
   }
 
+  #addSkipped(first: number, second: number): void {
+    const writer = this.#writes.txnOf(first);
+    const { reader } = this.#orders[this.#writes.keyNumberOf(first)] ?? outOfRange();
+    this.#observations.add('incompatible-order', [writer, reader], () => {
+      const [one, other] = [first, second].map((write) => valueText(this.#writes.values[write] ?? null));
+      return `${this.#name(writer)} appended ${one} to ${this.#writes.keyText(first)} before ${other}, but ${this.#name(reader)} read ${other} without ${one}.`;
+    });
+  }
+
   /** A read that contradicts the longest one. */
   #examineAlone(read: Read, order: Order): void {
-    const { txn, key, value, length, later } = read;
+    const { txn, key, value, length, nextAppend } = read;
+    this.#budget.spend(20 * value.length);
     const found = new Set<number>();
     let isKnown = true;
     for (const element of value) {
@@ -242,12 +297,13 @@ class ListInference {
         isKnown = false;
       }
       found.add(write);
-      if (later.includes(element)) this.#addFutureRead(txn, write);
+      if (writer === txn && nextAppend !== -1 && write >= nextAppend) this.#addFutureRead(txn, write);
       if (hasFailed(this.#txns, writer))
         abortedRead({ observations: this.#observations, writes: this.#writes }, this.#txns, txn, write);
     }
     this.#examineLast(read, this.#writes.of(key, value[length - 1] as TxnValue) ?? -1);
     order.isDisputed = true;
+    this.#disputing.push({ places: [...found], reader: txn });
     if (!isKnown) return;
     this.#observations.add('incompatible-order', [txn, order.reader], () => {
       const name = valueText(this.#writes.keys[key] ?? null);
@@ -257,7 +313,7 @@ class ListInference {
 
   /** The last element of a read must be the last append of its transaction. */
   #examineLast({ txn }: Read, write: number): void {
-    if (write === -1 || this.#writes.isIntermediate[write] === 0) return;
+    if (write === -1 || !this.#writes.isIntermediate(write)) return;
     const writer = this.#writes.txnOf(write);
     if (writer === txn) return;
     this.#observations.add('G1b', [writer, txn], () => {
@@ -271,11 +327,12 @@ class ListInference {
     });
   }
 
-  /** Each append follows the one before. */
-  #orderAppends(order: Order): void {
+  /** Each append in a read follows the one before. */
+  #orderAppends(places: readonly number[], reader: number): void {
     let before = -1;
+    let certain = -1;
     let failed = -1;
-    for (const write of order.places) {
+    for (const write of places) {
       if (write === -1) continue;
       const writer = this.#writes.txnOf(write);
       if (this.#isCommitted[writer] !== 1) {
@@ -284,26 +341,36 @@ class ListInference {
       }
       if (failed !== -1) {
         const aborted = failed;
-        this.#observations.add('dirty-update', [this.#writes.txnOf(aborted), writer], () => {
+        this.#observations.add('dirty-update', [this.#writes.txnOf(aborted), writer, reader], () => {
           return `${this.#name(writer)} appended ${this.#writes.text(write)} after ${this.#name(this.#writes.txnOf(aborted))}'s append of ${valueText(this.#writes.values[aborted] ?? null)}, which had failed.`;
         });
       }
-      const first = before === -1 ? -1 : this.#writes.txnOf(before);
-      if (first === writer && write < before) this.#addReversed(order, write, before);
-      else if (first !== -1 && !order.isDisputed) this.#graph.add(first, writer, WW, write);
+      if (write < before && this.#writes.txnOf(before) === writer) this.#addReversed(reader, write, before);
+      const isCertain = this.#isCertain(write);
+      if (isCertain && certain !== -1) this.#graph.add(this.#writes.txnOf(certain), writer, WW, write, reader);
+      if (before !== -1 && (!isCertain || before !== certain)) {
+        this.#graph.add(this.#writes.txnOf(before), writer, WW_IF_COMMITTED, write, reader);
+      }
       before = write;
+      if (isCertain) certain = write;
     }
   }
 
-  #addReversed(order: Order, first: number, second: number): void {
+  /** Whether no failed transaction has appended the same element. */
+  #isCertain(write: number): boolean {
+    return this.#writes.repetitionsOf(write) === undefined;
+  }
+
+  #addReversed(reader: number, first: number, second: number): void {
     const writer = this.#writes.txnOf(first);
-    this.#observations.add('incompatible-order', [writer, order.reader], () => {
+    this.#observations.add('incompatible-order', [writer, reader], () => {
       const [one, other] = [first, second].map((write) => valueText(this.#writes.values[write] ?? null));
-      return `${this.#name(writer)} appended ${one} to ${this.#writes.keyText(first)} before ${other}, but ${this.#name(order.reader)} read them in the opposite order.`;
+      return `${this.#name(writer)} appended ${one} to ${this.#writes.keyText(first)} before ${other}, but ${this.#name(reader)} read them in the opposite order.`;
     });
   }
 
-  #addRead({ txn, key, value, length }: Read): void {
+  #addRead(read: Read): void {
+    const { txn, key, value, length } = read;
     const order = this.#orders[key] as Order;
     const last = length === 0 ? undefined : this.#writes.of(key, value[length - 1] as TxnValue);
     const writer = last === undefined ? -1 : this.#writes.txnOf(last);
@@ -314,78 +381,72 @@ class ListInference {
       const next = write === -1 ? -1 : this.#writes.txnOf(write);
       if (next === -1 || this.#isCommitted[next] !== 1) continue;
       this.#graph.add(txn, next, RW, write);
+      this.#examineNext(read, order, write);
       return;
     }
     order.upToDate.push(txn);
   }
 
   /** A transaction that sees one append of another one must see all of them. */
-  #findFracturedReads(later: readonly ReadonlyMap<number, number>[]): void {
+  #findFracturedReads(budget: Budget): void {
     for (let first = 0; first < this.#reads.length; ) {
       const { txn } = this.#reads[first] as Read;
       let end = first + 1;
       while (this.#reads[end]?.txn === txn) end++;
-      if (end - first > 1) {
-        const reads = this.#reads.slice(first, end);
-        for (const read of reads) this.#findFractured(read, reads, later);
-      }
+      const reads = this.#reads.slice(first, end).filter(({ key }) => this.#orders[key]?.isDisputed === false);
+      if (reads.length > 1) this.#findFractured(txn, reads, budget);
       first = end;
     }
   }
 
-  #findFractured(
-    { txn, key, value, length }: Read,
-    reads: readonly Read[],
-    later: readonly ReadonlyMap<number, number>[],
-  ): void {
-    const last = length === 0 ? undefined : this.#writes.of(key, value[length - 1] as TxnValue);
-    const writer = last === undefined ? txn : this.#writes.txnOf(last);
-    if (last === undefined || writer === txn || this.#isCommitted[writer] !== 1) return;
-    for (const other of reads) {
-      const order = this.#orders[other.key] as Order;
-      if (other.key === key || order.isDisputed) continue;
-      const name = this.#writes.keys[other.key];
-      const missed = (this.#txns.ops[writer] ?? []).findLast(([f, k]) => f === 'append' && k === name);
-      if (missed === undefined) continue;
-      const write = this.#writes.of(other.key, missed[2] as TxnValue) as number;
-      const place = this.#placeOf[write] as number;
-      const isMissing = place === NO_PLACE ? later[other.key]?.has(writer) === true : place >= other.length;
-      if (!isMissing) continue;
-      this.#observations.add('fractured-read', [writer, txn], () => {
-        const appended = `${this.#name(writer)}'s append of ${this.#writes.text(last)}`;
-        return `${this.#name(txn)} read ${appended}, but not its append of ${this.#writes.text(write)}.`;
-      });
+  #findFractured(txn: number, reads: readonly Read[], budget: Budget): void {
+    const writes = this.#writes;
+    const byKey = new Map(reads.map((read) => [read.key, read]));
+    if (byKey.size === 1) return;
+    for (const { key, length } of byKey.values()) {
+      const { places } = this.#orders[key] as Order;
+      for (let at = 0; at < length; at++) {
+        const seen = places[at] ?? outOfRange();
+        if (seen === -1 || writes.isIntermediate(seen)) continue;
+        const writer = writes.txnOf(seen);
+        if (writer === txn || this.#isCommitted[writer] !== 1) continue;
+        for (let write = intAt(writes.starts, writer); write < intAt(writes.starts, writer + 1); write++) {
+          budget.spend(2);
+          const other = byKey.get(writes.keyNumberOf(write));
+          const place = intAt(this.#placeOf, write);
+          if (other === undefined || other.key === key || (place !== NO_PLACE && place < other.length)) continue;
+          this.#observations.add('fractured-read', [writer, txn], () => {
+            const appended = `${this.#name(writer)}'s append of ${writes.text(seen)}`;
+            return `${this.#name(txn)} read ${appended}, but not its append of ${writes.text(write)}.`;
+          });
+          return;
+        }
+      }
     }
   }
 
-  /** Appends that no read contains come after the others, and after all reads. Returns them, because their order is unknown. */
-  #addLater(order: Order, later: ReadonlyMap<number, number>): readonly Version[] {
+  /** Appends that no read contains come after the others, and after all reads. Returns them if their order matters. */
+  #addLater(order: Order, key: number, later: ReadonlyMap<number, number>): readonly OpenKey[] {
     if (later.size === 0 || order.isDisputed) return [];
-    const last = order.places.findLast((write) => write !== -1 && this.#isCommitted[this.#writes.txnOf(write)] === 1);
-    if (last !== undefined) {
-      for (const [writer, write] of later) this.#graph.add(this.#writes.txnOf(last), writer, WW, write);
+    const placed = order.places.filter((write) => write !== -1 && this.#isCommitted[this.#writes.txnOf(write)] === 1);
+    for (const last of new Set([placed.at(-1), placed.findLast((write) => this.#isCertain(write))])) {
+      if (last === undefined) continue;
+      const relation = this.#isCertain(last) ? WW : WW_IF_COMMITTED;
+      for (const [writer, write] of later)
+        this.#graph.add(this.#writes.txnOf(last), writer, relation, write, order.reader);
     }
     replaced(this.#graph, order.upToDate, later);
-    return Array.from(later, ([writer, write]) => ({ write, writer, readers: [] }));
+    if (later.size === 1) return [];
+    // A transaction that has read the whole list must be the next to append to it.
+    const updater = order.replacing.get(order.longest.length);
+    const versions = Array.from(later, ([writer, write]) => ({ write, writer, readers: [] }));
+    versions.sort((a, b) => Number(b.writer === updater) - Number(a.writer === updater));
+    return [{ key, chains: versions.map((version) => [version]), isFirstKnown: versions[0]?.writer === updater }];
   }
 
   #name(txn: number): string {
     return nameOf(this.#txns, txn);
   }
-}
-
-/** The own appends to a list since the last read of it, and what that read has found. */
-function ownAppends(ops: readonly MicroOp[], at: number): { readonly own: List; readonly before?: List | null } {
-  const key = ops[at]?.[1];
-  let own: TxnValue[] | undefined;
-  for (let earlier = at - 1; earlier >= 0; earlier--) {
-    const [f, name, value] = ops[earlier] as MicroOp;
-    if (name !== key) continue;
-    if (f === 'r') return { own: own?.reverse() ?? EMPTY, before: (value ?? null) as List | null };
-    own ??= [];
-    own.push(value as TxnValue);
-  }
-  return { own: own?.reverse() ?? EMPTY };
 }
 
 function endsWith(list: List, end: List): boolean {

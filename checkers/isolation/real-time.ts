@@ -1,6 +1,6 @@
-/** The dependencies that follow from real time. */
+/** The dependencies that follow from real time, and from the order in which each client ran its transactions. */
 import { intAt, outOfRange } from '../out-of-range.ts';
-import { type DependencyGraph, REALTIME } from './graph.ts';
+import { type DependencyGraph, PROCESS, REALTIME } from './graph.ts';
 import { COMMITTED, type Transactions } from './transactions.ts';
 
 /**
@@ -27,5 +27,17 @@ export function addRealTime(graph: DependencyGraph, txns: Transactions, isCommit
       while (isBefore()) graph.add(returned[next++] as number, hub, REALTIME);
     }
     if (hub !== -1) graph.add(hub, txn, REALTIME);
+  }
+}
+
+/** Each transaction comes after the one before it in its session. Nothing comes after an unknown outcome. */
+export function addSessions(graph: DependencyGraph, txns: Transactions, isCommitted: Uint8Array): void {
+  const last = new Map<number, number>();
+  for (let txn = 0; txn < txns.count; txn++) {
+    if (isCommitted[txn] !== 1) continue;
+    const process = intAt(txns.processes, txn);
+    const before = last.get(process);
+    if (before !== undefined) graph.add(before, txn, PROCESS);
+    if (txns.outcomes[txn] === COMMITTED) last.set(process, txn);
   }
 }

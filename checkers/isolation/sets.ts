@@ -3,86 +3,157 @@
  * not their order. A row that is missing was added later.
  */
 import type { TxnValue } from '../../histories/vocabularies.ts';
-import { DependencyGraph, PREDICATE_RW, replaced, WR } from './graph.ts';
-import { abortedRead, committedAtFirst, hasFailed, type Inferred, Observations, Writes } from './inferred.ts';
+import { intAt, outOfRange } from '../out-of-range.ts';
+import type { Budget } from './budget.ts';
+import { DependencyGraph, PREDICATE_RW, WR } from './graph.ts';
+import {
+  abortedRead,
+  committedAtFirst,
+  hasFailed,
+  type Inferred,
+  Observations,
+  repeatedElement,
+  Writes,
+} from './inferred.ts';
 import { COMMITTED, type Transactions } from './transactions.ts';
 import { nameOf, readText, valueText } from './words.ts';
 
-export function inferFromSets(txns: Transactions): Inferred {
-  const writes = new Writes(txns);
-  // A set keeps all elements, so none is replaced by a later one.
-  writes.isIntermediate.fill(0);
-  const observations = new Observations();
-  const isCommitted = committedAtFirst(txns);
-  const graph = new DependencyGraph(txns.count);
-  const reads: { readonly txn: number; readonly key: number; readonly found: ReadonlySet<number> }[] = [];
-  /** What all reads of a transaction have found. */
-  const seenBy = new Map<number, readonly number[]>();
-  const name = (txn: number): string => nameOf(txns, txn);
+interface Read {
+  readonly key: number;
+  /** The writes of the rows. */
+  readonly found: ReadonlySet<number>;
+}
 
-  for (let txn = 0; txn < txns.count; txn++) {
-    if (txns.outcomes[txn] !== COMMITTED) continue;
+export function inferFromSets(txns: Transactions, budget: Budget): Inferred {
+  return new SetInference(txns, budget).run();
+}
+
+class SetInference {
+  readonly #txns: Transactions;
+  readonly #budget: Budget;
+  readonly #writes: Writes;
+  readonly #observations = new Observations();
+  readonly #graph: DependencyGraph;
+  readonly #isCommitted: Uint8Array;
+  readonly #seenBy = new Map<number, number>();
+
+  constructor(txns: Transactions, budget: Budget) {
+    this.#txns = txns;
+    this.#budget = budget;
+    this.#writes = new Writes(txns, budget);
+    this.#graph = new DependencyGraph(txns.count);
+    this.#isCommitted = committedAtFirst(txns);
+  }
+
+  run(): Inferred {
+    const writes = this.#writes;
+    const reads = this.#txns.ops.map((_, txn) => (this.#txns.outcomes[txn] === COMMITTED ? this.#readsOf(txn) : []));
+    const added: number[][] = writes.keys.map(() => []);
+    for (const [write, txn] of writes.txns.entries()) {
+      if (this.#isCommitted[txn] === 1) added[writes.keyNumberOf(write)]?.push(write);
+    }
+    for (const [txn, own] of reads.entries()) if (own.length > 0) this.#addReads(txn, own, added);
+    return {
+      writes,
+      graph: this.#graph,
+      observations: this.#observations,
+      isCommitted: this.#isCommitted,
+      seenBy: this.#seenBy,
+      open: [],
+      ambiguous: [],
+      // They are found with the missing rows.
+      findFracturedReads: () => undefined,
+    };
+  }
+
+  #readsOf(txn: number): readonly Read[] {
+    const reads: Read[] = [];
     const own = new Map<unknown, Set<TxnValue>>();
-    for (const [f, keyName, value] of txns.ops[txn] ?? []) {
-      const known = own.get(keyName) ?? new Set<TxnValue>();
-      own.set(keyName, known);
+    let nextWrite = intAt(this.#writes.starts, txn);
+    for (const [f, name, value] of this.#txns.ops[txn] ?? outOfRange()) {
+      const known = own.get(name) ?? new Set<TxnValue>();
+      own.set(name, known);
       if (f !== 'r') {
         known.add(value as TxnValue);
+        nextWrite++;
         continue;
       }
       const elements = (value ?? []) as readonly TxnValue[];
-      const missing = [...known].find((element) => !elements.includes(element));
+      this.#budget.spend(20 + 10 * elements.length);
+      const missing = known.size === 0 ? undefined : firstMissing(known, new Set(elements));
       if (missing !== undefined) {
-        observations.add('internal', [txn], () => {
-          return `${name(txn)} read key ${valueText(keyName)} as ${readText(value)}, without ${valueText(missing)}, which it had added or found before.`;
+        this.#observations.add('internal', [txn], () => {
+          return `${this.#name(txn)} read key ${valueText(name)} as ${readText(value)}, without ${valueText(missing)}, which it had added or found before.`;
         });
       }
-      const key = writes.numberOf(keyName);
-      const found = new Set<number>();
-      for (const element of elements) {
-        known.add(element);
-        const write = writes.of(key, element);
-        if (write === undefined) {
-          observations.add('garbage-read', [txn], () => {
-            return `${name(txn)} read ${valueText(element)} in key ${valueText(keyName)}, but nobody added it.`;
-          });
-          continue;
-        }
-        const writer = writes.txnOf(write);
-        if (hasFailed(txns, writer)) abortedRead({ observations, writes }, txns, txn, write);
-        else {
-          found.add(write);
-          isCommitted[writer] = 1;
-        }
+      for (const element of elements) known.add(element);
+      const key = this.#writes.numberOf(name);
+      reads.push({ key, found: this.#rowsIn(elements, { txn, key, nextWrite }) });
+    }
+    return reads;
+  }
+
+  /** `nextWrite` is the first write that the transaction makes after this read. */
+  #rowsIn(
+    elements: readonly TxnValue[],
+    { txn, key, nextWrite }: { txn: number; key: number; nextWrite: number },
+  ): ReadonlySet<number> {
+    const [txns, writes, observations] = [this.#txns, this.#writes, this.#observations];
+    const found = new Set<number>();
+    for (const element of elements) {
+      const write = writes.of(key, element);
+      if (write === undefined) {
+        observations.add('garbage-read', [txn], () => {
+          return `${this.#name(txn)} read ${valueText(element)} in key ${valueText(writes.keys[key] ?? null)}, but nobody added it.`;
+        });
+        continue;
       }
-      reads.push({ txn, key, found });
-      seenBy.set(txn, [...(seenBy.get(txn) ?? []), ...found]);
+      if (found.has(write)) repeatedElement({ observations, writes }, txns, txn, write);
+      found.add(write);
+      const writer = writes.txnOf(write);
+      if (hasFailed(txns, writer)) abortedRead({ observations, writes }, txns, txn, write);
+      else if (writer === txn && write >= nextWrite) {
+        observations.add('future-read', [txn], () => {
+          return `${this.#name(txn)} read its own write of ${writes.text(write)} before it had made it.`;
+        });
+      } else if (this.#isCommitted[writer] !== 1) {
+        this.#isCommitted[writer] = 1;
+        this.#seenBy.set(writer, txn);
+      }
+    }
+    return found;
+  }
+
+  #addReads(txn: number, reads: readonly Read[], added: readonly (readonly number[])[]): void {
+    const writes = this.#writes;
+    /** By writer, a row that was found, and one that was not. */
+    const seen = new Map<number, number>();
+    const missed = new Map<number, number>();
+    for (const { key, found } of reads) {
+      const rows = added[key] ?? outOfRange();
+      this.#budget.spend(10 * rows.length);
+      for (const write of rows) (found.has(write) ? seen : missed).set(writes.txnOf(write), write);
+    }
+    for (const [writer, write] of seen) this.#graph.add(writer, txn, WR, write);
+    for (const [writer, write] of missed) {
+      this.#graph.add(txn, writer, PREDICATE_RW, write);
+      const other = seen.get(writer);
+      // A transaction does not miss what it adds after the read.
+      if (other === undefined || writer === txn) continue;
+      this.#observations.add('fractured-read', [writer, txn], () => {
+        const read = `${this.#name(txn)} read ${this.#name(writer)}'s ${writes.text(other)}`;
+        const isSometimes = reads.some(({ found }) => found.has(write));
+        return isSometimes
+          ? `${this.#name(txn)} found ${this.#name(writer)}'s ${writes.text(write)} in one read of the key, but not in another.`
+          : `${read}, but not its ${writes.text(write)}.`;
+      });
     }
   }
 
-  const added = new Map<number, number[]>();
-  writes.txns.forEach((txn, write) => {
-    const key = writes.keyOf[write] as number;
-    const ofKey = added.get(key);
-    if (isCommitted[txn] !== 1) return;
-    if (ofKey === undefined) added.set(key, [write]);
-    else ofKey.push(write);
-  });
-  for (const { txn, key, found } of reads) {
-    for (const write of found) graph.add(writes.txnOf(write), txn, WR, write);
-    const missing = (added.get(key) ?? []).filter((write) => !found.has(write));
-    const writers = new Map(missing.map((write) => [writes.txnOf(write), write]));
-    // A transaction does not miss what it adds after the read.
-    writers.delete(txn);
-    for (const write of seenBy.get(txn) ?? []) {
-      const writer = writes.txnOf(write);
-      const missed = writers.get(writer);
-      if (missed === undefined) continue;
-      observations.add('fractured-read', [writer, txn], () => {
-        return `${name(txn)} read ${name(writer)}'s ${writes.text(write)}, but not its ${writes.text(missed)}.`;
-      });
-    }
-    replaced(graph, [txn], writers, PREDICATE_RW);
+  #name(txn: number): string {
+    return nameOf(this.#txns, txn);
   }
-  return { writes, graph, observations, isCommitted, open: [] };
 }
+
+const firstMissing = (known: ReadonlySet<TxnValue>, found: ReadonlySet<TxnValue>): TxnValue | undefined =>
+  [...known].find((element) => !found.has(element));

@@ -2,6 +2,7 @@
 import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
 import { ranksOf } from '../../histories/operations.ts';
+import { canonical } from '../../histories/values.ts';
 import type { Key, TxnValue } from '../../histories/vocabularies.ts';
 
 /**
@@ -52,13 +53,14 @@ export function transactionsOf(history: readonly Op[], first: Json = null): Tran
   const returns: number[] = [];
   const processes: number[] = [];
   const open = new Map<number, number>();
+  const collections = new Collections();
   history.forEach(({ index, type, process, f, value }, position) => {
     if (process === 'nemesis') return;
     if (f !== 'txn') throw new Unjudgeable(`The history has the operation ${f}, which is no transaction.`);
     if (!Array.isArray(value)) throw new Unjudgeable('The value of a transaction must be a list of operations.');
     if (type === 'invoke') {
       open.set(process, ops.length);
-      ops.push(value as unknown as readonly MicroOp[]);
+      ops.push(collections.inWrites(value as unknown as readonly MicroOp[]));
       outcomes.push(UNKNOWN);
       ids.push(index);
       calls.push(position);
@@ -73,7 +75,7 @@ export function transactionsOf(history: readonly Op[], first: Json = null): Tran
     outcomes[txn] = type === 'ok' ? COMMITTED : FAILED;
     returns[txn] = position;
     if (type !== 'ok') return;
-    const done = value as unknown as readonly MicroOp[];
+    const done = collections.inWrites(value as unknown as readonly MicroOp[]);
     if (!isAnswer(ops[txn] ?? [], done)) {
       throw new Unjudgeable(
         `The client has completed T${ids[txn]} with other operations than it was given. It must return the same list, with what the reads have found.`,
@@ -81,10 +83,11 @@ export function transactionsOf(history: readonly Op[], first: Json = null): Tran
     }
     ops[txn] = done;
   });
+  const kind = kindOf(ops);
   return {
-    kind: kindOf(ops),
+    kind,
     count: ops.length,
-    ops,
+    ops: ops.map((own, txn) => (outcomes[txn] === COMMITTED ? collections.inReads(own, kind, ids[txn]) : own)),
     outcomes: Uint8Array.from(outcomes),
     ids: Int32Array.from(ids),
     calls: Int32Array.from(calls),
@@ -93,6 +96,39 @@ export function transactionsOf(history: readonly Op[], first: Json = null): Tran
     ranks: ranksOf(history),
     firstOf: firstValues(first),
   };
+}
+
+const isCollection = (value: unknown): boolean => typeof value === 'object' && value !== null;
+
+/** Makes equal vectors and maps one object, because keys and values are compared with `===`. */
+class Collections {
+  readonly #known = new Map<string, unknown>();
+
+  inWrites(ops: readonly MicroOp[]): readonly MicroOp[] {
+    if (!ops.some(([f, key, value]) => isCollection(key) || (f !== 'r' && isCollection(value)))) return ops;
+    return ops.map(([f, key, value]) => [f, this.#shared(key) as Key, f === 'r' ? value : this.#shared(value)]);
+  }
+
+  /** Call it after `inWrites` for the whole history. Throws Unjudgeable if the read of a list found something else. */
+  inReads(ops: readonly MicroOp[], kind: Kind, id: number | undefined): readonly MicroOp[] {
+    if (kind !== 'register' && ops.some(([f, , value]) => f === 'r' && !Array.isArray(value ?? []))) {
+      throw new Unjudgeable(
+        `The client has completed T${id} with a read that is no list. It must return all elements.`,
+      );
+    }
+    if (this.#known.size === 0) return ops;
+    return ops.map(([f, key, value]) => {
+      const isList = f === 'r' && kind !== 'register' && Array.isArray(value);
+      return [f, key, isList ? value.map((element) => this.#shared(element)) : this.#shared(value)];
+    });
+  }
+
+  #shared(value: unknown): unknown {
+    if (!isCollection(value)) return value;
+    const name = canonical(value as Json);
+    if (!this.#known.has(name)) this.#known.set(name, value);
+    return this.#known.get(name);
+  }
 }
 
 /** The names in a JSON object are texts, but in the history the same key can be a number or a keyword. */
@@ -127,13 +163,4 @@ function kindOf(transactions: readonly (readonly MicroOp[])[]): Kind {
     }
   }
   return kind ?? (readsList ? 'list' : 'register');
-}
-
-/** The versions of one key, in the order of their writes in the history. */
-export interface Write {
-  readonly txn: number;
-  readonly key: number;
-  readonly value: TxnValue;
-  /** The same transaction wrote the key again. */
-  isIntermediate: boolean;
 }

@@ -6,7 +6,8 @@ import type { Verdict } from '../checker.ts';
 import { unknown, violation } from '../contents/history.ts';
 import { describeTransaction } from '../models/transactions.ts';
 import type { Anomaly, IsolationResult } from './check.ts';
-import { ANOMALIES, implies, type LevelName } from './levels.ts';
+import type { LevelName } from './levels.ts';
+import { rulesOut } from './rules.ts';
 import { TITLES } from './words.ts';
 
 export function verdictOf(
@@ -14,11 +15,10 @@ export function verdictOf(
   { levels, anomalies, committed, unknownBecause }: IsolationResult,
   level: LevelName,
 ): Verdict {
-  if (unknownBecause !== undefined) return unknown(unknownBecause);
-  if (committed === 0) return unknown('No transaction took effect: there is nothing to judge.');
+  if (committed === 0) return unknown(unknownBecause ?? 'No transaction took effect: there is nothing to judge.');
   if (levels[level] === true) return { valid: true };
   if (levels[level] === 'unknown') {
-    return unknown(`It is not known whether the transactions are ${level}: too many orders of writes are possible.`);
+    return unknown(unknownBecause ?? `It is not known whether the transactions are ${level}: ${whyUnknown(level)}.`);
   }
   const anomaly = anomalyAgainst(level, anomalies);
   if (anomaly === undefined) return { valid: false, because: `The transactions are not ${level}.` };
@@ -30,9 +30,14 @@ export function verdictOf(
   return { ...verdict, witness: { ...(verdict.witness as object), cycle: anomaly.cycle } as unknown as Json };
 }
 
+const whyUnknown = (level: LevelName): string =>
+  level === 'repeatable-read'
+    ? 'their rows were read by key and by condition, or too many orders of writes are possible'
+    : 'too many orders of writes are possible';
+
 /** The anomaly with the fewest transactions that rules out this level. */
 export function anomalyAgainst(level: LevelName, anomalies: readonly Anomaly[]): Anomaly | undefined {
-  const against = anomalies.filter(({ name }) => ANOMALIES[name].some((weakest) => implies(level, weakest)));
+  const against = anomalies.filter(({ name }) => rulesOut(name, level));
   return against.toSorted((a, b) => a.transactions.length - b.transactions.length)[0];
 }
 

@@ -13,6 +13,10 @@ export function readText(value: unknown): string {
   return Array.isArray(value) ? describeElements(value as TxnValue[]) : valueText((value ?? null) as TxnValue | null);
 }
 
+/** `T1, T2 and T3` */
+export const listed = (names: readonly string[]): string =>
+  names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+
 /** What people call an anomaly, by its name without the suffix for sessions or real time. */
 export const TITLES: { readonly [name: string]: string } = {
   'duplicate-elements': 'Element twice in a list',

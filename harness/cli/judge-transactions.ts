@@ -1,12 +1,16 @@
 /** The isolation levels of transactions in a history, for `harness check`. */
+
+import { fittingFirstValues } from '../../checkers/isolation/first-values.ts';
 import {
   type Anomaly,
   checkTransactions,
   type IsolationOptions,
+  type IsolationResult,
   type LevelName,
   type Levels,
 } from '../../checkers/isolation/index.ts';
-import { levelNames, strongestOf, weakestViolated } from '../../checkers/isolation/levels.ts';
+import { LevelFindings, levelNames, strongestOf, weakestViolated } from '../../checkers/isolation/levels.ts';
+import { transactionsOf } from '../../checkers/isolation/transactions.ts';
 import { anomalyAgainst, nameText, verdictOf } from '../../checkers/isolation/verdict.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Json } from '../core/json.ts';
@@ -39,16 +43,53 @@ export function judgeTransactions(
   options: IsolationOptions = {},
 ) {
   const startedAt = performance.now();
-  const result = checkTransactions(history, options);
+  const { result, notes } = withFittingFirstValues(history, { ...options, level });
+  // Every level allows a history in which nothing happened, but none was tested.
+  const levels = result.committed === 0 ? new LevelFindings().all() : result.levels;
   return {
     source: name,
     model: null,
     algorithm: 'dependency graph',
     operations: history.filter(({ type }) => type === 'invoke').length,
     ...verdictOf(history, result, level),
+    ...(notes.length === 0 ? {} : { notes }),
     elapsedMs: performance.now() - startedAt,
-    isolation: { level, levels: result.levels, anomalies: result.anomalies },
+    isolation: { level, levels, anomalies: result.anomalies },
   };
+}
+
+/**
+ * A file does not say with which values its registers began. If reads found values that nobody wrote, and registers can
+ * have begun with them, a level is violated only if it is violated then too.
+ */
+function withFittingFirstValues(
+  history: readonly Op[],
+  options: IsolationOptions & { readonly level: LevelName },
+): { readonly result: IsolationResult; readonly notes: readonly string[] } {
+  const startedAt = performance.now();
+  const unset = checkTransactions(history, options);
+  const isOpen = options.first === undefined && unset.anomalies.some(({ name }) => name === 'garbage-read');
+  const fitting = isOpen ? fittingFirstValues(transactionsOf(history)) : undefined;
+  if (fitting === undefined) return { result: unset, notes: [] };
+  const timeLimitMs =
+    options.timeLimitMs === undefined ? undefined : options.timeLimitMs - (performance.now() - startedAt);
+  const fitted = checkTransactions(history, { ...options, first: fitting.first, timeLimitMs });
+  const { level } = options;
+  const isViolated = fitted.levels[level] === false;
+  // One stray value is more likely a wrong answer than a first value.
+  if (isViolated && !fitting.isLikely) return { result: unset, notes: [] };
+  const levels = Object.fromEntries(
+    levelNames.map((one) => [one, fitted.levels[one] === unset.levels[one] ? unset.levels[one] : 'unknown']),
+  ) as Levels;
+  const result = { ...fitted, levels, strongest: strongestOf(levels) };
+  const state = JSON.stringify(fitting.first);
+  const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
+  const flag = `--model ${/^[\w.-]+$/.test(state) ? `rw-register:${state}` : `'rw-register:${state.replaceAll("'", "'\\''")}'`}`;
+  const note = `The registers were taken to begin at ${shown}, because that was read and nobody wrote it. To say so, use ${flag}.`;
+  if (levels[level] !== 'unknown') return { result, notes: isViolated ? [note] : [] };
+  const verdict = fitted.levels[level] === true ? 'are' : 'may be';
+  const unknownBecause = `The transactions ${verdict} ${level} if the registers began at ${shown}; use ${flag}. They are not if the registers began unset.`;
+  return { result: { ...result, unknownBecause }, notes: [] };
 }
 
 /** What held, and for the weakest level that did not, the anomaly with the fewest transactions. */

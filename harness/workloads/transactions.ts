@@ -122,7 +122,9 @@ function transactions<V extends Vocabulary>({ name, summary, level, txn }: Trans
       (value as TransactionOps['txn']['input']).map(([, key]) => ({ f: 'txn', value: [['r', key, null]] })),
     generator: (options) => onRotatingKeys(options, txn),
     finalGenerator: () => readAllKeys(),
-    checkers: ({ level: chosen = level }: JudgingOptions) => [isolation(chosen)],
+    checkers: ({ level: chosen = level, bounds }: JudgingOptions) => [
+      isolation(chosen, { timeLimitMs: bounds.timeLimitMs }),
+    ],
   };
   // Each one uses only some of the operations.
   return workload as unknown as Workload<V>;

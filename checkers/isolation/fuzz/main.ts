@@ -1,5 +1,5 @@
 /**
- * `npm run fuzz isolation -- [--count N] [--seed S]`: compares the checker of isolation levels with a brute-force search on
+ * `npm run fuzz isolation -- [--count N] [--seed S]`: compares the checker of isolation levels with their definitions on
  * random histories. The exit code is 1 if they differ.
  */
 import { parseArgs } from 'node:util';
@@ -14,13 +14,20 @@ if (!Number.isSafeInteger(first) || !Number.isSafeInteger(end)) {
   console.error('--seed and --count must be whole numbers');
   process.exit(254);
 }
-let valid = 0;
+const violated = new Map<string, number>();
+let unknown = 0;
 for (let seed = first; seed < end; seed++) {
-  const { history, truth, differences } = compare(seed);
-  if (truth['strict-serializable'] === true) valid++;
+  const { history, truth, differences, undecided } = compare(seed);
+  for (const [level, held] of Object.entries(truth)) violated.set(level, (violated.get(level) ?? 0) + Number(!held));
+  if (undecided > 0) unknown++;
   if (differences.length === 0) continue;
   console.log(differences.join('\n'));
-  for (const { type, process: client, value } of history) console.log(`  ${type} ${client} ${JSON.stringify(value)}`);
+  for (const { index, time, type, process: client, value } of history) {
+    console.log(`  ${index} at ${time}: ${type} ${client} ${JSON.stringify(value)}`);
+  }
   process.exit(1);
 }
-console.log(`${end - first} histories, of which ${valid} were strictly serializable: no difference`);
+for (const [level, count] of violated) console.log(`${String(count).padStart(8)} not ${level}`);
+console.log(
+  `${end - first} histories: no difference. In ${unknown}, a weak level stayed unknown because of many deletes.`,
+);

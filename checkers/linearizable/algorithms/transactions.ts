@@ -1,11 +1,10 @@
-/** Decides transactions on lists, registers and bank accounts. The inference is in checkers/transactions. */
+/** Decides transactions on lists, registers and bank accounts. The inference is in checkers/isolation. */
 
 import type { Operation } from '../../../histories/op.ts';
 import type { Balances, BankOps, Key, ListAppendOps, TxnRegisterOps } from '../../../histories/vocabularies.ts';
-import { strictOrderOfLists } from '../../isolation/strict-lists.ts';
+import { type Found, strictOrder } from '../../isolation/strict-order.ts';
 import { exactSum } from '../../models/counter.ts';
 import { txnValueText as text } from '../../models/transactions.ts';
-import { registerFindings } from '../../transactions/registers.ts';
 import { timelineOf } from '../timeline.ts';
 import { type Algorithm, type Decision, legal, undecided } from './algorithm.ts';
 
@@ -15,11 +14,11 @@ export const listAppendDependencies: Algorithm<ListAppendOps> = {
   complexity: 'O(n + total length of all reads)',
   condition: 'No element is appended twice to one key.',
   decide(operations, scratch) {
-    return decisionOf(strictOrderOfLists(operations, scratch?.timeline ?? timelineOf(operations)));
+    return decisionOf(strictOrder(operations, scratch?.timeline ?? timelineOf(operations), 'list'));
   },
 };
 
-function decisionOf(found: ReturnType<typeof strictOrderOfLists | typeof registerFindings>): Decision {
+function decisionOf(found: Found): Decision {
   if (found.kind === 'order') return legal(found.order);
   if (found.kind === 'ambiguous') return { decision: 'undecided', because: found.because, isFinal: true };
   if (found.kind === 'given-up') return undecided('Too many orders of writes are possible.');
@@ -30,7 +29,7 @@ const about = {
   name: 'txn-versions',
   source:
     'Biswas, Enea: On the complexity of checking transactional consistency (OOPSLA 2019); saturation as in Tan et al.: Cobra (OSDI 2020)',
-  complexity: 'O(n * clients) for most histories; the question is NP-complete',
+  complexity: 'O(n log n) for most histories; the question is NP-complete',
   condition: 'No value is written twice to one key.',
 } as const;
 
@@ -38,7 +37,7 @@ const about = {
 export const unsetRegisters: Algorithm<TxnRegisterOps> = {
   ...about,
   decide(operations, scratch) {
-    return decisionOf(registerFindings(operations, true, scratch?.timeline ?? timelineOf(operations)));
+    return decisionOf(strictOrder(operations, scratch?.timeline ?? timelineOf(operations), 'unset'));
   },
 };
 
@@ -50,7 +49,7 @@ export const registersOfAnyValue: Algorithm<TxnRegisterOps> = {
   ...about,
   onlyProvesLegal: true,
   decide(operations, scratch) {
-    const found = registerFindings(operations, false, scratch?.timeline ?? timelineOf(operations));
+    const found = strictOrder(operations, scratch?.timeline ?? timelineOf(operations), 'any');
     if (found.kind === 'order') return legal(found.order);
     return undecided('because' in found ? found.because : 'Too many orders of writes are possible.');
   },
