@@ -11,6 +11,7 @@ export type Levels = { readonly [level in LevelName]: boolean | 'unknown' };
  *
  * - internal: a transaction does not see its own writes, or reads one version and then another
  * - garbage-read: a read of a value that nobody wrote
+ * - predicate-read-miss: a read lacks a row that was always there, or has one that does not match its condition
  * - fractured-read: a transaction saw one write of another one, but not its other write
  * - lost-update: a write came between the read and the write of a key by another transaction (Adya's G-cursor)
  */
@@ -24,6 +25,7 @@ export const ANOMALIES = {
   'incompatible-order': ['read-committed'],
   'future-read': ['read-committed'],
   'garbage-read': ['read-committed'],
+  'predicate-read-miss': ['read-committed'],
   internal: ['read-atomic'],
   'fractured-read': ['read-atomic'],
   'lost-update': ['cursor-stability'],

@@ -2,7 +2,7 @@
  * Infers dependencies from transactions that add rows and read them by a condition. A read shows which rows existed, but
  * not their order. A row that is missing was added later.
  */
-import type { TxnValue } from '../../histories/vocabularies.ts';
+import { LOST_ROW, type TxnValue, UNMATCHED_ROW } from '../../histories/vocabularies.ts';
 import { intAt, outOfRange } from '../out-of-range.ts';
 import type { Budget } from './budget.ts';
 import { DependencyGraph, PREDICATE_RW, WR } from './graph.ts';
@@ -102,6 +102,15 @@ class SetInference {
     const found = new Set<number>();
     for (const element of elements) {
       const write = writes.of(key, element);
+      if (txns.kind === 'row' && (element === LOST_ROW || element === UNMATCHED_ROW)) {
+        observations.add('predicate-read-miss', [txn], () => {
+          const row = `row ${valueText(writes.keys[key] ?? null)}`;
+          return element === LOST_ROW
+            ? `${this.#name(txn)} did not find ${row}, which :init wrote and nobody removed. The database lost it, or :init had not reached this node.`
+            : `${this.#name(txn)} read by a condition and got ${row}, whose value does not match it.`;
+        });
+        continue;
+      }
       if (write === undefined) {
         observations.add('garbage-read', [txn], () => {
           return `${this.#name(txn)} read ${valueText(element)} in key ${valueText(writes.keys[key] ?? null)}, but nobody added it.`;

@@ -3,7 +3,7 @@ import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
 import { ranksOf } from '../../histories/operations.ts';
 import { canonical } from '../../histories/values.ts';
-import type { Key, TxnValue } from '../../histories/vocabularies.ts';
+import { type Key, LOST_ROW, type TxnValue, UNMATCHED_ROW } from '../../histories/vocabularies.ts';
 
 /**
  * `r` reads a key, and the others write. A list returns all its elements in order (`append`), a set in any order
@@ -162,5 +162,9 @@ function kindOf(transactions: readonly (readonly MicroOp[])[]): Kind {
       if (kind !== found) throw new Unjudgeable(`The history has transactions on a ${kind} and on a ${found}.`);
     }
   }
-  return kind ?? (readsList ? 'list' : 'register');
+  if (kind !== undefined || !readsList) return kind ?? 'register';
+  return transactions.some((ops) => ops.some(isWrongRow)) ? 'row' : 'list';
 }
+
+const isWrongRow = ([, , value]: MicroOp): boolean =>
+  Array.isArray(value) && (value[0] === LOST_ROW || value[0] === UNMATCHED_ROW);

@@ -27,6 +27,7 @@ export const TITLES: { readonly [name: string]: string } = {
   'dirty-update': 'Update of an aborted write',
   'incompatible-order': 'Contradictory orders',
   'future-read': 'Read of a later write',
+  'predicate-read-miss': 'Wrong rows',
   'garbage-read': 'Read of a value that nobody wrote',
   internal: 'Inconsistency within a transaction',
   'fractured-read': 'Fractured read',

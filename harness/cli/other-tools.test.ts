@@ -204,13 +204,20 @@ const cases: readonly Case[] = [
   ],
   ['a map in another order', document('{:a 1 :b 2}', '{:b 2 :a 1}'), '', 0, 'VALID'],
   ['vectors that differ in their quotes', document('["a b"]', '["a" "b"]'), '', 1, 'nobody wrote'],
-  ['a lost row', all(rows, op(0, 'txn', '[[:r 1 nil]]')), '', 1, 'INVALID'],
+  [
+    'a write of a new row',
+    all(op(0, 'txn', '[[:w :x 1]]'), op(1, 'txn', '[[:rp :true nil]]', '[[:rp :true {:x 1}]]')),
+    '',
+    0,
+    'VALID',
+  ],
+  ['a lost row', all(rows, op(0, 'txn', '[[:r 1 nil]]')), '', 1, 'did not find row 1'],
   [
     'a row that does not match',
     all(rows, op(0, 'txn', '[[:rp [:= 1] nil]]', '[[:rp [:= 1] {1 1, 2 2}]]')),
     '',
     1,
-    'INVALID',
+    'got row 2, whose value does not match',
   ],
   [
     'the text of PolySI, which begins at 0',

@@ -123,8 +123,8 @@ class Tables {
     const { before, after } = rows.get(nameOf(key)) ?? { before: null };
     if (after !== undefined)
       throw new DialectMismatch(`one change of each row, because reads show no order of two, got ${excerptOfEdn(op)}`);
-    if ((f === 'insert') !== (before === null))
-      throw new DialectMismatch(`:insert of a new row, or :w or :delete of a row of :init, got ${excerptOfEdn(op)}`);
+    if (f !== 'w' && (f === 'insert') !== (before === null))
+      throw new DialectMismatch(`:insert of a new row, or :delete of a row of :init, got ${excerptOfEdn(op)}`);
     rows.set(nameOf(key), { before, after: f === 'delete' ? null : wholeNumberOf(value) });
   }
 
