@@ -4,11 +4,11 @@
  */
 
 import { createHash } from 'node:crypto';
-import { rmSync, statSync } from 'node:fs';
-import { availableParallelism, cpus } from 'node:os';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus, tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import type { Database } from 'node-sqlite3-wasm';
-import { withStoreError } from '../../histories/runs/json-file.ts';
+import { storeError, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
 import { UserError } from '../core/errors.ts';
 import { withPackages } from '../core/optional-package.ts';
 import type { Campaign } from './campaign.ts';
@@ -142,7 +142,7 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
   if (loaded instanceof UserError) throw loaded;
   const path = join(store, HISTORY);
   if (withStoreError('read', path, () => statSync(path, { throwIfNoEntry: false })) === undefined) return [];
-  return withDatabase(path, (database) => {
+  return withReadableDatabase(path, (database) => {
     const campaigns = database.all('select * from campaign order by endedAtMs') as unknown as CampaignRow[];
     const of = <T>(table: string, columns: readonly string[], id: string): T[] =>
       database.all(`select ${columns.join(', ')} from ${table} where id = ? order by rowid`, [id]) as unknown as T[];
@@ -171,18 +171,49 @@ const RETRY_MS = 50;
 /** A write takes milliseconds, so an older lock was left by a killed process. */
 const STALE_LOCK_MS = 60_000;
 
-function withDatabase<T>(path: string, work: (database: Database) => T): T {
+/** The SQLite library makes its lock beside the file, even to read. Where the store refuses that, a copy is read. */
+function withReadableDatabase<T>(path: string, work: (database: Database) => T): T {
+  if (writeErrorBeside(path, 0) === undefined) return withDatabase(path, work);
+  const folder = withStoreError('write', tmpdir(), () => mkdtempSync(join(tmpdir(), 'harness-trends-')));
+  try {
+    withStoreError('copy', path, () => copyFileSync(path, join(folder, HISTORY)));
+    return withDatabase(path, work, join(folder, HISTORY));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Tries to write a folder with a file of this size beside the database. Returns the error of the file system. */
+function writeErrorBeside(path: string, bytes: number): unknown {
+  const probe = temporaryFor(path);
+  try {
+    mkdirSync(probe);
+  } catch (error) {
+    return error;
+  }
+  try {
+    writeFileSync(join(probe, 'probe'), new Uint8Array(bytes));
+    return undefined;
+  } catch (error) {
+    return error;
+  } finally {
+    rmSync(probe, { recursive: true, force: true });
+  }
+}
+
+/** `opened` is the file at `path`, or a copy of it. */
+function withDatabase<T>(path: string, work: (database: Database) => T, opened = path): T {
   if (loaded instanceof UserError) throw loaded;
   const { default: sqlite } = loaded;
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
     let database: Database | undefined;
     try {
-      database = new sqlite.Database(path);
+      database = new sqlite.Database(opened);
       refuseOtherVersion(database, path);
       return work(database);
     } catch (error) {
       if (!(error instanceof sqlite.SQLite3Error)) throw error;
-      if (!/locked|busy/i.test(error.message)) throw unreadable(path, error);
+      if (!/locked|busy/i.test(error.message)) throw explained(path, error);
       if (!removeStaleLock(path) && waitedMs >= LOCK_TIMEOUT_MS) {
         throw new UserError(`${path} is in use by another process: try again when that is over`);
       }
@@ -202,10 +233,20 @@ function refuseOtherVersion(database: Database, path: string): void {
   );
 }
 
-const unreadable = (path: string, { message }: Error): UserError =>
-  new UserError(
-    `cannot read the history of campaigns in ${path}: ${message}; move the file away, and the next campaign begins a new one`,
-  );
+/** More than SQLite writes for one campaign, with its journal. */
+const PROBE_BYTES = 2 ** 20;
+
+/** SQLite reports all errors of the file system alike, so the cause is found by writing a file. */
+function explained(path: string, { message }: Error): UserError {
+  if (!/disk I\/O|disk is full|readonly|(?:unable to|could not) open/i.test(message)) {
+    return new UserError(
+      `cannot read the history of campaigns in ${path}: ${message}; move the file away, and the next campaign begins a new one`,
+    );
+  }
+  const cause = storeError(writeErrorBeside(path, PROBE_BYTES), 'write', path);
+  if (cause instanceof UserError) return cause;
+  return new UserError(`cannot use ${path}: ${message}; check that it is a file that you may read and write`);
+}
 
 /** Removes the lock of a killed process. The SQLite library uses a folder beside the file as its lock. */
 function removeStaleLock(path: string): boolean {

@@ -2,10 +2,11 @@
  * Tests of the history of campaigns: each campaign is listed once, slower targets are reported, and damaged files are
  * not changed.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { addCampaign, HISTORY, readStoredCampaigns, type StoredCampaign } from './database.ts';
 import { trendsOf } from './trends.ts';
 
@@ -100,4 +101,38 @@ test('removes the lock of a killed process', () => {
   utimesSync(lock, 0, 0);
   addCampaign(store, campaign(2));
   expect(readStoredCampaigns(store).length).toBe(2);
+});
+
+describe('a sound database', () => {
+  const refusal = (code: string) => (): never => {
+    throw Object.assign(new Error(code), { code });
+  };
+  afterEach(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+
+  test.each([
+    ['EROFS', 'the file system is read-only'],
+    ['EACCES', 'permission denied'],
+    ['ENOSPC', 'the disk is full'],
+  ])('in a store that refuses new folders with %s is read, and a campaign names the cause', (code, cause) => {
+    addCampaign(store, campaign(1));
+    const mkdir = fs.mkdirSync;
+    vi.spyOn(fs, 'mkdirSync').mockImplementation((path) =>
+      `${path}`.startsWith(store) ? refusal(code)() : mkdir(path, { recursive: true }),
+    );
+    syncBuiltinESMExports();
+    expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
+    expect(() => addCampaign(store, campaign(2))).toThrow(`cannot write ${join(store, HISTORY)}: ${cause};`);
+  });
+
+  test('on a full disk keeps its campaigns, and the next one names the disk', () => {
+    addCampaign(store, campaign(1));
+    vi.spyOn(fs, 'writeSync').mockImplementation(refusal('ENOSPC'));
+    vi.spyOn(fs, 'writeFileSync').mockImplementation(refusal('ENOSPC'));
+    syncBuiltinESMExports();
+    expect(() => addCampaign(store, campaign(2))).toThrow(/: the disk is full; free some space or choose [^;]+$/);
+    expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
+  });
 });
