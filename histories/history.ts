@@ -50,7 +50,7 @@ class WellFormedness {
   #nextIndex = 0;
   #time = 0;
   /** The open operation of each process, or its last one if that has an unknown outcome (`retired`). */
-  readonly #state = new Map<Process, { readonly f: string; readonly index: number; readonly retired: boolean }>();
+  readonly #state = new Map<Process, { last: Op | undefined; retired: boolean }>();
 
   /** Returns a message if the event breaks a rule. Otherwise updates the state and returns undefined. */
   violation(op: Op): string | undefined {
@@ -69,23 +69,28 @@ class WellFormedness {
   #clientViolation(op: Op, process: number): string | undefined {
     if (!Number.isSafeInteger(process) || process < 0)
       return `process must be a whole number from 0, or nemesis, got ${process}`;
-    const state = this.#state.get(process);
-    if (state?.retired) {
-      return `process ${process} must not continue: its ${state.f} at index ${state.index} has an unknown outcome (info), got ${op.type} ${op.f}`;
+    let state = this.#state.get(process);
+    if (state === undefined) {
+      state = { last: undefined, retired: false };
+      this.#state.set(process, state);
     }
-    if (op.type === 'invoke') {
-      if (state)
-        return `process ${process} invokes ${op.f}, but its ${state.f} at index ${state.index} is not completed`;
-      this.#state.set(process, { f: op.f, index: op.index, retired: false });
+    const { last } = state;
+    if (last === undefined) {
+      if (op.type !== 'invoke')
+        return `completion without an invocation: process ${process} has ${op.type} ${op.f}, but no open operation`;
+      state.last = op;
       return undefined;
     }
-    if (!state)
-      return `completion without an invocation: process ${process} has ${op.type} ${op.f}, but no open operation`;
-    if (state.f !== op.f) {
-      return `completion of another operation: process ${process} has ${op.type} ${op.f}, but its open operation is ${state.f} at index ${state.index}`;
+    if (state.retired) {
+      return `process ${process} must not continue: its ${last.f} at index ${last.index} has an unknown outcome (info), got ${op.type} ${op.f}`;
     }
-    if (op.type === 'info') this.#state.set(process, { ...state, retired: true });
-    else this.#state.delete(process);
+    if (op.type === 'invoke')
+      return `process ${process} invokes ${op.f}, but its ${last.f} at index ${last.index} is not completed`;
+    if (last.f !== op.f) {
+      return `completion of another operation: process ${process} has ${op.type} ${op.f}, but its open operation is ${last.f} at index ${last.index}`;
+    }
+    if (op.type === 'info') state.retired = true;
+    else state.last = undefined;
     return undefined;
   }
 }

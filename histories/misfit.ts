@@ -77,7 +77,6 @@ export function changedArgument(history: readonly Op[]): Misfit | undefined {
       continue;
     }
     const input = open.get(process) ?? null;
-    open.delete(process);
     if (type !== 'ok' || input === value || !isObject(input) || !isObject(value)) continue;
     for (const field in value) {
       const [asked, answered] = [input[field], value[field]];

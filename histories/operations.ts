@@ -7,21 +7,63 @@ import type { Op, Operation, Vocabulary } from './op.ts';
 
 /** Returns the operations of a well-formed history, ordered by invocation. */
 export function operationsOf<V extends Vocabulary>(history: readonly Op<V>[]): Operation<V>[] {
-  const ranks = ranksOf(history);
-  const completionAt = completionsOf(history);
-  const operations: Operation<V>[] = [];
-  for (let at = 0; at < history.length; at++) {
-    const invoke = history[at];
-    if (invoke === undefined || invoke.type !== 'invoke' || invoke.process === 'nemesis') continue;
-    const returnAt = completionAt.get(at);
-    const completion = returnAt === undefined ? undefined : history[returnAt];
-    if (completion?.type === 'fail') continue;
+  return new Pairing(history).all();
+}
+
+/** Knows which events belong together, and makes operations of them on request. */
+export class Pairing<V extends Vocabulary> {
+  readonly #history: readonly Op<V>[];
+  /** V8 stores an integer in the operation itself. A number from a Float64Array would need 16 bytes more. */
+  readonly #ranks: Int32Array;
+  readonly #completionAt: Int32Array;
+  /** Has no meaning. The compiler would remove the loads of `invokedAtEach` if their sum were not stored. */
+  loaded = 0;
+
+  constructor(history: readonly Op<V>[]) {
+    this.#history = history;
+    this.#ranks = fillRanks(history, new Int32Array(history.length));
+    this.#completionAt = completionsOf(history);
+  }
+
+  all(): Operation<V>[] {
+    const operations: Operation<V>[] = [];
+    for (let at = 0; at < this.#history.length; at++) {
+      const operation = this.invokedAt(at);
+      if (operation !== undefined) operations.push(operation);
+    }
+    return operations;
+  }
+
+  /** The operations of invocations that lie far apart in the history. */
+  invokedAtEach(positions: Int32Array): Operation<V>[] {
+    // Short loops first, in which the processor loads many events from memory at once. That halves the time.
+    const [history, completionAt] = [this.#history, this.#completionAt];
+    let loaded = 0;
+    for (const at of positions) loaded += (history[at]?.time ?? 0) + (completionAt[at] ?? 0) + (this.#ranks[at] ?? 0);
+    for (const at of positions) loaded += history[Math.max(completionAt[at] ?? 0, 0)]?.time ?? 0;
+    this.loaded = loaded;
+    const operations: Operation<V>[] = [];
+    for (const at of positions) {
+      const operation = this.invokedAt(at);
+      if (operation !== undefined) operations.push(operation);
+    }
+    return operations;
+  }
+
+  /** The operation of the event at this position. Undefined if that is no invocation, or if the operation failed. */
+  invokedAt(at: number): Operation<V> | undefined {
+    const ranks = this.#ranks;
+    const invoke = this.#history[at];
+    if (invoke === undefined || invoke.type !== 'invoke' || invoke.process === 'nemesis') return undefined;
+    const returnAt = this.#completionAt[at] ?? NONE;
+    const completion = returnAt === NONE ? undefined : this.#history[returnAt];
+    if (completion?.type === 'fail') return undefined;
     const { index: id, process, f, value: input, time: callTime } = invoke;
     const call = ranks[at] ?? at;
     // No spread syntax here: V8 stores objects built by spreading in a slower form, which makes checkers three times
     // slower.
     const operation =
-      completion?.type === 'ok' && returnAt !== undefined
+      completion?.type === 'ok'
         ? {
             id,
             process,
@@ -49,15 +91,16 @@ export function operationsOf<V extends Vocabulary>(history: readonly Op<V>[]): O
     if (operation.outcome === 'info' && completion?.type === 'info' && completion.error !== undefined)
       Object.assign(operation, { error: completion.error });
     // The types relate f, input and output for one event. The compiler cannot relate them across two events.
-    operations.push(operation as unknown as Operation<V>);
+    return operation as unknown as Operation<V>;
   }
-  return operations;
 }
 
-/** Maps the position of each client invocation to the position of its completion. */
-function completionsOf<V extends Vocabulary>(history: readonly Op<V>[]): Map<number, number> {
-  const completionAt = new Map<number, number>();
-  const open = new Map<number, number>();
+const NONE = -1;
+
+/** The position of the completion for the position of each client invocation, or NONE. */
+function completionsOf<V extends Vocabulary>(history: readonly Op<V>[]): Int32Array {
+  const completionAt = new Int32Array(history.length).fill(NONE);
+  const open = new Map<number, number | undefined>();
   history.forEach((op, at) => {
     if (op.process === 'nemesis') return;
     const invokedAt = open.get(op.process);
@@ -69,8 +112,8 @@ function completionsOf<V extends Vocabulary>(history: readonly Op<V>[]): Map<num
     }
     if (invokedAt === undefined)
       throw new Error(`op ${op.index}: process ${op.process} completes an operation that it never invoked`);
-    completionAt.set(invokedAt, at);
-    open.delete(op.process);
+    completionAt[invokedAt] = at;
+    open.set(op.process, undefined);
   });
   return completionAt;
 }
@@ -94,7 +137,10 @@ type Span = Pick<Operation, 'id' | 'process' | 'call' | 'return'>;
  * used.
  */
 export function ranksOf<V extends Vocabulary>(history: readonly Op<V>[]): Float64Array {
-  const ranks = new Float64Array(history.length);
+  return fillRanks(history, new Float64Array(history.length));
+}
+
+function fillRanks<V extends Vocabulary, R extends Int32Array | Float64Array>(history: readonly Op<V>[], ranks: R): R {
   const withoutClock = history.every((op) => op.time === history[0]?.time);
   let next = 0;
   for (let from = 0; from < history.length; ) {

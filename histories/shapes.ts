@@ -39,16 +39,22 @@ export function knownVocabularies(): ReadonlyMap<string, readonly string[]> {
 
 /** Returns the most likely model for a history, or undefined if no known vocabulary fits. */
 export function suggestModel(history: readonly Op[]): string | undefined {
-  return fittingModels(history)[0];
+  if (history.every(({ process }) => process === 'nemesis')) return undefined;
+  return Object.entries(shapes).find(([, vocabulary]) => fitsAll(history, vocabulary))?.[0];
 }
 
 /** Returns all models whose vocabulary fits the history, the most likely first. */
 export function fittingModels(history: readonly Op[]): readonly string[] {
   if (history.every(({ process }) => process === 'nemesis')) return [];
-  const fitting = Object.entries(shapes).filter(([model, vocabulary]) =>
-    history.every((op) => mismatch(model, vocabulary, op) === undefined),
-  );
-  return fitting.map(([model]) => model);
+  return Object.entries(shapes).flatMap(([model, vocabulary]) => (fitsAll(history, vocabulary) ? [model] : []));
+}
+
+function fitsAll(history: readonly Op[], vocabulary: Shapes): boolean {
+  const known = new Map(Object.entries(vocabulary));
+  return history.every(({ process, type, f, value }) => {
+    const pair = known.get(f);
+    return process === 'nemesis' || (pair !== undefined && (type === 'ok' ? pair.output(value) : pair.input(value)));
+  });
 }
 
 /** Throws a UserError if an event does not fit the vocabulary of the model. Accepts everything for unknown models. */

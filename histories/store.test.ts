@@ -76,7 +76,7 @@ describe('createRun', () => {
     const opened = openRun(run.path);
     expect(opened).toMatchObject({ path: run.path, name: run.name, test: 'raft-register', results: undefined });
     expect(opened.plan).toEqual({ version: RUN_VERSION, target: 'raft' });
-    expect(opened.history()).toEqual({ history: events(10), warnings: [] });
+    expect(opened.history()).toEqual({ history: events(10), warnings: [], lineOf: expect.any(Function) });
     run.writeJson('results.json', { valid: true });
     expect(openRun(run.path).results).toEqual({ valid: true });
   });

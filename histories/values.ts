@@ -27,12 +27,22 @@ export function withSharedValues(history: readonly Op[]): readonly Op[] {
     known.set(name, first);
     return first;
   };
+  if (!history.some(hasCollection)) return history;
   return history.map((op) => {
-    const { value } = op;
-    if (op.process === 'nemesis' || typeof value !== 'object' || value === null || Array.isArray(value)) return op;
-    const fields = Object.entries(value as { readonly [name: string]: Json | undefined });
-    if (!fields.some(([, of]) => typeof of === 'object' && of !== null)) return op;
+    if (!hasCollection(op)) return op;
+    const fields = Object.entries(op.value as Fields);
     const shared = fields.map(([name, of]) => [name, LISTS.has(name) && Array.isArray(of) ? of.map(share) : share(of)]);
     return { ...op, value: Object.fromEntries(shared) } as Op;
   });
+}
+
+type Fields = { readonly [name: string]: Json | undefined };
+
+const isFields = (value: Json | undefined): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function hasCollection({ process, value }: Op): boolean {
+  if (process === 'nemesis' || !isFields(value)) return false;
+  for (const name in value) if (typeof value[name] === 'object' && value[name] !== null) return true;
+  return false;
 }

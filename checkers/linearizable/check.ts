@@ -13,6 +13,7 @@ import { algorithmsOf } from './algorithms/index.ts';
 import { setTurns } from './algorithms/set-turns.ts';
 import { ALL_RULES, type Core, type CoreSearch, type HashSeeds, type SearchName } from './core.ts';
 import type { Explanation, Part, Witness } from './explanation.ts';
+import { HistoryParts } from './history-parts.ts';
 import { type Interrupter, Limits } from './limits.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
@@ -125,12 +126,20 @@ export function checkOperations<V extends Vocabulary, S>(
   model: Model<V, S>,
   options: CheckOptions,
 ): Promise<LinearizabilityResult> {
-  return options.core.lend((core) => checkWith(core, operations, model, options));
+  return checkParts(operations, model, options);
+}
+
+export function checkParts<V extends Vocabulary, S>(
+  given: readonly Operation<V>[] | HistoryParts<V>,
+  model: Model<V, S>,
+  options: CheckOptions,
+): Promise<LinearizabilityResult> {
+  return options.core.lend((core) => checkWith(core, given, model, options));
 }
 
 async function checkWith<V extends Vocabulary, S>(
   core: CoreSearch,
-  operations: readonly Operation<V>[],
+  given: readonly Operation<V>[] | HistoryParts<V>,
   model: Model<V, S>,
   options: CheckOptions,
 ): Promise<LinearizabilityResult> {
@@ -139,7 +148,9 @@ async function checkWith<V extends Vocabulary, S>(
   const interrupter = isBuiltIn(model) ? undefined : options.interrupter;
   const limits = new Limits({ signal, timeLimitMs, interrupter });
   const { onProgress = () => {} } = options;
-  const builderOf = (parts: number) => new ResultBuilder({ operations: operations.length, parts, limits, onProgress });
+  const [split, operations] = given instanceof HistoryParts ? [given, []] : [undefined, given];
+  const count = split?.operations ?? operations.length;
+  const builderOf = (parts: number) => new ResultBuilder({ operations: count, parts, limits, onProgress });
   const { algorithm = 'auto', explain = true } = options;
   const isSet = (model as unknown) === set && (algorithm === 'auto' || algorithm === setTurns.name);
   // The model says which vocabulary the operations have, which the compiler cannot see.
@@ -154,7 +165,7 @@ async function checkWith<V extends Vocabulary, S>(
     const because = `operation ${id} is a ${f}, which model ${model.name} does not support (it supports ${supported})`;
     return builderOf(0).unknown(because);
   }
-  const parts = (proved?.left as readonly Part<V>[] | undefined) ?? partsOf(operations, model, limits);
+  const parts = split ?? (proved?.left as readonly Part<V>[] | undefined) ?? partsOf(operations, model, limits);
   if (parts instanceof Error) return builderOf(0).unknown(parts.message);
 
   const builder = builderOf(proved?.count ?? parts.length);
@@ -170,7 +181,7 @@ async function checkWith<V extends Vocabulary, S>(
     seeds: options.seeds ?? DEFAULT_SEEDS,
     limits,
     memoryLimitBytes: options.memoryLimitBytes ?? DEFAULT_MEMORY_BYTES,
-    hasTies: proved !== undefined || hasTies(operations),
+    hasTies: split !== undefined || proved !== undefined || hasTies(operations),
     onConfigurations: (explored) => {
       builder.configurations += explored;
     },
@@ -192,7 +203,7 @@ async function checkWith<V extends Vocabulary, S>(
     for (let i = 0; i < length; i++) {
       if (i > 0 && limits.isPauseDue) await limits.pause();
       // Created one after the other, so that the memory of a decided part can be reused.
-      const checker = undecided[i] ?? new PartChecker(parts[i] as Part<V>, checkerOptions);
+      const checker = undecided[i] ?? new PartChecker(parts.at(i) as Part<V>, checkerOptions);
       const reason = limits.stopReason();
       const mark = core.arrays.mark();
       const stopped = reason === undefined ? undefined : ({ answer: 'gave-up', reason } as const);

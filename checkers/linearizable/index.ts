@@ -10,7 +10,8 @@ import { operationsOf } from '../../histories/operations.ts';
 import type { Checker, Evidence, Verdict } from '../checker.ts';
 import type { Model } from '../models/model.ts';
 import { algorithms } from './algorithms/index.ts';
-import { type CheckOptions, checkOperations, type LinearizabilityResult, SEARCHES } from './check.ts';
+import { type CheckOptions, checkOperations, checkParts, type LinearizabilityResult, SEARCHES } from './check.ts';
+import { HistoryParts } from './history-parts.ts';
 import { callWithTimeout, coreFromFile } from './platform.ts';
 import { workerPoolOf } from './worker-pool.ts';
 
@@ -73,6 +74,21 @@ export async function checkLinearizable<V extends Vocabulary, S>(
 ): Promise<LinearizabilityResult> {
   const core = await coreFromFile();
   return await checkOperations(operations, model, { pool, interrupter: callWithTimeout, ...options, core });
+}
+
+/** Like `checkLinearizable` of the operations of a well-formed history, with less memory. */
+export async function checkHistory<V extends Vocabulary, S>(
+  history: readonly Op<V>[],
+  model: Model<V, S>,
+  options: Omit<CheckOptions, 'core'> = {},
+): Promise<LinearizabilityResult> {
+  const core = await coreFromFile();
+  return await checkParts(HistoryParts.of(history, model), model, {
+    pool,
+    interrupter: callWithTimeout,
+    ...options,
+    core,
+  });
 }
 
 function verdictOf<V extends Vocabulary>(

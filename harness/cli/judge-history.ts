@@ -7,7 +7,7 @@ import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
 import { implies } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { CheckerName } from '../../checkers/table.ts';
-import { fittingModels, type OpenedRun } from '../../histories/index.ts';
+import { type OpenedRun, suggestModel } from '../../histories/index.ts';
 import { changedArgument, misfitOf, nearestMisfit } from '../../histories/misfit.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import type { Target } from '../../targets/target.ts';
@@ -53,7 +53,7 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const needsLevels = asked !== undefined || hasOneFirstValue || given.facts?.lacksRealTime === true;
   if ((needsLevels || !isByModel) && ofOptions.length === 0 && hasTransactions(given.history))
     return judgeAsTransactions(given);
-  const model = given.model ?? fittingModels(given.history)[0];
+  const model = given.model ?? given.fitting ?? suggestModel(given.history);
   const file = model === undefined ? given : shared(given);
   if (file.levels !== undefined) return judgeBankAtLevels(file, model);
   if (model === undefined) return judgeWithoutModel(file, ofOptions);
@@ -102,7 +102,7 @@ async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerN
 }
 
 async function judgeAsModel(file: FileToJudge, model: string): Promise<Judgement> {
-  refuse(file, misfitOf(file.history, model, `model ${model}`));
+  if (model !== file.fitting) refuse(file, misfitOf(file.history, model, `model ${model}`));
   if (file.facts?.lacksRealTime)
     throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
   const judged = await judgeByModel(file, model);
@@ -182,10 +182,10 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
       '--nil and the start state of --model are options of the checker linearizable: add it to --checker',
     );
   const others = names.filter((name) => name !== 'linearizable' && name !== 'isolation');
-  const sharing = fittingModels(file.history).length > 0 || names.includes('log') ? shared(file) : file;
+  const sharing = suggestModel(file.history) !== undefined || names.includes('log') ? shared(file) : file;
   const parts: (readonly [CheckerName, Judgement])[] = [];
   if (names.includes('linearizable')) {
-    const model = file.model ?? fittingModels(file.history)[0];
+    const model = file.model ?? suggestModel(file.history);
     if (model === undefined)
       throw new UserError(`${file.name}: no model supports its operations; leave out --checker to see what does`);
     parts.push(['linearizable', await judgeAsModel(sharing, model)]);

@@ -24,17 +24,15 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
   const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
     judgeHistory(read, { ...judging, model: by });
 
-  const reads = countNilReads(history);
-  const ignoring = withoutNilReads(history);
-  let read = nil === 'unknown' ? ignoring : history;
+  let read = nil === 'unknown' ? withoutNilReads(history) : history;
   let judged = await judge(read);
   const notes: string[] = [];
-  const ignored = read.filter(
-    ({ type, ...op }) => type === 'fail' && 'error' in op && op.error === unknownReadError,
-  ).length;
+  const ignored = read.filter((op) => op.type === 'fail' && op.error === unknownReadError).length;
   if (ignored > 0) notes.push(`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`);
 
-  if (judged.valid === false && reads > 0 && nil === undefined && !file.isNilSeen) {
+  const reads = judged.valid === false && nil === undefined && !file.isNilSeen ? countNilReads(history) : 0;
+  if (reads > 0) {
+    const ignoring = withoutNilReads(history);
     const without = await judge(ignoring);
     if (!showsUnsetAsNil(history)) {
       // The history does not show what nil means, so a verdict is certain only if it holds for both meanings.

@@ -25,6 +25,7 @@ export interface IsolationJudgement {
 
 /** Whether all operations are transactions whose isolation can be judged: Elle's, not those of a store like etcd. */
 export function hasTransactions(history: readonly Op[]): boolean {
+  if (history.some(({ process, f }) => process !== 'nemesis' && f !== 'txn')) return false;
   const operations = history.filter(({ process }) => process !== 'nemesis');
   return (
     operations.length > 0 &&

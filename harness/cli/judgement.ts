@@ -27,6 +27,8 @@ export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf'
   readonly name: string;
   /** True if the format records that a read of nil returned nil, as the harness's own format does. */
   readonly isNilSeen: boolean;
+  /** A model that is known to fit all events, so that they need not be examined again. */
+  readonly fitting?: string | undefined;
   readonly judging: LinearizableOptions & { readonly signal: AbortSignal };
 }
 

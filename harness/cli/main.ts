@@ -75,6 +75,8 @@ export async function main(words: readonly string[], io: Io): Promise<number> {
     const code = await command.run(input, session);
     return interruptedExitCode(io.interrupted) ?? code;
   } catch (error) {
+    const interrupted = interruptedExitCode(io.interrupted);
+    if (interrupted !== undefined && error === io.interrupted.reason) return interrupted;
     const isBug = !(error instanceof UserError);
     const text = isBug ? crashReport(error) : error.message;
     if (isJson) io.stdout.write(`${JSON.stringify({ error: text })}\n`);

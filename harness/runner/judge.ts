@@ -7,7 +7,7 @@ import { availabilityWith } from '../../checkers/availability.ts';
 import { type AnyChecker, checkAll, mergeValidity, type Validity, type Verdict } from '../../checkers/checker.ts';
 import { exceptions } from '../../checkers/exceptions.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
-import { checkLinearizable, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
+import { checkHistory, checkLinearizable, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { liveness } from '../../checkers/liveness.ts';
 import { type AnyModel, modelFor } from '../../checkers/models/index.ts';
 import { bitesOf, nemesisBites } from '../../checkers/nemesis.ts';
@@ -198,7 +198,7 @@ export interface JudgedHistory {
 /** Judges a history for linearizability. The model is given by name. */
 export async function judgeHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
   const { model, ...bounds } = options;
-  const result = await checkLinearizable(operationsOf(history), modelFor(model), bounds);
+  const result = await checkHistory(history, modelFor(model), bounds);
   const { valid, algorithm, operations, elapsedMs } = result;
   // An empty history is linearizable, but calling it valid would suggest that something was tested.
   if (valid === true && !history.some(({ process, type }) => process !== 'nemesis' && type === 'ok')) {

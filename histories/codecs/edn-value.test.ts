@@ -2,7 +2,10 @@
 import { parseEDNString } from 'edn-data';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseSimpleEdn } from './edn.ts';
+import { EdnReader } from './edn-reader.ts';
+
+const reader = new EdnReader();
+const parseSimpleEdn = (text: string) => reader.whole(text);
 
 const scalar = fc.oneof(
   fc.constantFrom('nil', 'true', 'false', ':ok', ':a/b', '-1.5', '2.5e3', '+7', '0'),
@@ -15,6 +18,7 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
     scalar,
     fc.array(tie('value'), { maxLength: 4 }).map((all) => `[${all.join(' ')}]`),
     fc.array(tie('value'), { maxLength: 4 }).map((all) => `( ${all.join(', ')}) ; a comment\n`),
+    fc.array(tie('value'), { maxLength: 4 }).map((all) => `#{${all.join(' ')}}`),
     fc.array(fc.tuple(scalar, tie('value')), { maxLength: 3 }).map((all) => `{${all.flat().join(' ')}}`),
   ),
 }));

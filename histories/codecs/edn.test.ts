@@ -14,7 +14,10 @@ import {
 } from '../fixtures/arbitrary.ts';
 import type { Op } from '../op.ts';
 import { encodeEdn } from './edn-encode.ts';
-import { decodeEdn } from './importer.ts';
+import { ednDecoder } from './importer.ts';
+import { decodeText } from './pieces.ts';
+
+const decodeEdn = (text: string, file: string) => decodeText(ednDecoder(file), text);
 
 const setCall = fc.oneof(growOnlySetCall, queueCall);
 

@@ -1,7 +1,8 @@
 /** Writes a history in all formats of Jepsen and related tools, for tests that decode them. */
 import type { Op } from '../op.ts';
-import { ednMaps, type RawEvent, rawEvent, toJson } from './edn.ts';
+import { type RawEvent, toJson } from './edn.ts';
 import { encodeEdn } from './edn-encode.ts';
+import { ednEvents } from './edn-maps.ts';
 
 /** Log headers that different versions and tools print before an operation. */
 const HEADERS = [
@@ -42,7 +43,10 @@ function logOf(history: readonly Op[], header: string, between: string): string 
 }
 
 function jsonOf(history: readonly Op[]): readonly object[] {
-  const events: readonly RawEvent[] = ednMaps(encodeEdn(history), 'x').map((form) => rawEvent(form, 'x'));
+  const events: RawEvent[] = [];
+  const maps = ednEvents('x', (event) => events.push(event));
+  maps.push(encodeEdn(history));
+  maps.end();
   return events.map(({ process, type, f, value }) => ({
     type: type.toUpperCase(),
     f: `:${f}`,

@@ -9,64 +9,161 @@ import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Op, Process } from '../op.ts';
 import { type Decoded, HistoryReader, malformed } from './decoded.ts';
 import { type Completion, type Dialect, DialectMismatch } from './dialects/dialect.ts';
-import { recognise } from './dialects/index.ts';
+import { recognise, recogniseBySample } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
 import { kvDialect } from './dialects/registers.ts';
-import { ednMaps, errorText, type RawEvent, rawEvent, toJson } from './edn.ts';
+import { errorText, type RawEvent, toJson } from './edn.ts';
+import { ednEvents } from './edn-maps.ts';
+import { EventTable } from './event-table.ts';
+import type { PieceDecoder } from './pieces.ts';
+import { RepeatedValues } from './repeated-values.ts';
 
 /** The last step of all decoders for Jepsen's formats, so that a run gives the same history in every format. */
+export class EventImporter {
+  readonly #file: string;
+  readonly #model: string | undefined;
+  readonly #table = new EventTable();
+  readonly #extent = new Extent();
+
+  constructor(file: string, model: string | undefined) {
+    this.#file = file;
+    this.#model = model;
+  }
+
+  readonly add = (event: RawEvent): void => {
+    this.#extent.add(event);
+    this.#table.add(event);
+  };
+
+  end(): Decoded {
+    const sample = this.#table.sample.events();
+    const recognised = sample && recogniseBySample(sample, this.#file, this.#model);
+    if (recognised === undefined) {
+      const events: RawEvent[] = [];
+      this.#table.drain((event) => events.push(event));
+      return importEvents(events, this.#file, this.#model);
+    }
+    const { prepare, dialects, facts } = recognised;
+    const translator = new Translator(this.#file, dialects, this.#extent);
+    this.#table.drain((event) => translator.add(prepare(event)));
+    return { ...translator.end(), facts };
+  }
+}
+
 export function importEvents(given: readonly RawEvent[], file: string, model?: string): Decoded {
   const { events, dialects, facts } = recognise(given, file, model);
   return { ...importHistory(events, file, dialects), facts };
 }
 
 export function importHistory(events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded {
-  const warnings: string[] = [];
-  const times = timesOf(events, file, warnings);
-  const processes = new ProcessNumbers(events);
-  const open = new Map<Process, { readonly f: string; readonly input: Json }>();
-  const reader = new HistoryReader(file);
-  events.forEach((event, index) => {
-    const time = times[index] ?? index;
-    const { f, type, line } = event;
-    if (event.process === 'nemesis') {
-      // Some versions of Jepsen write invoke events for the nemesis. Here, all nemesis events have the type info.
-      reader.append({ index, time, process: 'nemesis', type: 'info', f, value: toJson(event.value) }, line);
+  const extent = new Extent();
+  for (const event of events) extent.add(event);
+  const translator = new Translator(file, dialects, extent);
+  for (const event of events) translator.add(event);
+  return translator.end();
+}
+
+class Translator {
+  readonly #file: string;
+  readonly #dialects = new Map<string, Dialect>();
+  readonly #extent: Extent;
+  readonly #processes: ProcessNumbers;
+  readonly #open = new Map<Process, Op | undefined>();
+  readonly #values = new RepeatedValues();
+  readonly #reader: HistoryReader;
+  #time = -1;
+
+  constructor(file: string, dialects: readonly Dialect[], extent: Extent) {
+    this.#file = file;
+    for (const dialect of dialects)
+      for (const f of dialect.fs) if (!this.#dialects.has(f)) this.#dialects.set(f, dialect);
+    this.#extent = extent;
+    this.#processes = new ProcessNumbers(extent.firstFreeProcess);
+    this.#reader = new HistoryReader(file);
+  }
+
+  add(event: RawEvent): void {
+    try {
+      this.#reader.append(this.#translate(event), event.line);
+    } catch (error) {
+      if (!(error instanceof DialectMismatch)) throw error;
+      throw malformed(this.#file, event.line, `${event.type} ${event.f}: expected ${error.message}`);
+    }
+  }
+
+  end(): Decoded {
+    const { hasTimes, backwardsLine } = this.#extent;
+    const warning = 'times go backwards from this line; kept the order of the file and increased the times';
+    const warnings = hasTimes && backwardsLine !== undefined ? [`${this.#file}:${backwardsLine}: ${warning}`] : [];
+    return { history: this.#reader.history, lineOf: this.#reader.lineOf, warnings };
+  }
+
+  #translate(event: RawEvent): Op {
+    const { f, type } = event;
+    const index = this.#reader.history.length;
+    const time = this.#timeOf(event, index);
+    // Some versions of Jepsen write invoke events for the nemesis. Here, all nemesis events have the type info.
+    if (event.process === 'nemesis')
+      return { index, time, process: 'nemesis', type: 'info', f, value: toJson(event.value) };
+    const process = this.#processes.of(event.process, type);
+    const dialect = this.#dialects.get(f);
+    if (dialect === undefined) {
+      const known = [...this.#dialects.keys()].join(', ');
+      throw malformed(this.#file, event.line, `expected :f to be one of ${known}, got ${f}`);
+    }
+    if (type === 'invoke') {
+      const op = { index, time, process, type, f, value: this.#values.share(dialect.input(event)) };
+      this.#open.set(process, op);
+      return op;
+    }
+    const invoked = this.#open.get(process);
+    this.#open.set(process, undefined);
+    // The reader refuses this completion. A dialect could not read it without the invocation.
+    if (invoked?.f !== f) return { index, time, process, type, f, value: null };
+    const { value } = invoked;
+    const completion = complete(event, value, dialect);
+    if (completion.type === 'ok')
+      return { index, time, process, type: 'ok', f, value: this.#values.share(completion.value, value) };
+    const { type: outcome, error } = completion;
+    if (error === undefined) return { index, time, process, type: outcome, f, value };
+    return { index, time, process, type: outcome, f, value, error };
+  }
+
+  /** Uses the position in the file if times are missing, and adjusts times that go backwards. */
+  #timeOf({ time: given }: RawEvent, index: number): number {
+    const { hasTimes, hasLargeTimes, firstTime, backwardsLine } = this.#extent;
+    if (!hasTimes || given === undefined) return index;
+    // Nanoseconds since 1970 do not fit into a number, but those since the first event do.
+    const time = Number(hasLargeTimes ? BigInt(given) - BigInt(firstTime ?? 0) : given);
+    if (backwardsLine === undefined) return time;
+    // Make the times strictly increasing. With equal times, calls would rank before returns and not in the order of the
+    // file.
+    this.#time = Math.max(time, this.#time + 1);
+    return this.#time;
+  }
+}
+
+/** What must be known about all events before the first one gets its time and its process. */
+class Extent {
+  hasTimes = true;
+  hasLargeTimes = false;
+  firstTime: number | bigint | undefined;
+  /** The first line whose time is before that of the event above it. */
+  backwardsLine: number | undefined;
+  firstFreeProcess = 0;
+  #time: number | bigint = 0;
+
+  add({ time, process, line }: RawEvent): void {
+    if (process !== 'nemesis' && process >= this.firstFreeProcess) this.firstFreeProcess = process + 1;
+    if (time === undefined) {
+      this.hasTimes = false;
       return;
     }
-    const process = processes.of(event.process, type);
-    const dialect = dialects.find(({ fs }) => fs.includes(f));
-    if (dialect === undefined) {
-      const known = dialects.flatMap(({ fs }) => fs).join(', ');
-      throw malformed(file, line, `expected :f to be one of ${known}, got ${f}`);
-    }
-    try {
-      if (type === 'invoke') {
-        const value = dialect.input(event);
-        reader.append({ index, time, process, type, f, value }, line);
-        open.set(process, { f, input: value });
-      } else {
-        const invoked = open.get(process);
-        open.delete(process);
-        if (invoked?.f !== f) {
-          // The reader refuses this completion. A dialect could not read it without the invocation.
-          reader.append({ index, time, process, type, f, value: null }, line);
-          return;
-        }
-        const { input } = invoked;
-        const completion = complete(event, input, dialect);
-        const op: Op =
-          completion.type === 'ok'
-            ? { index, time, process, type: 'ok', f, value: completion.value }
-            : { index, time, process, type: completion.type, f, value: input, ...errorField(completion.error) };
-        reader.append(op, line);
-      }
-    } catch (error) {
-      if (error instanceof DialectMismatch) throw malformed(file, line, `${type} ${f}: expected ${error.message}`);
-      throw error;
-    }
-  });
-  return { history: reader.history, lineOf: reader.lineOf, warnings };
+    this.firstTime ??= time;
+    this.hasLargeTimes ||= typeof time === 'bigint';
+    if (time < this.#time) this.backwardsLine ??= line;
+    this.#time = time;
+  }
 }
 
 function complete(event: RawEvent, input: Json, dialect: Dialect): Completion {
@@ -92,51 +189,14 @@ function errorInValue(event: RawEvent, input: Json, dialect: Dialect): string | 
   return errorText(event.value);
 }
 
-/**
- * Returns the time of each event. Uses the position in the file if times are missing, and adjusts times that go
- * backwards.
- */
-function timesOf(events: readonly RawEvent[], file: string, warnings: string[]): readonly number[] {
-  const times: number[] = [];
-  const offset = timeOffset(events);
-  let backwards: RawEvent | undefined;
-  let before = 0;
-  for (const event of events) {
-    if (event.time === undefined) return events.map((_, index) => index);
-    const time = Number(typeof event.time === 'bigint' || offset > 0n ? BigInt(event.time) - offset : event.time);
-    if (time < before) backwards ??= event;
-    before = time;
-    times.push(time);
-  }
-  if (backwards === undefined) return times;
-  warnings.push(
-    `${file}:${backwards.line}: times go backwards from this line; kept the order of the file and increased the times`,
-  );
-  // Make the times strictly increasing. With equal times, calls would rank before returns and not in the order of the
-  // file.
-  let last = -1;
-  return times.map((time) => {
-    last = Math.max(time, last + 1);
-    return last;
-  });
-}
-
-/**
- * Returns the time to subtract. Nanoseconds since 1970 do not fit into a number, but those since the first event do.
- */
-function timeOffset(events: readonly RawEvent[]): bigint {
-  const isLarge = events.some(({ time }) => typeof time === 'bigint');
-  return isLarge ? BigInt(events[0]?.time ?? 0) : 0n;
-}
-
 /** Gives a process a new number if it continues after an operation with an unknown outcome. */
 class ProcessNumbers {
   readonly #current = new Map<number, number>();
   readonly #unknown = new Set<number>();
-  #next = 0;
+  #next: number;
 
-  constructor(events: readonly RawEvent[]) {
-    for (const { process } of events) if (typeof process === 'number') this.#next = Math.max(this.#next, process + 1);
+  constructor(firstFree: number) {
+    this.#next = firstFree;
   }
 
   of(process: number, type: RawEvent['type']): number {
@@ -146,16 +206,30 @@ class ProcessNumbers {
   }
 }
 
-export function decodeEdn(text: string, file: string, model?: string): Decoded {
-  const events = ednMaps(text, file).map((form) => rawEvent(form, file));
-  return importEvents(events, file, model);
+export function ednDecoder(file: string, model?: string): PieceDecoder {
+  const importer = new EventImporter(file, model);
+  const maps = ednEvents(file, importer.add);
+  return {
+    push: (piece) => maps.push(piece),
+    end() {
+      maps.end();
+      return importer.end();
+    },
+  };
 }
 
 /**
  * Decodes the test data of Porcupine's key-value store: one map per line, such as
  * `{:process 0, :type :invoke, :f :get, :key "7", :value nil}`. Only accepts operations on maps.
  */
-export function decodePorcupineKv(text: string, file: string): Decoded {
-  const events = ednMaps(text, file).map((form) => rawEvent(form, file));
-  return importHistory(numberProcesses(events, file).events, file, [kvDialect]);
+export function porcupineKvDecoder(file: string): PieceDecoder {
+  const events: RawEvent[] = [];
+  const maps = ednEvents(file, (event) => events.push(event));
+  return {
+    push: (piece) => maps.push(piece),
+    end() {
+      maps.end();
+      return importHistory(numberProcesses(events, file).events, file, [kvDialect]);
+    },
+  };
 }

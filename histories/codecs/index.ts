@@ -7,22 +7,39 @@ import type { Op } from '../op.ts';
 import { suggestModel } from '../shapes.ts';
 import { type Decoded, malformed } from './decoded.ts';
 import { endOfValue, parseEdn } from './edn.ts';
-import { decodeEdn, decodePorcupineKv } from './importer.ts';
+import { ednDecoder, porcupineKvDecoder } from './importer.ts';
 import { decodeIntervals, looksLikeIntervals } from './intervals.ts';
-import { decodeJepsenLog, looksLikeJepsenLog } from './jepsen-log.ts';
-import { decodeJsonEvents } from './json-events.ts';
-import { decodeJsonl, isOwnFormat } from './jsonl.ts';
+import { jepsenLogDecoder, looksLikeJepsenLog } from './jepsen-log.ts';
+import { jsonEventsDecoder } from './json-events.ts';
+import { isOwnFormat, jsonlDecoder } from './jsonl.ts';
+import { HeldText, LineEnds, type PieceDecoder } from './pieces.ts';
 import { decodePolySi, looksLikePolySi } from './polysi.ts';
 
+/** `start` is the beginning of the text. */
+type DecoderOf = (file: string, model: string | undefined, start: string) => PieceDecoder;
+
 const decoders = {
-  jsonl: decodeJsonl,
-  edn: decodeEdn,
-  'jepsen-log': decodeJepsenLog,
-  'jepsen-json': decodeJsonEvents,
-  intervals: decodeIntervals,
-  'porcupine-kv': decodePorcupineKv,
-  polysi: decodePolySi,
-} satisfies Record<string, (text: string, file: string, model?: string) => Decoded>;
+  jsonl: jsonlDecoder,
+  edn: ednDecoder,
+  'jepsen-log': jepsenLogDecoder,
+  'jepsen-json': jsonEventsDecoder,
+  intervals: asWhole(decodeIntervals),
+  'porcupine-kv': porcupineKvDecoder,
+  polysi: asWhole(decodePolySi),
+} satisfies Record<string, DecoderOf>;
+
+/** For a format whose decoder needs all of the text. */
+function asWhole(decode: (text: string, file: string) => Decoded): DecoderOf {
+  return (file) => {
+    const held = heldFile(file);
+    return { push: (piece) => held.add(piece), end: () => decode(held.take(), file) };
+  };
+}
+
+function heldFile(file: string): HeldText {
+  const advice = 'split the history, or write it as JSON Lines or EDN';
+  return new HeldText((limit) => new UserError(`${file}: too large: the limit for this format is ${limit}; ${advice}`));
+}
 
 export type HistoryFormat = keyof typeof decoders;
 export const historyFormats = Object.keys(decoders) as readonly HistoryFormat[];
@@ -45,17 +62,97 @@ export interface DecodeOptions {
 }
 
 /** Decodes a history. `file` is only used in messages. Throws a UserError with file and line for invalid input. */
-export function decodeHistory(text: string, file: string, { format, model }: DecodeOptions = {}): DecodedHistory {
-  const withoutBom = text.startsWith('\uFEFF') ? text.slice(1) : text;
-  if (withoutBom.trim() === '') throw new UserError(`${file}: expected a history, got an empty file`);
-  const chosen = format ?? detectFormat(withoutBom, file);
-  const decoded = decoders[chosen](withoutBom, file, model);
-  const { history, warnings, facts } = decoded;
-  if (history.length === 0) {
-    throw new UserError([`${file}: expected at least one event in format ${chosen}, got none`, ...warnings].join('; '));
+export function decodeHistory(text: string, file: string, options: DecodeOptions = {}): DecodedHistory {
+  const decoder = new HistoryDecoder(file, options);
+  decoder.push(text.startsWith('\uFEFF') ? text.slice(1) : text);
+  return decoder.end();
+}
+
+/** The format is detected from this many characters, or from twice as many, and so on, if they do not show it. */
+const START_LENGTH = 2 ** 17;
+/** This harness writes it into EDN for a read of an unset register. */
+const OBSERVED = ':observed true';
+
+/** Decodes a history whose text arrives in pieces, without a byte order mark. */
+export class HistoryDecoder {
+  readonly #file: string;
+  readonly #options: DecodeOptions;
+  readonly #lineEnds = new LineEnds();
+  readonly #start: HeldText;
+  #startLength = START_LENGTH;
+  #chosen: { readonly format: HistoryFormat; readonly decoder: PieceDecoder } | undefined;
+  #isObserved = false;
+  #tail = '';
+
+  constructor(file: string, options: DecodeOptions = {}) {
+    this.#file = file;
+    this.#options = options;
+    this.#start = heldFile(file);
   }
-  const isNilSeen = chosen === 'jsonl' || facts?.isNilSeen === true || /:observed true\b/.test(withoutBom);
-  return { ...decoded, format: chosen, model: suggestModel(history), isNilSeen };
+
+  push(piece: string): void {
+    this.#push(this.#lineEnds.convert(piece, false));
+  }
+
+  end(): DecodedHistory {
+    const file = this.#file;
+    this.#push(this.#lineEnds.convert('', true));
+    const { format, decoder } = this.#chosen ?? this.#chooseByWhole(this.#start.pieces.join(''));
+    const decoded = decoder.end();
+    const { history, warnings, facts } = decoded;
+    if (history.length === 0) {
+      throw new UserError(
+        [`${file}: expected at least one event in format ${format}, got none`, ...warnings].join('; '),
+      );
+    }
+    const isNilSeen = format === 'jsonl' || facts?.isNilSeen === true || this.#isObserved;
+    return { ...decoded, format, model: suggestModel(history), isNilSeen };
+  }
+
+  #push(piece: string): void {
+    if (!this.#isObserved && this.#chosen?.format !== 'jsonl') {
+      this.#isObserved = piece.includes(OBSERVED) || (this.#tail + piece.slice(0, OBSERVED.length)).includes(OBSERVED);
+      this.#tail = (this.#tail + piece.slice(-OBSERVED.length)).slice(-OBSERVED.length);
+    }
+    if (this.#chosen === undefined) this.#start.add(piece);
+    else this.#chosen.decoder.push(piece);
+    for (; this.#start.length > this.#startLength; this.#startLength *= 2) {
+      const start = this.#start.pieces.join('').slice(0, this.#startLength);
+      const format = start.trim() === '' ? undefined : (this.#options.format ?? formatOfStart(start, this.#file));
+      if (format !== undefined) this.#choose(format, start);
+    }
+  }
+
+  #chooseByWhole(text: string) {
+    if (text.trim() === '') throw new UserError(`${this.#file}: expected a history, got an empty file`);
+    const format = this.#options.format ?? detectFormat(text, this.#file);
+    if (format !== undefined) return this.#choose(format, text);
+    const first = text.search(/\S/);
+    const got = excerptOf(
+      text
+        .slice(first, first + 100)
+        .split('\n')[0]
+        ?.trimEnd(),
+    );
+    const expected = `a history in one of the formats ${historyFormats.join(', ')}`;
+    throw malformed(this.#file, text.slice(0, first).split('\n').length, `expected ${expected}, got ${got}`);
+  }
+
+  #choose(format: HistoryFormat, start: string) {
+    const decoder = (decoders[format] as DecoderOf)(this.#file, this.#options.model, start);
+    this.#chosen = { format, decoder };
+    for (const piece of this.#start.takePieces()) decoder.push(piece);
+    return this.#chosen;
+  }
+}
+
+/** The format that the beginning of a longer text shows for certain. */
+function formatOfStart(start: string, file: string): HistoryFormat | undefined {
+  // What kind of file a map is, for example one with results, may show only at its end.
+  if (/^\s*\{/.test(start) && endOfValue(start) === undefined && !/^\s*\{.*\n\{/.test(start)) return undefined;
+  const format = detectFormat(start, file);
+  // The lines before the first operation of a log may look like these formats.
+  return format === 'intervals' || format === 'polysi' ? undefined : format;
 }
 
 /** Throws a helpful error for other files of a run that users confuse with the history. */
@@ -88,7 +185,7 @@ function isResult(text: string): boolean {
   }
 }
 
-function detectFormat(text: string, file: string): HistoryFormat {
+function detectFormat(text: string, file: string): HistoryFormat | undefined {
   refuseOtherFiles(text, file);
   if (/^\s*\{\s*"/.test(text)) return hasOwnLines(text) ? 'jsonl' : 'jepsen-json';
   if (/^\s*\[\s*\{\s*"/.test(text)) return 'jepsen-json';
@@ -97,9 +194,7 @@ function detectFormat(text: string, file: string): HistoryFormat {
   if (looksLikeJepsenLog(text)) return 'jepsen-log';
   if (/^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/.test(text)) return 'edn';
   if (looksLikeIntervals(text)) return 'intervals';
-  const line = text.slice(0, text.search(/\S/)).split('\n').length;
-  const got = excerptOf(text.trim().split('\n')[0]);
-  throw malformed(file, line, `expected a history in one of the formats ${historyFormats.join(', ')}, got ${got}`);
+  return undefined;
 }
 
 function hasOwnLines(text: string): boolean {

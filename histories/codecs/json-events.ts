@@ -5,14 +5,15 @@
  */
 
 import { excerptOf } from '../../harness/core/errors.ts';
-import { parseJson } from '../../harness/core/input.ts';
 import type { Json } from '../../harness/core/json.ts';
 import { type Decoded, malformed } from './decoded.ts';
 import { jsonDialect } from './dialects/plain.ts';
-import { type Edn, ednMaps, endOfValue, type Form, type RawEvent, toRawEvent } from './edn.ts';
-import { importEvents, importHistory } from './importer.ts';
+import { type Edn, EventFields, endOfValue, type Form, type RawEvent, toRawEvent } from './edn.ts';
+import { MapFinder } from './edn-maps.ts';
+import { EventImporter, importHistory } from './importer.ts';
 import { eventsOf, type OperationValues } from './intervals.ts';
-import { decodeOps, isOwnFormat } from './jsonl.ts';
+import { isOwnFormat, OpReader, parseEvent, SAMPLE_SIZE } from './jsonl.ts';
+import { incompleteLine, Lines, type PieceDecoder } from './pieces.ts';
 
 const EVENT = 'an event like {"process": 0, "type": "invoke", "f": "read", "value": null}';
 
@@ -23,37 +24,98 @@ interface JsonForm {
   readonly object: JsonObject;
 }
 
-interface JsonForms {
-  readonly forms: readonly JsonForm[];
-  readonly warnings: readonly string[];
-}
-
-export function decodeJsonEvents(text: string, file: string, model?: string): Decoded {
-  const { forms, warnings } = jsonForms(text, file);
-  if (isPorcupine(forms[0]?.object)) {
-    const read = decodePorcupineJson(forms, file);
+/** `start` is the beginning of the text, with its first line unless that is very long. */
+export function jsonEventsDecoder(file: string, model: string | undefined, start: string): PieceDecoder {
+  const events = new JsonEvents(file, model);
+  const maps = new MapFinder({ file, example: EVENT, onMap: (form) => events.add(form) });
+  const end = (warnings: readonly string[]): Decoded => {
+    maps.end();
+    const read = events.end();
     return { ...read, warnings: [...warnings, ...read.warnings] };
-  }
-  const isOurs = isOwnFormat(forms.map(({ object }) => object));
-  const read = isOurs ? decodeOps(forms, file) : importEvents(rawEvents(forms, file), file, model);
-  return { ...read, warnings: [...warnings, ...read.warnings] };
+  };
+  const hasLines = start.includes('\n') && isJson(start.slice(0, start.indexOf('\n')));
+  if (!hasLines) return { push: (piece) => maps.push(piece), end: () => end([]) };
+  // With one event per line, an incomplete last line is ignored with a warning.
+  let complete: string[] = [];
+  const lines = new Lines(file, (text, from, to) => complete.push(text.slice(from, to)));
+  return {
+    push(piece) {
+      lines.push(piece);
+      maps.push([...complete, ''].join('\n'));
+      complete = [];
+    },
+    end() {
+      const { text, line } = lines.end();
+      if (text.trim() !== '' && !isJson(text)) return end([incompleteLine(file, line)]);
+      maps.push(text);
+      return end([]);
+    },
+  };
 }
 
-/** Returns the objects of a text with their lines. Ignores an incomplete last line with a warning. */
-function jsonForms(text: string, file: string): JsonForms {
-  const { whole, warnings } = withoutIncompleteLine(text, file);
-  const forms = ednMaps(whole, file, EVENT).map((form) => parseForm(form, file));
-  const [first] = forms;
-  const list = first !== undefined && forms.length === 1 ? eventsField(first.object) : undefined;
-  if (list === undefined) return { forms, warnings };
-  const at = whole.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
-  const from = whole.indexOf('[', at + JSON.stringify(list).length);
-  const skipped = whole.slice(0, from).split('\n').length - 1;
-  const events = whole.slice(from, from + (endOfValue(whole.slice(from)) ?? 0));
-  return {
-    forms: ednMaps(events, file, EVENT).map((form) => parseForm({ ...form, line: form.line + skipped }, file)),
-    warnings,
-  };
+interface Reader {
+  add(form: JsonForm): void;
+  end(): Decoded;
+}
+
+/** Keeps the first objects until they show whose events they are. */
+class JsonEvents {
+  readonly #file: string;
+  readonly #model: string | undefined;
+  #first: (JsonForm & Form)[] = [];
+  #reader: Reader | undefined;
+
+  constructor(file: string, model: string | undefined) {
+    this.#file = file;
+    this.#model = model;
+  }
+
+  add(form: Form): void {
+    const parsed = parseForm(form, this.#file);
+    if (this.#reader !== undefined) this.#reader.add(parsed);
+    else if (this.#first.push({ ...form, ...parsed }) === SAMPLE_SIZE) this.#begin();
+  }
+
+  end(): Decoded {
+    if (this.#reader === undefined && this.#first.length === 1) this.#unwrap();
+    return (this.#reader ?? this.#begin()).end();
+  }
+
+  /** Replaces an object such as {"history": [...]} by the events in it. */
+  #unwrap(): void {
+    const [only] = this.#first;
+    const list = only && eventsField(only.object);
+    if (only === undefined || list === undefined) return;
+    const { text } = only;
+    const at = text.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
+    const from = text.indexOf('[', at + JSON.stringify(list).length);
+    const line = only.line + text.slice(0, from).split('\n').length - 1;
+    this.#first = [];
+    const maps = new MapFinder({ file: this.#file, example: EVENT, line, onMap: (form) => this.add(form) });
+    maps.push(text.slice(from, from + (endOfValue(text.slice(from)) ?? 0)));
+    maps.end();
+  }
+
+  #begin(): Reader {
+    const reader = this.#readerOf(this.#first.map(({ object }) => object));
+    for (const form of this.#first.splice(0)) reader.add(form);
+    this.#reader = reader;
+    return reader;
+  }
+
+  #readerOf(sample: readonly JsonObject[]): Reader {
+    const file = this.#file;
+    if (isPorcupine(sample[0])) {
+      const forms: JsonForm[] = [];
+      return { add: (form) => forms.push(form), end: () => decodePorcupineJson(forms, file) };
+    }
+    if (isOwnFormat(sample)) {
+      const ops = new OpReader(file);
+      return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
+    }
+    const importer = new EventImporter(file, this.#model);
+    return { add: (form) => importer.add(jsonEvent(form, file)), end: () => importer.end() };
+  }
 }
 
 /** Returns the name of the field that contains the events. Undefined if the object is an event itself. */
@@ -67,28 +129,11 @@ function eventsField(object: JsonObject): string | undefined {
 
 function parseForm({ text, line }: Form, file: string): JsonForm {
   try {
-    return { line, object: parseJson(text) as JsonObject };
+    return { line, object: parseEvent(text, file, line) as JsonObject };
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw malformed(file, line, `expected ${EVENT}, got ${excerptOf(text)} (${reason})`);
   }
-}
-
-/** Removes an incomplete last line from a file with one event per line. */
-function withoutIncompleteLine(
-  text: string,
-  file: string,
-): { readonly whole: string; readonly warnings: readonly string[] } {
-  const start = text.lastIndexOf('\n') + 1;
-  if (start === 0 || text.slice(start).trim() === '' || !isJson(text.slice(0, text.indexOf('\n')))) {
-    return { whole: text, warnings: [] };
-  }
-  if (isJson(text.slice(start))) return { whole: text, warnings: [] };
-  const line = text.split('\n').length;
-  return {
-    whole: text.slice(0, start),
-    warnings: [`${file}:${line}: ignored the incomplete last line (the run was interrupted while writing it)`],
-  };
 }
 
 function isJson(text: string): boolean {
@@ -100,49 +145,28 @@ function isJson(text: string): boolean {
   }
 }
 
-function rawEvents(forms: readonly JsonForm[], file: string): RawEvent[] {
-  const processes = new Processes(forms);
-  return forms.map(({ line, object }) => {
-    const fields = new Map<string, Edn>();
-    for (const [name, value] of Object.entries(object))
-      if (value !== undefined) fields.set(withoutColon(name), toEdn(value));
-    const process = fields.get('process') ?? fields.get('client');
-    const [type, f, error] = ['type', 'f', 'error'].map((name) => fields.get(name));
-    if (process !== undefined) fields.set('process', processes.of(process));
-    if (typeof type === 'string') fields.set('type', withoutColon(type).toLowerCase());
-    if (typeof f === 'string') fields.set('f', withoutColon(f));
-    if (typeof error === 'string') fields.set('error', withoutColon(error));
-    return toRawEvent(fields, file, line, '');
-  });
+function jsonEvent({ line, object }: JsonForm, file: string): RawEvent {
+  const fields = new EventFields();
+  for (const name in object) fields.set(withoutColon(name), toEdn(object[name] ?? null));
+  const { type, f, error } = fields;
+  fields.process = processOf(fields.process ?? object.client ?? object[':client'] ?? fields.process);
+  if (typeof type === 'string') fields.type = withoutColon(type).toLowerCase();
+  if (typeof f === 'string') fields.f = withoutColon(f);
+  if (typeof error === 'string') fields.error = withoutColon(error);
+  return toRawEvent(fields, file, line, '');
 }
 
-/** Maps client names to process numbers that no other client uses. */
-class Processes {
-  readonly #numbers = new Map<string, number>();
-  #next = 0;
-
-  constructor(forms: readonly JsonForm[]) {
-    for (const { object } of forms) {
-      const process = Number(object.process ?? object.client);
-      if (Number.isSafeInteger(process)) this.#next = Math.max(this.#next, process + 1);
-    }
-  }
-
-  of(process: Edn): Edn {
-    if (typeof process !== 'string') return process;
-    const name = withoutColon(process);
-    if (name.toLowerCase() === 'nemesis') return 'nemesis';
-    if (/^\d+$/.test(name)) return Number(name);
-    const number = this.#numbers.get(name) ?? this.#next++;
-    this.#numbers.set(name, number);
-    return number;
-  }
+function processOf(process: Edn): Edn {
+  if (typeof process !== 'string') return process;
+  const name = withoutColon(process);
+  if (name.toLowerCase() === 'nemesis') return 'nemesis';
+  return /^\d+$/.test(name) ? Number(name) : name;
 }
 
 /** The function of a micro-operation, written as a keyword with its colon. */
 const MICRO_OP = /^:(?:r|w|read|write|append)$/;
 
-const withoutColon = (keyword: string): string => keyword.replace(/^:(?=\S)/, '');
+const withoutColon = (keyword: string): string => (keyword.startsWith(':') ? keyword.replace(/^:(?=\S)/, '') : keyword);
 
 /**
  * Converts JSON to the values that dialects expect: Maps for objects, and number keys, which JSON can only write as

@@ -1,14 +1,17 @@
 /**
  * The harness's own format, history.jsonl: one event per line, ordered by index. The file grows during a run, so a
- * killed run can leave an incomplete last line, which is ignored with a warning. Any other invalid line is an error,
- * because skipping it would change the recorded history.
+ * killed run can leave an incomplete last line, which is ignored with a warning. Blank lines are skipped. Any other invalid
+ * line is an error, because skipping it would change the recorded history.
  */
-import { excerptOf } from '../../harness/core/errors.ts';
+import { excerptOf, UserError } from '../../harness/core/errors.ts';
 import { parseJson } from '../../harness/core/input.ts';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
-import type { Op, OpType, Vocabulary } from '../op.ts';
+import type { Op, Process, Vocabulary } from '../op.ts';
 import { shapes, suggestModel } from '../shapes.ts';
 import { type Decoded, HistoryReader, malformed } from './decoded.ts';
+import { UsualLines } from './jsonl-line.ts';
+import { decodeText, incompleteLine, isTooDeep, Lines, MAX_DEPTH, type PieceDecoder, tooDeep } from './pieces.ts';
+import { RepeatedValues } from './repeated-values.ts';
 
 /** Encodes an event as one line, without the newline. */
 export function encodeOp<V extends Vocabulary>(op: Op<V>): string {
@@ -24,44 +27,84 @@ export function encodeJsonl<V extends Vocabulary>(history: readonly Op<V>[]): st
 }
 
 export function decodeJsonl(text: string, file: string): Decoded {
-  const lines = text.split('\n');
-  // A complete file ends with a newline, so split returns an empty last line.
-  const isTorn = lines.at(-1)?.trim() !== '';
-  while (lines.length > 0 && lines.at(-1)?.trim() === '') lines.pop();
-  const reader = new HistoryReader(file);
-  const warnings: string[] = [];
-  for (const [at, text] of lines.entries()) {
-    const line = at + 1;
-    let parsed: unknown;
-    try {
-      parsed = parseJson(text);
-    } catch {
-      if (!isTorn || line < lines.length) {
-        throw malformed(file, line, `expected one event as a JSON object, got ${excerptOf(text)}`);
-      }
-      warnings.push(`${file}:${line}: ignored the incomplete last line (the run was interrupted while writing it)`);
-      break;
-    }
-    reader.append(
-      toOp(parsed, (what) => malformed(file, line, what)),
-      line,
-    );
-  }
-  return { history: reader.history, lineOf: reader.lineOf, warnings };
+  return decodeText(jsonlDecoder(file), text);
 }
 
-/** Decodes events that are already parsed, for example from a JSON array. */
-export function decodeOps(
-  forms: readonly { readonly line: number; readonly object: unknown }[],
-  file: string,
-): Decoded {
-  const reader = new HistoryReader(file);
-  for (const { line, object } of forms)
-    reader.append(
-      toOp(object, (what) => malformed(file, line, what)),
-      line,
-    );
-  return { history: reader.history, lineOf: reader.lineOf, warnings: [] };
+export function jsonlDecoder(file: string): PieceDecoder {
+  const ops = new OpReader(file);
+  /** Returns false if the line is neither JSON nor blank. */
+  const read = (text: string, line: number): boolean => {
+    let parsed: unknown;
+    try {
+      parsed = text === '' ? undefined : parseEvent(text, file, line);
+    } catch (error) {
+      if (error instanceof UserError) throw error;
+      return text.trim() === '';
+    }
+    if (parsed !== undefined) ops.add(parsed, line);
+    return true;
+  };
+  const usual = new UsualLines(ops.values);
+  const lines = new Lines(file, (text, from, to, line) => {
+    const op = usual.read(text, from, to);
+    if (op !== undefined) ops.append(op, line);
+    else if (!read(text.slice(from, to), line))
+      throw malformed(file, line, `expected one event as a JSON object, got ${excerptOf(text.slice(from, to))}`);
+  });
+  return {
+    push: (piece) => lines.push(piece),
+    end() {
+      const { text, line } = lines.end();
+      return ops.end(read(text, line) ? [] : [incompleteLine(file, line)]);
+    },
+  };
+}
+
+/** Like `parseJson`, and refuses deep nesting. Looking at the result is faster than searching the text for digits. */
+export function parseEvent(text: string, file: string, line: number): Json {
+  const parsed = JSON.parse(text) as Json;
+  if (isExactAndFlat(parsed, MAX_DEPTH)) return parsed;
+  if (isTooDeep(parsed)) throw tooDeep(file, line);
+  return parseJson(text);
+}
+
+function isExactAndFlat(value: Json | undefined, levels: number): boolean {
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value !== 'object' || value === null) return true;
+  if (levels === 0) return false;
+  if (!isObject(value)) return value.every((element) => isExactAndFlat(element, levels - 1));
+  for (const name in value) if (!isExactAndFlat(value[name], levels - 1)) return false;
+  return true;
+}
+
+/** Builds a history from events that are already parsed. */
+export class OpReader {
+  readonly #file: string;
+  readonly #reader: HistoryReader;
+  readonly values = new RepeatedValues();
+  readonly #inputs = new Map<Process, Json>();
+
+  constructor(file: string) {
+    this.#file = file;
+    this.#reader = new HistoryReader(file);
+  }
+
+  add(parsed: unknown, line: number): void {
+    const problem = problemOf(parsed);
+    if (problem !== undefined) throw malformed(this.#file, line, problem);
+    const op = parsed as Op & { value: Json };
+    op.value = this.values.share(op.value, op.type === 'invoke' ? undefined : this.#inputs.get(op.process));
+    if (op.type === 'invoke') this.#inputs.set(op.process, op.value);
+    this.append(op, line);
+  }
+
+  append(op: Op, line: number): void {
+    this.#reader.append(op, line);
+  }
+
+  end(warnings: readonly string[] = []): Decoded {
+    return { history: this.#reader.history, lineOf: this.#reader.lineOf, warnings };
+  }
 }
 
 /**
@@ -82,45 +125,41 @@ export function isOwnFormat(events: readonly unknown[]): boolean {
 }
 
 /** Number of events that are checked to detect the format. */
-const SAMPLE_SIZE = 100;
+export const SAMPLE_SIZE = 100;
 
 /** All functions with objects as values. */
 const functionsWithObjects: ReadonlySet<unknown> = new Set(
   Object.values(shapes).flatMap((vocabulary) => Object.keys(vocabulary).filter((f) => f !== 'txn')),
 );
 
-const types: ReadonlySet<unknown> = new Set<OpType>(['invoke', 'ok', 'fail', 'info']);
 const fields: ReadonlySet<string> = new Set(['index', 'time', 'process', 'type', 'f', 'value', 'error', 'node']);
 const optional: ReadonlySet<string> = new Set(['error', 'node']);
 
-function toOp(parsed: unknown, errorOf: (what: string) => Error): Op {
-  if (!isObject(parsed)) throw errorOf(`expected an event as a JSON object, got ${excerptOf(parsed)}`);
-  const expect = (holds: boolean, field: string, expected: string): void => {
-    if (!holds) throw errorOf(`expected ${field} to be ${expected}, got ${excerptOf(parsed[field])}`);
-  };
+function problemOf(parsed: unknown): string | undefined {
+  if (!isObject(parsed)) return `expected an event as a JSON object, got ${excerptOf(parsed)}`;
   const { index, time, process, type, f, value, error, node } = parsed;
-  expect(isNatural(index), 'index', 'a whole number from 0');
-  expect(isNatural(time), 'time', 'a whole number of nanoseconds from 0');
-  expect(isNatural(process) || process === 'nemesis', 'process', 'a whole number from 0, or "nemesis"');
-  expect(types.has(type), 'type', 'one of "invoke", "ok", "fail", "info"');
-  expect(typeof f === 'string' && f !== '', 'f', 'the name of a function');
-  expect(value !== undefined, 'value', 'a JSON value');
+  if (!isNatural(index)) return expected('index', 'a whole number from 0', index);
+  if (!isNatural(time)) return expected('time', 'a whole number of nanoseconds from 0', time);
+  if (!isNatural(process) && process !== 'nemesis')
+    return expected('process', 'a whole number from 0, or "nemesis"', process);
   const canHaveError = type === 'fail' || type === 'info';
-  expect(
-    error === undefined || (canHaveError && typeof error === 'string'),
-    'error',
-    'a string, and only in fail and info events',
-  );
-  expect(
-    node === undefined || (type === 'ok' && typeof node === 'string'),
-    'node',
-    'the name of a node, and only in ok events',
-  );
-  for (const field of Object.keys(parsed)) {
-    if (!fields.has(field)) throw errorOf(`unknown field ${excerptOf(field)}; expected only ${[...fields].join(', ')}`);
-  }
-  return parsed as unknown as Op;
+  if (type !== 'invoke' && type !== 'ok' && !canHaveError)
+    return expected('type', 'one of "invoke", "ok", "fail", "info"', type);
+  if (typeof f !== 'string' || f === '') return expected('f', 'the name of a function', f);
+  if (value === undefined) return expected('value', 'a JSON value', value);
+  if (error !== undefined && !(canHaveError && typeof error === 'string'))
+    return expected('error', 'a string, and only in fail and info events', error);
+  if (node !== undefined && !(type === 'ok' && typeof node === 'string'))
+    return expected('node', 'the name of a node, and only in ok events', node);
+  let unknown = optional.size - fields.size - Number(error !== undefined || node !== undefined);
+  for (const _ in parsed) unknown++;
+  if (unknown === 0) return undefined;
+  const field = Object.keys(parsed).find((name) => !fields.has(name));
+  return `unknown field ${excerptOf(field)}; expected only ${[...fields].join(', ')}`;
 }
+
+const expected = (field: string, what: string, got: unknown): string =>
+  `expected ${field} to be ${what}, got ${excerptOf(got)}`;
 
 function isObject(value: unknown): value is { readonly [field: string]: Json | undefined } {
   return typeof value === 'object' && value !== null && !Array.isArray(value);

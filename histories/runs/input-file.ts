@@ -8,6 +8,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UserError } from '../../harness/core/errors.ts';
 import { codeOf } from './json-file.ts';
+import { FileTextDecoder } from './text-decoder.ts';
 
 interface InputFile {
   /** The name of the file in error messages. */
@@ -25,17 +26,21 @@ const MAX_BYTES = 4 * MEBIBYTE;
 /** Maximum wait for the first data of a pipe: in `program > pipe &`, the program needs time to start. */
 const MAX_WAIT_MS = 1_000;
 const POLL_MS = 10;
+export const PIECE_BYTES = 256 * 1_024;
 
 export async function readInputText(input: InputFile): Promise<string> {
-  return new TextDecoder().decode(await readInputFile(input));
+  const decoder = new FileTextDecoder();
+  let text = '';
+  for await (const piece of readInputPieces(input)) text += decoder.decode(piece);
+  return text + decoder.decode();
 }
 
-export async function readInputFile(input: InputFile): Promise<Uint8Array> {
+export async function* readInputPieces(input: InputFile): AsyncGenerator<Uint8Array> {
   let handle: FileHandle | undefined;
   try {
     // Without O_NONBLOCK, opening a pipe blocks until a process writes to it.
     handle = await open(input.path, constants.O_RDONLY | constants.O_NONBLOCK);
-    return await readAll(handle, input);
+    yield* piecesOf(handle, input);
   } catch (cause) {
     throw cause instanceof UserError ? cause : toUserError(cause, input);
   } finally {
@@ -43,18 +48,26 @@ export async function readInputFile(input: InputFile): Promise<Uint8Array> {
   }
 }
 
-async function readAll(handle: FileHandle, { file, kind, maxBytes = MAX_BYTES }: InputFile): Promise<Uint8Array> {
+export async function readInputFile(input: InputFile): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = [];
+  for await (const piece of readInputPieces(input)) pieces.push(piece);
+  return Buffer.concat(pieces);
+}
+
+async function* piecesOf(
+  handle: FileHandle,
+  { file, kind, maxBytes = MAX_BYTES }: InputFile,
+): AsyncGenerator<Uint8Array> {
   const stats = await handle.stat();
   if (stats.isDirectory()) throw new UserError(`${file}: this is a folder: name the ${kind} in it`);
   if (!stats.isFile() && !stats.isFIFO()) throw new UserError(`${file}: this is a device, not a ${kind}`);
   const tooLarge = () =>
     new UserError(`${file}: too large for a ${kind}: the limit is ${Math.ceil(maxBytes / MEBIBYTE)} MiB`);
   if (stats.size > maxBytes) throw tooLarge();
-  const chunks: Uint8Array[] = [];
   let size = 0;
   let waitedMs = 0;
   for (;;) {
-    const chunk = new Uint8Array(64 * 1_024);
+    const chunk = Buffer.allocUnsafe(PIECE_BYTES);
     const bytesRead = await readChunk(handle, chunk);
     if (bytesRead === undefined || (bytesRead === 0 && stats.isFIFO() && size === 0)) {
       if (bytesRead === 0) waitedMs += POLL_MS;
@@ -62,10 +75,10 @@ async function readAll(handle: FileHandle, { file, kind, maxBytes = MAX_BYTES }:
       await delay(POLL_MS);
       continue;
     }
-    if (bytesRead === 0) return Buffer.concat(chunks);
-    chunks.push(chunk.subarray(0, bytesRead));
+    if (bytesRead === 0) return;
     size += bytesRead;
     if (size > maxBytes) throw tooLarge();
+    yield chunk.subarray(0, bytesRead);
   }
 }
 

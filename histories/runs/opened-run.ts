@@ -9,9 +9,9 @@ import { inflateSync } from 'node:zlib';
 import { excerptOf, UserError } from '../../harness/core/errors.ts';
 import type { Json } from '../../harness/core/json.ts';
 import type { Decoded } from '../codecs/decoded.ts';
-import { decodeJsonl } from '../codecs/jsonl.ts';
 import { decodeMessages, type MessageLog } from '../codecs/messages.ts';
 import { decodeStates, type StateChange } from '../states.ts';
+import { readStoredHistory } from './history-file.ts';
 import { codeOf, readJsonIfExists, storeError, writeFileAtomically } from './json-file.ts';
 import { latestName, resolveDirectory } from './latest.ts';
 import { historyFile, listRuns, messagesFile, planFile, resultsFile, statesFile } from './run-directory.ts';
@@ -59,9 +59,9 @@ export function openRun(
 ): OpenedRun {
   const { path, plan } = findPlan(reference, storeDir, isAnyVersion);
   const historyPath = join(path, historyFile);
-  const historyText = (): string => {
+  const reading = <T>(read: () => T): T => {
     try {
-      return readFileSync(historyPath, 'utf8');
+      return read();
     } catch (cause) {
       if (codeOf(cause) !== 'ENOENT') throw storeError(cause, 'read', historyPath);
       throw new UserError(`${historyPath}: no such file; the run recorded no history`);
@@ -74,8 +74,8 @@ export function openRun(
     plan,
     results: readJsonIfExists(join(path, resultsFile)),
     historyPath,
-    historyText,
-    history: () => decodeJsonl(historyText(), historyPath),
+    historyText: () => reading(() => readFileSync(historyPath, 'utf8')),
+    history: () => reading(() => readStoredHistory(historyPath)),
     states() {
       const file = join(path, statesFile);
       const bytes = readIfExists(file);

@@ -107,7 +107,8 @@ export const check: Command = {
  * files.
  */
 function checkProgress(source: HistorySource, progress: Progress): Pick<LinearizableOptions, 'onProgress'> {
-  const total = source.kind === 'file' ? source.history.filter(({ type }) => type === 'invoke').length : undefined;
+  const total =
+    source.kind === 'file' ? source.history.reduce((sum, { type }) => sum + Number(type === 'invoke'), 0) : undefined;
   if (total === undefined) return {};
   progress.update('checking', 0, total);
   return {
@@ -126,7 +127,13 @@ async function judgeSource(
     for (const warning of source.warnings) session.warn(warning);
     const beside = await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
-    return judgeFile({ ...source, ...choices, facts: { ...source.facts, ...beside, notes }, judging });
+    return judgeFile({
+      ...source,
+      ...choices,
+      fitting: source.model,
+      facts: { ...source.facts, ...beside, notes },
+      judging,
+    });
   }
   const { model, nil, levels, first, checkers, options = {} } = choices;
   if (nil !== undefined)

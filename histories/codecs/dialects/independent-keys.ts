@@ -49,6 +49,12 @@ const CAN_HAVE_KEY: ReadonlySet<string> = new Set([
  * keys.
  */
 export function markKeyTuples(events: readonly RawEvent[]): readonly RawEvent[] {
+  const mark = keyMarker(events);
+  return mark === undefined ? events : events.map(mark);
+}
+
+/** Returns a function that marks one event after the other. Undefined if the history has no keys. */
+export function keyMarker(events: readonly RawEvent[]): ((event: RawEvent) => RawEvent) | undefined {
   const ofClients = events.filter(({ process, f }) => process !== 'nemesis' && CAN_HAVE_KEY.has(f));
   const calls = ofClients.filter(({ type }) => type === 'invoke');
   const callsWithoutArgument = calls.filter(({ f }) => WITHOUT_ARGUMENT.has(f));
@@ -57,9 +63,9 @@ export function markKeyTuples(events: readonly RawEvent[]): readonly RawEvent[] 
     (callsWithoutArgument.length > 0
       ? callsWithoutArgument.some(({ value }) => isPair(value))
       : calls.every(looksKeyed));
-  if (!hasKeys) return events;
+  if (!hasKeys) return undefined;
   const isKeyedProcess = new Map<RawEvent['process'], boolean>();
-  return events.map((event) => {
+  return (event) => {
     const { process, f, type, value } = event;
     if (process === 'nemesis' || !CAN_HAVE_KEY.has(f)) return event;
     // A completion has a key if its invocation has one.
@@ -67,7 +73,7 @@ export function markKeyTuples(events: readonly RawEvent[]): readonly RawEvent[] 
     if (type === 'invoke') isKeyedProcess.set(process, isKeyed);
     const pair = untagged(value);
     return isKeyed && isPair(pair) ? { ...event, value: new Tuple(pair[0], untagged(pair[1])) } : event;
-  });
+  };
 }
 
 function looksKeyed({ f, value }: RawEvent): boolean {
@@ -80,7 +86,7 @@ function isPair(value: Edn): value is readonly [Edn, Edn] {
   return Array.isArray(pair) && pair.length === 2 && pair[0] !== null;
 }
 
-const isTagged = (value: Edn): value is { readonly val: Edn } =>
+export const isTagged = (value: Edn): value is { readonly val: Edn } =>
   typeof value === 'object' && value !== null && 'tag' in value && 'val' in value;
 
 /** Removes a tag such as #jepsen.independent.Tuple. */

@@ -7,7 +7,7 @@ import type { Facts } from '../decoded.ts';
 import type { RawEvent } from '../edn.ts';
 import { additionDialect, containerDialects, expandDrains } from './containers.ts';
 import { type Dialect, translatedDialect } from './dialect.ts';
-import { markKeyTuples } from './independent-keys.ts';
+import { keyMarker, markKeyTuples } from './independent-keys.ts';
 import { isKafka, translateKafka } from './kafka.ts';
 import { lockDialect } from './locks.ts';
 import { echoDialect, idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
@@ -37,10 +37,46 @@ export function recognise(given: readonly RawEvent[], file: string, model?: stri
     return { events: translateKafka(events, file), dialects: [translatedDialect('append', 'poll')], facts };
   const isBroadcast = events.some(({ f }) => f === 'broadcast');
   events = learn(renameGetAndPut(learn(renameBroadcast(events)), model));
-  if (!isKv(events) || isAppendList(events)) events = events.map(moveKeyIntoValue);
+  if (hasKeyInValue(events)) events = events.map(moveKeyIntoValue);
   events = learn(renameWritesToSet(expandDrains(markKeyTuples(events)), model));
   return { events, dialects: dialectsFor(events, isBroadcast ? 'g-set' : model), facts };
 }
+
+interface RecognisedBySample extends Omit<Recognised, 'events'> {
+  /** Does to one event after the other what `recognise` does to all. */
+  prepare(event: RawEvent): RawEvent;
+}
+
+/**
+ * The dialects of these functions look only at the types of values to decide what a history is, and translate each
+ * operation by itself. A function whose dialect counts events or compares their values must not be added.
+ */
+const DECIDED_BY_TYPES: ReadonlySet<string> = new Set(
+  'read write cas add remove contains append get put delete enqueue dequeue push pop generate transfer'.split(' '),
+);
+
+/**
+ * Recognises a history by one operation of each kind, so that its events need not be in memory together. Undefined if
+ * that takes all events, or if they need other changes than finding their keys.
+ */
+export function recogniseBySample(
+  sample: readonly RawEvent[],
+  file: string,
+  model?: string,
+): RecognisedBySample | undefined {
+  const functions = sample.filter(({ process }) => process !== 'nemesis').map(({ f }) => f);
+  // If there are only reads, the numbers in their values show whether they are those of a bank.
+  if (!functions.every((f) => DECIDED_BY_TYPES.has(f)) || functions.every((f) => f === 'read')) return undefined;
+  const { events, dialects, facts } = recognise(sample, file, model);
+  const isRenamed = events.length !== sample.length || events.some(({ f }, at) => f !== sample[at]?.f);
+  const lacksKeys = sample.some(({ f, key }) => (f === 'get' || f === 'put') && key === undefined);
+  if (isRenamed || lacksKeys) return undefined;
+  const move = hasKeyInValue(sample) ? moveKeyIntoValue : (event: RawEvent) => event;
+  const mark = keyMarker(sample.map(move));
+  return { dialects, facts, prepare: mark === undefined ? move : (event) => mark(move(event)) };
+}
+
+const hasKeyInValue = (events: readonly RawEvent[]): boolean => !isKv(events) || isAppendList(events);
 
 /** Moves a separate key into the value, as Jepsen writes operations on independent keys: `[key value]`. */
 function moveKeyIntoValue(event: RawEvent): RawEvent {

@@ -49,7 +49,8 @@ function input(f: string, value: Edn): Json {
 
 function keyed(rawValue: Edn): Json {
   const { keyed, value } = splitKey(rawValue);
-  return { ...keyed, value: datum(value) };
+  // No spread syntax: its objects are larger and slower, and a history has millions of them.
+  return keyed.key === undefined ? { value: datum(value) } : { key: keyed.key, value: datum(value) };
 }
 
 /** Reads `[from to]`, with or without an independent key. */
@@ -57,7 +58,8 @@ function cas(rawValue: Edn): Json {
   const { keyed, value } = splitKey(rawValue);
   if (!Array.isArray(value) || value.length !== 2)
     throw new DialectMismatch(`[from to], got ${excerptOfEdn(rawValue)}`);
-  return { ...keyed, from: datum(value[0]), to: datum(value[1]) };
+  const [from, to] = [datum(value[0]), datum(value[1])];
+  return keyed.key === undefined ? { from, to } : { key: keyed.key, from, to };
 }
 
 /**

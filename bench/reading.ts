@@ -1,0 +1,130 @@
+/**
+ * `npm run bench reading`: measures the whole command `harness check` on a million reads and writes of 10 clients on
+ * 5,000 keys, as JSON Lines and as EDN. The yardstick is `JSON.parse` of the same lines, which are already in memory and
+ * whose results are dropped. Times are processor time of all threads, and the median of the rounds.
+ *
+ * `-- --operations N` and `--rounds N` change the size. `--other FOLDER` also measures another built checkout, and
+ * `--keep FOLDER` leaves the files there.
+ */
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { randomOf } from '../harness/core/random.ts';
+
+const { values } = parseArgs({
+  options: {
+    operations: { type: 'string', default: '1000000' },
+    rounds: { type: 'string', default: '3' },
+    other: { type: 'string' },
+    keep: { type: 'string' },
+  },
+});
+const [CLIENTS, KEYS] = [10, 5_000];
+const MAX_RATIO = { jsonl: 3, edn: 4 };
+const MAX_MEGABYTES = 500;
+
+interface Usage {
+  readonly seconds: number;
+  readonly megabytes: number;
+}
+
+const folder = values.keep ?? mkdtempSync(join(tmpdir(), 'harness-bench-reading-'));
+const files = { jsonl: join(folder, 'history.jsonl'), edn: join(folder, 'history.edn') };
+try {
+  writeHistories(Number(values.operations));
+  const roots = [fileURLToPath(new URL('../..', import.meta.url)), ...(values.other ? [resolve(values.other)] : [])];
+  const cases = roots.flatMap((root) =>
+    (['jsonl', 'edn'] as const).map((format) => ({ root, format, used: [] as Usage[] })),
+  );
+  const parseSeconds: number[] = [];
+  for (let round = 0; round < Number(values.rounds); round++) {
+    parseSeconds.push(measureParse());
+    for (const { root, format, used } of cases) used.push(measureCheck(root, files[format]));
+  }
+  const yardstick = median(parseSeconds);
+  console.log(
+    `${Number(values.operations).toLocaleString('en')} operations; JSON.parse takes ${yardstick.toFixed(2)} s`,
+  );
+  for (const { root, format, used } of cases) {
+    const seconds = median(used.map((one) => one.seconds));
+    const megabytes = Math.max(...used.map((one) => one.megabytes));
+    const ratio = seconds / yardstick;
+    const columns = [
+      `${root === roots[0] ? 'this ' : 'other'}  ${format.padEnd(5)}`,
+      `file ${(statSync(files[format]).size / 1e6).toFixed(0)} MB`,
+      `${seconds.toFixed(2).padStart(6)} s`,
+      `${ratio.toFixed(1).padStart(5)} times, goal ${MAX_RATIO[format]}: ${verdict(ratio <= MAX_RATIO[format])}`,
+      `${megabytes.toFixed(0).padStart(5)} MB, goal ${MAX_MEGABYTES}: ${verdict(megabytes <= MAX_MEGABYTES)}`,
+    ];
+    console.log(columns.join('  '));
+  }
+} finally {
+  if (values.keep === undefined) rmSync(folder, { recursive: true, force: true });
+}
+
+/** Writes a linearizable history with unique values: each operation takes effect when it completes. */
+function writeHistories(operations: number): void {
+  const random = randomOf(1).fork('bench/reading');
+  const registers = new Map<number, number>();
+  const open = new Map<number, { readonly key: number; readonly written: number | undefined }>();
+  let [jsonl, edn] = ['', ''];
+  let [calls, index, time] = [0, 0, 0];
+  for (const file of Object.values(files)) writeFileSync(file, '');
+  while (index < 2 * operations) {
+    const process = random.int(CLIENTS);
+    const call = open.get(process);
+    if (call === undefined && calls === operations) continue;
+    const { key, written } = call ?? { key: random.int(KEYS), written: random.int(2) === 0 ? calls : undefined };
+    if (call === undefined) {
+      open.set(process, { key, written });
+      calls++;
+    } else {
+      open.delete(process);
+      if (written !== undefined) registers.set(key, written);
+    }
+    const [type, f] = [call === undefined ? 'invoke' : 'ok', written === undefined ? 'read' : 'write'];
+    const value = call === undefined ? written : (registers.get(key) ?? null);
+    time += 1 + random.int(100_000);
+    jsonl += `${JSON.stringify({ index, time, process, type, f, value: { key, value } })}\n`;
+    edn += `{:index ${index}, :time ${time}, :type :${type}, :process ${process}, :f :${f}, :value [${key} ${value ?? 'nil'}]}\n`;
+    if (++index % 10_000 !== 0 && index < 2 * operations) continue;
+    appendFileSync(files.jsonl, jsonl);
+    appendFileSync(files.edn, edn);
+    [jsonl, edn] = ['', ''];
+  }
+}
+
+/** In a process of its own, because a child would inherit the peak memory of this one. */
+function measureParse(): number {
+  const program = `
+    const lines = require('node:fs').readFileSync(process.argv[1], 'utf8').trimEnd().split('\\n');
+    gc();
+    const before = process.cpuUsage();
+    for (const line of lines) JSON.parse(line);
+    const { user, system } = process.cpuUsage(before);
+    console.log((user + system) / 1e6);`;
+  return Number(spawnSync(process.execPath, ['--expose-gc', '-e', program, files.jsonl], { encoding: 'utf8' }).stdout);
+}
+
+function measureCheck(root: string, file: string): Usage {
+  const measure = new URL('reading/measure.js', import.meta.url).href;
+  const words = ['--import', measure, join(root, 'bin', 'harness.js'), 'check', file];
+  const { status, stdout, output } = spawnSync(process.execPath, words, {
+    cwd: folder,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
+  });
+  if (status !== 0) throw new Error(`${file} is valid, but the check ended with ${status}: ${stdout}`);
+  return JSON.parse(output[3] ?? '') as Usage;
+}
+
+function median(numbers: readonly number[]): number {
+  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
+}
+
+function verdict(isMet: boolean): string {
+  return isMet ? 'ok    ' : 'MISSED';
+}

@@ -1,0 +1,68 @@
+/**
+ * Lets the events of a file use one object for a value that repeats, which saves a quarter of the memory of a history.
+ * For example, a write, its completion and the reads that see it all have the same `{ key, value }`.
+ */
+import type { Json } from '../../harness/core/json.ts';
+
+type Fields = { readonly [name: string]: Json | undefined };
+
+interface Recent {
+  alone: Json | undefined;
+  entry: { readonly key: Json; readonly value: Json } | undefined;
+}
+
+/** If a history has more keys, the table begins again. */
+const MAX_KEYS = 50_000;
+const SMALL_KEYS = 2 ** 14;
+
+const isFields = (value: Json | undefined): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export class RepeatedValues {
+  /** Most keys are small whole numbers, which an array finds faster. */
+  readonly #byNumber = new Array<Recent | undefined>(SMALL_KEYS).fill(undefined);
+  readonly #byKey = new Map<Json, Recent>();
+
+  /** Returns `{ key }`. */
+  key(key: Json): Json {
+    const recent = this.#recent(key);
+    recent.alone ??= { key };
+    return recent.alone;
+  }
+
+  /** Returns `{ key, value }`. */
+  entry(key: Json, value: Json): Json {
+    const recent = this.#recent(key);
+    if (recent.entry === undefined || !Object.is(recent.entry.value, value)) recent.entry = { key, value };
+    return recent.entry;
+  }
+
+  /** Returns an equal value. For a completion, `input` is the value of its invocation. */
+  share(value: Json, input?: Json): Json {
+    if (value === input || !isFields(value)) return value;
+    const asked = isFields(input) ? input : undefined;
+    let [fields, asInInput] = [0, 0];
+    for (const name in value) {
+      fields++;
+      if (asked !== undefined && value[name] === asked[name]) asInInput++;
+    }
+    if (asked !== undefined && asInInput === fields && Object.keys(asked).length === fields) return asked;
+    if (value.key === undefined || typeof value.key === 'object') return value;
+    if (fields === 1) return this.key(value.key);
+    return fields === 2 && value.value !== undefined ? this.entry(value.key, value.value) : value;
+  }
+
+  #recent(key: Json): Recent {
+    if (typeof key === 'number' && key > 0 && (key & (SMALL_KEYS - 1)) === key) {
+      this.#byNumber[key] ??= { alone: undefined, entry: undefined };
+      return this.#byNumber[key];
+    }
+    let recent = this.#byKey.get(key);
+    if (recent === undefined) {
+      if (this.#byKey.size === MAX_KEYS) this.#byKey.clear();
+      recent = { alone: undefined, entry: undefined };
+      this.#byKey.set(key, recent);
+    }
+    return recent;
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Reads a history from the bytes of a file or a pipe, piece by piece. Unpacks gzip. A file that contains no text is
+ * refused, with the name of the file to use instead.
+ */
+import { closeSync, openSync, readSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pipeline, Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+import { createGunzip } from 'node:zlib';
+import { UserError } from '../../harness/core/errors.ts';
+import type { Decoded } from '../codecs/decoded.ts';
+import { type DecodedHistory, type DecodeOptions, HistoryDecoder } from '../codecs/index.ts';
+import { jsonlDecoder } from '../codecs/jsonl.ts';
+import { LineEnds } from '../codecs/pieces.ts';
+import { PIECE_BYTES } from './input-file.ts';
+import { codeOf } from './json-file.ts';
+import { FileTextDecoder, utf16Of } from './text-decoder.ts';
+
+type Pieces = AsyncIterable<Uint8Array>;
+
+/** After unpacking. It ends a pipe or an archive that never ends; real histories reach the limit of the heap first. */
+export const MAX_HISTORY_BYTES = 4 * 2 ** 30;
+
+/** `name` is used in messages. */
+export async function readHistory(pieces: Pieces, name: string, options: DecodeOptions = {}): Promise<DecodedHistory> {
+  const text = new FileTextDecoder();
+  const decoder = new HistoryDecoder(name, options);
+  let size = 0;
+  let start: Buffer | undefined;
+  for await (const piece of withWholeStart(unpacked(pieces, name))) {
+    start ??= Buffer.from(piece.subarray(0, START_BYTES));
+    if (size < BINARY_BYTES) refuseBinary(start, piece.subarray(0, BINARY_BYTES - size), name);
+    size += piece.length;
+    if (size > MAX_HISTORY_BYTES)
+      throw new UserError(`${name}: too large: the limit is 4 GiB; split the history by key, or check a shorter run`);
+    decoder.push(text.decode(piece));
+  }
+  decoder.push(text.decode());
+  const decoded = decoder.end();
+  const { warning } = text;
+  return warning === undefined ? decoded : { ...decoded, warnings: [`${name}: ${warning}`, ...decoded.warnings] };
+}
+
+/** Reads the history.jsonl of a run. Throws the errors of the file system. */
+export function readStoredHistory(path: string): Decoded {
+  const [text, lineEnds, decoder] = [new StringDecoder(), new LineEnds(), jsonlDecoder(path)];
+  const piece = Buffer.allocUnsafe(PIECE_BYTES);
+  const fd = openSync(path, 'r');
+  try {
+    for (let length = readSync(fd, piece); length > 0; length = readSync(fd, piece))
+      decoder.push(lineEnds.convert(text.write(piece.subarray(0, length)), false));
+  } finally {
+    closeSync(fd);
+  }
+  decoder.push(lineEnds.convert(text.end(), true));
+  return decoder.end();
+}
+
+/** The bytes that show the kind of a file. */
+const START_BYTES = 6;
+/** A zero byte among this many is the mark of a binary file. */
+const BINARY_BYTES = 65_536;
+
+/** Joins the first pieces until they show the kind of the file. */
+async function* withWholeStart(pieces: Pieces): AsyncGenerator<Uint8Array> {
+  let start: Buffer | undefined = Buffer.alloc(0);
+  for await (const piece of pieces) {
+    if (start === undefined) yield piece;
+    else {
+      start = Buffer.concat([start, piece]);
+      if (start.length < START_BYTES) continue;
+      yield start;
+      start = undefined;
+    }
+  }
+  if (start !== undefined) yield start;
+}
+
+async function* unpacked(pieces: Pieces, name: string): AsyncGenerator<Uint8Array> {
+  const rest = withWholeStart(pieces);
+  try {
+    const { value: first = new Uint8Array() } = await rest.next();
+    const all = async function* (): AsyncGenerator<Uint8Array> {
+      yield first;
+      yield* rest;
+    };
+    if (first[0] !== 0x1f || first[1] !== 0x8b) yield* all();
+    // The callback is empty, because the reader of the last stream gets every error.
+    else
+      yield* pipeline(Readable.from(all(), { highWaterMark: 1 }), createGunzip({ chunkSize: PIECE_BYTES }), () => {});
+  } catch (error) {
+    throw codeOf(error)?.startsWith('Z_') ? new UserError(`${name}: damaged gzip file: copy it again`) : error;
+  } finally {
+    // Closes the file. Not awaited, because a pipe may keep a read waiting.
+    rest.return(undefined).catch(() => undefined);
+  }
+}
+
+const COMPRESSED: readonly (readonly [magic: string, program: string])[] = [
+  ['1f8b', 'gunzip'],
+  ['504b0304', 'unzip'],
+  ['425a68', 'bunzip2'],
+  ['fd377a585a00', 'unxz'],
+  ['28b52ffd', 'unzstd'],
+];
+
+function refuseBinary(start: Buffer, piece: Uint8Array, name: string): void {
+  const compressed = COMPRESSED.find(([magic]) => start.toString('hex').startsWith(magic));
+  if (compressed !== undefined)
+    throw new UserError(`${name}: this file is compressed: unpack it with ${compressed[1]} first`);
+  if (utf16Of(start) !== undefined || !piece.includes(0)) return;
+  const isJepsen = /\.(?:jepsen|fressian)$/.test(name);
+  const advice = isJepsen ? `use ${join(dirname(name), 'history.edn')} instead` : 'name a history file';
+  throw new UserError(`${name}: a binary file, not a history in text: ${advice}`);
+}
