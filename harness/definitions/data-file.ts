@@ -19,12 +19,14 @@ import {
 } from 'yaml';
 import { UserError } from '../core/errors.ts';
 import type { FieldPath, Source } from './problems.ts';
+import { withoutDecoration } from './saved-text.ts';
 
 interface DataFile extends Source {
   readonly value: unknown;
 }
 
-export function dataFile(file: string, text: string): DataFile {
+export function dataFile(file: string, saved: string): DataFile {
+  const text = withoutDecoration(file, saved);
   refuseDeepNesting(file, text);
   const counter = new LineCounter();
   const document = parseDocument(text, { lineCounter: counter, prettyErrors: false, merge: true });

@@ -60,9 +60,13 @@ interface LoadedSource extends DefinitionSource {
 }
 
 async function read({ file, path, text, harness }: ReadOptions): Promise<LoadedSource> {
-  if (TARGET_FILES.data.includes(extname(file))) {
+  if (TARGET_FILES.data.includes(extname(file).toLowerCase())) {
     const { dataFile } = await import('./data-file.ts');
     return Object.assign(dataFile(file, text), { advice: 'add fields such as name, ports and operations' });
+  }
+  if (extname(file) !== '' && !TARGET_FILES.code.includes(extname(file)) && !/^\.[jt]sx$/.test(extname(file))) {
+    const endings = [...TARGET_FILES.data, ...TARGET_FILES.code].join(', ');
+    throw new UserError(`${file}: the name of a target file must end in one of ${endings}: rename it`);
   }
   const { codeFile } = await import('./code-file.ts');
   const code = await codeFile({ file, path, text, harness: await harness() });

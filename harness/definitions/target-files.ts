@@ -4,14 +4,14 @@ import type { Target } from '../../targets/target.ts';
 
 /** The extensions of target files: data (YAML or JSON) and code. */
 export const TARGET_FILES = {
-  data: ['.yaml', '.yml', '.json'] as readonly string[],
+  data: ['.yaml', '.yml', '.json', '.jsonc'] as readonly string[],
   code: ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'] as readonly string[],
 };
 
 /** Whether a value of `--target` is a file. Names of built-in targets have neither dots nor slashes. */
 export function isTargetFile(name: string): boolean {
   const endings = [...TARGET_FILES.data, ...TARGET_FILES.code];
-  return /[/\\]/.test(name) || endings.some((ending) => name.endsWith(ending));
+  return /[/\\]/.test(name) || endings.some((ending) => name.toLowerCase().endsWith(ending));
 }
 
 interface StoredTarget {
