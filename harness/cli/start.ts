@@ -2,14 +2,21 @@
  * The first module that bin/harness.js loads. A run on a namespace fabric is the same command, started again inside new
  * namespaces. If the arguments clearly ask for such a run, this module starts it before it loads the rest of the
  * program, because loading takes most of the start-up time. In all other cases the command decides it later.
+ * `harness check` runs in a thread of its own.
  */
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { currentNamespaces } from '../environments/local/inside.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
   useCompileCache();
+  if (words[0] === 'check' || !isMainThread) {
+    const { runAsOwnThread, runInOwnThread } = await import('./own-thread.ts');
+    if (isMainThread) return await runInOwnThread(words);
+    if (await runAsOwnThread()) return;
+  }
   const fabric = currentNamespaces() === undefined ? requestedFabric(words) : undefined;
   const code = fabric === undefined ? undefined : await runInNamespaces(fabric);
   if (code !== undefined) process.exit(code);

@@ -32,6 +32,7 @@ import { refuseImpossible } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { FailFast } from './judge.ts';
 import { LeaderChanges } from './leader-changes.ts';
+import { MemoryWatch } from './memory-watch.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import { NodeLogs } from './node-logs.ts';
 import { nodeAccess, openClient, programOrigin } from './open-client.ts';
@@ -84,6 +85,8 @@ export class LiveRun {
   #onJudgementDue = (): void => undefined;
   /** An error outside of the phases, such as a full disk. The run heals and ends early, and then throws it. */
   #failure: { readonly error: unknown } | undefined;
+  readonly #memory = new MemoryWatch();
+  #isOutOfMemory = false;
 
   static async deploy(test: Test, options: LiveOptions, writer: RunWriter, steps: DeploymentSteps): Promise<LiveRun> {
     const { plan, target, environment, nemeses } = test;
@@ -217,6 +220,11 @@ export class LiveRun {
     return this.#script?.mismatches(this.history);
   }
 
+  /** Whether the run ended early, because its history was about to fill the heap. */
+  get isOutOfMemory(): boolean {
+    return this.#isOutOfMemory;
+  }
+
   get elapsedMs(): number {
     return this.#cluster.clock.now() / 1e6;
   }
@@ -339,7 +347,7 @@ export class LiveRun {
   }
 
   get #isInterrupted(): boolean {
-    return this.#options.signal?.aborted === true || this.#failure !== undefined;
+    return this.#options.signal?.aborted === true || this.#failure !== undefined || this.#isOutOfMemory;
   }
 
   #interrupt(): void {
@@ -360,7 +368,8 @@ export class LiveRun {
     } catch (error) {
       this.#failure ??= { error };
     }
-    if (this.#failure !== undefined || this.#failFast?.hasFailed()) this.#interrupt();
+    this.#isOutOfMemory ||= this.#memory.isShort();
+    if (this.#failure !== undefined || this.#isOutOfMemory || this.#failFast?.hasFailed()) this.#interrupt();
     if (this.#failFast?.isDue(this.history)) this.#onJudgementDue();
     const { clock } = this.#cluster;
     const nextNs = clock.now() + TICK_NS;

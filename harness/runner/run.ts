@@ -4,6 +4,7 @@
  * whole history. `live-run.ts` holds the phases between deployment and the end of the cluster.
  */
 
+import { mergeValidity } from '../../checkers/checker.ts';
 import { openRun } from '../../histories/store.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
 import { ensureLoaded } from '../definitions/loaded.ts';
@@ -11,8 +12,9 @@ import { madeWith } from '../made-with.ts';
 import { replayLine, type TestPlan } from '../plan.ts';
 import { failsAs } from '../reproduction/failure.ts';
 import { resolve, type Test } from '../test.ts';
-import { judgeRun } from './judge.ts';
+import { type JudgedRun, judgeRun } from './judge.ts';
 import { LiveRun } from './live-run.ts';
+import { MemoryWatch, moreMemoryAdvice } from './memory-watch.ts';
 import { delegateRun } from './namespaced-run.ts';
 import type { TestResult } from './result.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
@@ -59,15 +61,14 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   // Searches make thousands of runs that are not stored, and would hash the same files for each.
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
   const writer = RunWriter.create(plan, options.store, warn, versions);
+  const memory = new MemoryWatch();
   try {
-    const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps } = await recordRun(
-      test,
-      options,
-      writer,
-    );
+    const recorded = await recordRun(test, options, writer);
+    const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
     options.onHistory?.(history);
     // An interrupted run is judged too, so the judge gets a signal that is never aborted.
-    const judged = await judgeRun(test, history, report, new AbortController().signal, options.judging);
+    const part = await judgeRun(test, history, report, new AbortController().signal, options.judging);
+    const judged = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
     const result: TestResult = {
       version: plan.version,
       valid: judged.valid,
@@ -92,11 +93,26 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       plan,
     };
     writer.finish(result, history);
-    if (writer.path !== null) await writeHtmlReport(writer.path, warn);
+    if (writer.path === null || isOutOfMemory) return result;
+    if (memory.isShort(REPORT_SHARE))
+      warn(`the run has no report.html, because memory is short: ${moreMemoryAdvice()}`);
+    else await writeHtmlReport(writer.path, warn);
     return result;
   } finally {
     writer.close();
   }
+}
+
+/** The report reads the history and the messages again, so it is only written if this much of the heap is used at most. */
+const REPORT_SHARE = 0.25;
+
+/** A violation in the part that ran stays one. Without it, the run is unknown, because its end was not tested. */
+function endedByMemory(judged: JudgedRun, elapsedMs: number): JudgedRun {
+  const because =
+    `The run ended after ${Math.round(elapsedMs / 1_000)} s, because memory ran out: ` +
+    `lower --time-limit or --rate, or ${moreMemoryAdvice()}.`;
+  const checkers = { memory: { valid: 'unknown', because } as const, ...judged.checkers };
+  return { ...judged, valid: mergeValidity([judged.valid, 'unknown']), checkers };
 }
 
 /**
@@ -113,8 +129,8 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   });
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage, leaderChanges } = run;
-  return { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps: steps.finished };
+  const { history, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory } = run;
+  return { history, report, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory, steps: steps.finished };
 }
 
 /**

@@ -154,6 +154,8 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^examples\//,
   // The fuzzer writes bad inputs as files and starts processes.
   /^harness\/cli\/fuzz\//,
+  // Runs `harness check` in a thread, whose full heap does not abort the process.
+  /^harness\/cli\/(?:start|own-thread)\.ts$/,
   // Files that a user names on the command line.
   /^harness\/cli\/(?:campaign-flags|config|history-source|jepsen-run|output-file)\.ts$/,
   // Writes the example files of `harness init` and starts the test runner.

@@ -1,0 +1,44 @@
+/** With a heap that is too small, `check` and `test` answer unknown in one sentence, where Node.js would abort. */
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { beforeAll, expect, test } from 'vitest';
+import { build, root } from '../built.support.ts';
+import { Sandbox } from './cli.support.ts';
+
+const sandbox = new Sandbox();
+beforeAll(build);
+
+const harness = (typed: string, input = '') =>
+  execa('node', ['--max-old-space-size=96', join(root, 'bin', 'harness.js'), ...typed.split(' ')], {
+    cwd: sandbox.path(),
+    reject: false,
+    input,
+  });
+
+const ADVICE = 'raise the limit of 96 MiB, as with NODE_OPTIONS=--max-old-space-size=192.';
+
+const writes = (count: number): string =>
+  Array.from({ length: count }, (_, i) => `0 :invoke :write [${i % 99} ${i}]\n0 :ok :write [${i % 99} ${i}]\n`).join(
+    '',
+  );
+
+test('check decides what fits into the heap', async () => {
+  expect(await harness('check -', writes(200_000))).toMatchObject({ exitCode: 0, stderr: '' });
+});
+
+test('check is unknown beyond it', async () => {
+  sandbox.write('history.txt', writes(700_000));
+  const because = `The check ran out of memory: check a shorter history, or ${ADVICE}`;
+  expect(await harness('check history.txt')).toMatchObject({ exitCode: 2, stdout: `UNKNOWN  ${because}`, stderr: '' });
+  expect(JSON.parse((await harness('check history.txt --json')).stdout)).toEqual({ valid: 'unknown', because });
+});
+
+test('a run ends in time, and its history can be checked', async () => {
+  const { exitCode, stdout, stderr } = await harness('test --seed 1 --time-limit 3000 --json');
+  expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: '' });
+  const { valid, checkers } = JSON.parse(stdout);
+  expect(valid).toBe('unknown');
+  expect(checkers.memory.because).toContain(`because memory ran out: lower --time-limit or --rate, or ${ADVICE}`);
+  expect(checkers.linearizable.valid).toBe(true);
+  expect((await sandbox.run('check latest')).code).toBe(2);
+});

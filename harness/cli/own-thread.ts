@@ -1,0 +1,112 @@
+/**
+ * Runs a command in a thread of its own, and passes its input, output and interruptions through. If the heap of the
+ * main thread is full, Node.js aborts the process; if that of another thread is full, only this thread ends. So
+ * `harness check` can answer "unknown", whichever reader or checker needed the memory.
+ */
+import { Writable } from 'node:stream';
+import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
+import { moreMemoryAdvice } from '../runner/memory-watch.ts';
+import { EXIT, exitWhenWritten, type Io, type Output, processIo } from './io.ts';
+
+type Terminal = Pick<Output, 'isTTY' | 'columns'>;
+
+interface Setup {
+  readonly words: readonly string[];
+  readonly stdout: Terminal;
+  readonly stderr: Terminal;
+  readonly hasBar: boolean;
+}
+
+type Request =
+  | { readonly kind: 'write'; readonly to: 'stdout' | 'stderr' | 'bar'; readonly text: string }
+  | { readonly kind: 'stdin' }
+  | { readonly kind: 'exit'; readonly code: number };
+
+const ERASE_LINE = '\r\u001b[K';
+
+/** Starts the command line again in a new thread, and ends the process with its exit code. */
+export async function runInOwnThread(words: readonly string[]): Promise<void> {
+  const io = processIo();
+  const terminalOf = ({ isTTY, columns }: Output): Terminal => ({ isTTY, columns });
+  const setup: Setup = { words, stdout: terminalOf(io.stdout), stderr: terminalOf(io.stderr), hasBar: !!io.bar };
+  const thread = new Worker(new URL('../../../bin/harness.js', import.meta.url), {
+    workerData: { setup },
+    stdin: true,
+  });
+  io.interrupted.addEventListener('abort', () => {
+    io.bar?.write(ERASE_LINE);
+    thread.postMessage(io.interrupted.reason);
+  });
+  const code = await new Promise<number>((resolve) => {
+    thread.on('message', (request: Request) => {
+      if (request.kind === 'exit') resolve(request.code);
+      else if (request.kind === 'stdin') passInput(io, thread);
+      else if (request.to !== 'bar') io[request.to].write(request.text);
+      else if (!io.interrupted.aborted) io.bar?.write(request.text);
+    });
+    let failure: Promise<number> | undefined;
+    thread.on('error', (error) => {
+      failure = reportFailure(error, words, io);
+    });
+    // The code of a user may call process.exit, which ends only the thread.
+    thread.on('exit', (exitCode) => resolve(failure ?? exitCode));
+  });
+  await exitWhenWritten(code);
+}
+
+function passInput(io: Io, { stdin }: Worker): void {
+  if (stdin === null) throw new Error('the thread has no standard input');
+  io.stdin()
+    .on('error', ({ message }) => {
+      io.stderr.write(`cannot read the standard input: ${message}\n`);
+      void exitWhenWritten(EXIT.badArguments);
+    })
+    .pipe(stdin);
+}
+
+async function reportFailure(error: NodeJS.ErrnoException, words: readonly string[], io: Io): Promise<number> {
+  io.bar?.write(ERASE_LINE);
+  if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY') {
+    const { crashReport } = await import('./crash.ts');
+    io.stderr.write(`${crashReport(error)}\n`);
+    return EXIT.crash;
+  }
+  const because = `The check ran out of memory: check a shorter history, or ${moreMemoryAdvice()}.`;
+  const isJson = words.includes('--json') || words.includes('--json=true');
+  io.stdout.write(isJson ? `${JSON.stringify({ valid: 'unknown', because })}\n` : `UNKNOWN  ${because}\n`);
+  return EXIT.unknown;
+}
+
+/** In a thread of `runInOwnThread`, runs the command and returns true. */
+export async function runAsOwnThread(): Promise<boolean> {
+  const setup = (workerData as { readonly setup?: Setup } | null)?.setup;
+  if (parentPort === null || setup === undefined) return false;
+  const io = threadIo(parentPort, setup);
+  const { main } = await import('./main.ts');
+  parentPort.postMessage({ kind: 'exit', code: await main(setup.words, io) } satisfies Request);
+  return true;
+}
+
+function threadIo(port: MessagePort, { stdout, stderr, hasBar }: Setup): Io {
+  const send = (request: Request): void => port.postMessage(request);
+  const controller = new AbortController();
+  port.once('message', (signal) => controller.abort(signal));
+  const bar = new Writable({
+    write(chunk, _encoding, done) {
+      send({ kind: 'write', to: 'bar', text: String(chunk) });
+      done();
+    },
+  });
+  return {
+    stdout: { ...stdout, write: (text) => send({ kind: 'write', to: 'stdout', text }) },
+    stderr: { ...stderr, write: (text) => send({ kind: 'write', to: 'stderr', text }) },
+    bar: hasBar ? Object.assign(bar, stderr) : undefined,
+    env: process.env,
+    cwd: process.cwd(),
+    interrupted: controller.signal,
+    stdin() {
+      send({ kind: 'stdin' });
+      return process.stdin;
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/**
+ * Notices that a run is about to use up the heap. Node.js aborts a process whose heap is full, so the run has to end
+ * while there is still room to judge and store its history.
+ */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const MEBIBYTE = 2 ** 20;
+/** The part of the heap's limit that is reserved for new objects. */
+const YOUNG_BYTES = 48 * MEBIBYTE;
+/** The share of the free heap that a run may fill. The checkers need the rest. */
+const SHARE = 0.4;
+
+const limitBytes = (): number => {
+  const limit = getHeapStatistics().heap_size_limit;
+  return Math.max(limit - YOUNG_BYTES, limit / 4);
+};
+
+/** Says how to give Node.js a larger heap. */
+export function moreMemoryAdvice(): string {
+  const mebibytes = Math.round(limitBytes() / MEBIBYTE);
+  return `raise the limit of ${mebibytes} MiB, as with NODE_OPTIONS=--max-old-space-size=${2 * mebibytes}`;
+}
+
+export class MemoryWatch {
+  readonly #limitBytes = limitBytes();
+  /** The least use so far, which stands for what the rest of the process holds. */
+  #baseBytes = getHeapStatistics().used_heap_size;
+  /** Garbage counts as used. Only a full collection tells, so the next one waits until this much is used. */
+  #nextCollectionBytes = 0;
+
+  /** Whether the objects that were made since this watch began fill more than `share` of the heap that was free. */
+  isShort(share = SHARE): boolean {
+    if (!this.#exceeds(share, this.#nextCollectionBytes)) return false;
+    collectGarbage();
+    this.#nextCollectionBytes = getHeapStatistics().used_heap_size + this.#limitBytes / 8;
+    return this.#exceeds(share, 0);
+  }
+
+  #exceeds(share: number, atLeastBytes: number): boolean {
+    const used = getHeapStatistics().used_heap_size;
+    this.#baseBytes = Math.min(this.#baseBytes, used);
+    return used > Math.max(atLeastBytes, this.#baseBytes + share * (this.#limitBytes - this.#baseBytes));
+  }
+}
+
+function collectGarbage(): void {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc()');
+}
