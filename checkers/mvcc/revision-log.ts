@@ -1,421 +1,325 @@
 /**
- * What a history proves about the revisions of a store: who made each one, and which version a key had at which
- * revision. Each answer names its revision, so all of them can be compared without a search, in near-linear time.
+ * What a history proves about the revisions of a store without a search: who made a revision, and which versions a key
+ * had. A write of unknown outcome has a revision if somebody has seen a value that only this write contains.
  *
- * A write of unknown outcome has a revision if anybody has seen its value, because no value is written twice. Revisions
- * without a known writer remain. They can belong to other writes of unknown outcome, or to leases that ended. Only what
- * none of these can explain is reported.
+ * It reports answers that contradict each other directly. Whether the store could have given all of them is decided by
+ * the search, which these facts guide.
  */
-import type { Op } from '../../histories/op.ts';
-import { operationsOf, precedes } from '../../histories/operations.ts';
-import type { ActionResult, KeyVersion, MvccOps, TxnAction } from '../../histories/vocabularies.ts';
+import type { Found, LeaseId, SeenVersion, Selection } from '../../histories/mvcc.ts';
+import { precedes } from '../../histories/operations.ts';
 import type { Violation } from '../contents/history.ts';
 import { scalarText } from '../models/texts.ts';
-import { isVersion, type MvccOperation, proven, versionText } from './texts.ts';
+import {
+  addTo,
+  type Branch,
+  compareKeys,
+  countWhile,
+  covers,
+  eventsOf,
+  FIRST_REVISION,
+  hasWritten,
+  isLenient,
+  type MvccOperation,
+  type Request,
+  type Requests,
+  type Step,
+  stepsOf,
+  type Watch,
+  type WriteStep,
+} from './requests.ts';
+import { changeText, proven, rangeText, sightingText, versionText } from './texts.ts';
 
 /** A version, as far as it is known. `value` is null for a removal, and `lease` for a key without a lease. */
 export interface KnownVersion {
   readonly key: string;
   readonly mod: number;
-  readonly value: string | null;
-  readonly lease: number | null;
+  value: string | null | undefined;
+  lease: LeaseId | null | undefined;
   create: number | undefined;
   version: number | undefined;
   /** The operation that proves it. */
   readonly by: MvccOperation;
+  /** The last revision at which somebody saw it, and who did. */
+  until: number;
+  untilBy: MvccOperation;
 }
 
-/** The state of a key at a revision. `found` is null if there was no such key. */
-export interface Sighting {
-  readonly revision: number;
-  readonly found: KnownVersion | null;
-  readonly by: MvccOperation;
+/** The request that made a revision. */
+export interface Owner {
+  readonly request: Request;
+  readonly branch: Branch;
 }
 
-/** A key that a lease has removed. */
-export interface LeaseEnd {
-  readonly lease: number;
+interface Put extends Owner {
   readonly key: string;
-  /** The operation that found the key missing. */
-  readonly by: MvccOperation;
 }
 
-/** A single write that an operation may have made. */
-interface Write {
-  readonly operation: MvccOperation;
-  readonly branch: 'success' | 'failure';
-  readonly action: Exclude<TxnAction, readonly ['get', string]>;
-}
-
-/** The revision of an empty store. */
-const FIRST_REVISION = 1;
+export const VERSION_FIELDS = ['value', 'lease', 'create', 'version'] as const;
 
 export class RevisionLog {
-  readonly operations: readonly MvccOperation[];
-  /** The first contradiction between answers. */
+  readonly requests: readonly Request[];
+  /** The watches whose events count as evidence. */
+  readonly watches: readonly Watch[];
+  /** The first contradiction. */
   violation: Violation | undefined;
-  /** The keys that leases certainly removed. */
-  readonly leaseEnds: LeaseEnd[] = [];
+  /** All versions that are known, in the order of their revisions. */
+  readonly versions: readonly KnownVersion[];
+  /** etcd refuses a transaction that writes one key twice, but other stores may run it. */
+  readonly writesKeyTwice: boolean;
   readonly #failedValues: ReadonlySet<string>;
-  /** Who writes each value; null if several do. */
-  readonly #writers = new Map<string, Write | null>();
-  /** The operation that made each revision. */
-  readonly #owners = new Map<number, MvccOperation>();
-  /** The revisions of operations with unknown outcome whose values were seen. */
-  readonly #placed = new Map<MvccOperation, number>();
-  readonly #versions = new Map<string, KnownVersion>();
-  readonly #sightings = new Map<string, Sighting[]>();
-  /** Writes of unknown outcome that nobody has seen, by key. */
-  readonly #unseen = new Map<string, Write[]>();
-  #owned: readonly number[] = [];
+  readonly #puts = new Map<string, Put[]>();
+  readonly #owners = new Map<number, Owner>();
+  readonly #made = new Map<Request, number>();
+  readonly #byRevision = new Map<number, Map<string, KnownVersion>>();
+  readonly #byKey = new Map<string, KnownVersion[]>();
 
-  constructor(history: readonly Op<MvccOps>[]) {
-    this.operations = operationsOf(history);
-    this.#failedValues = new Set(history.filter(({ type }) => type === 'fail').flatMap(valuesIn));
-    for (const operation of this.operations) {
-      for (const write of writesOf(operation)) {
-        const [f, key, value] = write.action;
-        if (!this.#sightings.has(key)) this.#sightings.set(key, []);
-        if (f === 'put') this.#writers.set(value, this.#writers.has(value) ? null : write);
+  constructor({ requests, watches, failedValues }: Requests) {
+    this.requests = requests;
+    this.watches = watches;
+    this.#failedValues = failedValues;
+    this.writesKeyTwice = requests.some(
+      ({ transaction }) => repeatsKey(transaction?.success) || repeatsKey(transaction?.failure),
+    );
+    for (const request of requests) {
+      for (const branch of ['success', 'failure'] as const) {
+        for (const step of request.transaction?.[branch] ?? []) {
+          if (step.f === 'put') addTo(this.#puts, step.value, { request, branch, key: step.key });
+        }
       }
     }
-    for (const operation of this.operations) this.#read(operation);
-    this.#addAbsences();
-    this.#owned = [...this.#owners.keys()].sort((a, b) => a - b);
-    for (const write of this.operations.flatMap(writesOf)) {
-      const { operation, action } = write;
-      if (operation.outcome === 'ok' || this.#placed.has(operation)) continue;
-      const unseen = this.#unseen.get(action[1]);
-      if (unseen === undefined) this.#unseen.set(action[1], [write]);
-      else unseen.push(write);
+    for (const request of requests) this.#read(request);
+    for (const watch of watches) {
+      for (const event of eventsOf(watch)) {
+        this.#see(event, event.mod, watch);
+        if (event.previous !== undefined) this.#seePrevious(event.previous, event, watch);
+      }
     }
-    for (const [key, sightings] of this.#sightings) this.#compare(key, sightings);
+    this.#addCreations();
+    this.versions = [...this.#byRevision].sort(([a], [b]) => a - b).flatMap(([, byKey]) => [...byKey.values()]);
+    for (const version of this.versions) this.#append(version);
   }
 
-  /** All versions that are known, in the order of their revisions. */
-  versions(): readonly KnownVersion[] {
-    return [...this.#versions.values()].sort((a, b) => a.mod - b.mod);
-  }
-
-  ownerOf(revision: number): MvccOperation | undefined {
+  ownerOf(revision: number): Owner | undefined {
     return this.#owners.get(revision);
   }
 
-  /** Whether somebody may have written this value to this key, before the operation ended. */
-  mayHaveWritten({ key, value }: KeyVersion, seenBy: MvccOperation): boolean {
-    const writer = value === null ? null : this.#writers.get(value);
-    if (writer === undefined) return false;
-    return writer === null || (writer.action[1] === key && !precedes(seenBy, writer.operation));
+  /** The revision that a request is known to have made. */
+  revisionOf(request: Request): number | undefined {
+    return this.#made.get(request);
   }
 
-  /** The state of a key at a revision, or undefined if it is not certain. */
-  stateAt(key: string, revision: number): Pick<Sighting, 'found'> | undefined {
-    const sightings = this.#sightings.get(key) ?? [];
-    const next = firstAbove(sightings, revision, (sighting) => sighting.revision);
-    const [last, later] = [sightings[next - 1], sightings[next]];
-    if (later?.found && later.found.mod <= revision) return later;
-    const known = last?.revision ?? FIRST_REVISION;
-    return this.#unknownRevisions(known, revision) === 0 ? (last ?? { found: null }) : undefined;
+  /** The changes that a revision is known to contain, by key. */
+  changesAt(revision: number): ReadonlyMap<string, KnownVersion> | undefined {
+    return this.#byRevision.get(revision);
+  }
+
+  /** The newest known version of a key below a revision. */
+  lastBefore(key: string, revision: number): KnownVersion | undefined {
+    const versions = this.#byKey.get(key) ?? [];
+    return versions[countWhile(versions, ({ mod }) => mod < revision) - 1];
+  }
+
+  /** A version also shows the write that created its key. This adds those writes that nobody else has seen. */
+  #addCreations(): void {
+    const seen = [...this.#byRevision.values()].flatMap((changes) => [...changes.values()]);
+    for (const { key, mod, create = mod, value, untilBy } of seen) {
+      if (value === null || create >= mod || create <= FIRST_REVISION || this.#owners.has(create)) continue;
+      const created = this.#versionAt(key, create, untilBy);
+      created.create ??= create;
+      if (!this.writesKeyTwice) created.version ??= 1;
+    }
   }
 
   #report(because: string, ...operations: readonly (MvccOperation | undefined)[]): void {
     this.violation ??= proven(because, ...operations);
   }
 
-  #read(operation: MvccOperation): void {
-    if (operation.outcome !== 'ok') return;
-    switch (operation.f) {
-      case 'put': {
-        const { key, value, lease } = operation.input;
-        const action = lease === undefined ? (['put', key, value] as const) : (['put', key, value, lease] as const);
-        this.#readActions(operation, { actions: [action], results: [null], revision: operation.output.revision });
-        return;
+  #read(request: Request): void {
+    const { operation: by, revision, answer, at } = request;
+    if (revision === undefined) return;
+    const isWrite = hasWritten(request);
+    const before = isWrite ? revision - 1 : revision;
+    if (before < FIRST_REVISION) {
+      this.#report(`Client ${by.process} got revision ${revision}, but an empty store has revision 1 already.`, by);
+    }
+    if (at !== undefined && at > revision) {
+      this.#report(`Client ${by.process} read revision ${at}, but the store was only at revision ${revision}.`, by);
+    }
+    if (answer === undefined) return;
+    const steps = stepsOf(request);
+    const fits = steps.every(({ f }, index) => f === stepThatAnswers(answer.results[index]));
+    if (!fits || steps.length !== answer.results.length) {
+      this.#report(`The results that client ${by.process} got do not fit the steps of its transaction.`, by);
+    }
+    if (isLenient(request)) return;
+    if (isWrite) this.#own(revision, { request, branch: answer.branch });
+    const writes = new Map<string, WriteStep>();
+    for (const [index, step] of steps.entries()) {
+      const result = answer.results[index];
+      if (step.f === 'put' || (step.f === 'remove' && result === true)) writes.set(step.key, step);
+      if (step.f !== 'read' || typeof result !== 'object' || result === null) continue;
+      this.#checkSelection(step.selection, result, by);
+      for (const seen of result.found) if (!writes.has(seen.key)) this.#see(seen, at ?? before, by);
+    }
+    for (const write of writes.values()) this.#addWrite(write, revision, by);
+  }
+
+  #checkSelection(selection: Selection, { found }: Found, by: MvccOperation): void {
+    const read = () => `Client ${by.process} read ${rangeText(selection)} and got`;
+    if (selection.limit && found.length > selection.limit) {
+      this.#report(`${read()} ${found.length} keys, although its limit was ${selection.limit}.`, by);
+    }
+    let last: string | undefined;
+    for (const { key, value } of found) {
+      if (!covers(selection, key)) this.#report(`${read()} ${key}, which it had not asked for.`, by);
+      if (selection.keysOnly && value !== undefined)
+        this.#report(`${read()} a value, but had asked for keys only.`, by);
+      if (value === null) this.#report(`${read()} ${key}, which is marked as removed.`, by);
+      if (last !== undefined && compareKeys(last, key) >= 0) {
+        this.#report(`${read()} ${key} ${last === key ? 'twice' : `after ${last}, but keys must be in order`}.`, by);
       }
-      case 'remove': {
-        const { removed, revision } = operation.output;
-        this.#readActions(operation, { actions: [['remove', operation.input.key]], results: [removed], revision });
-        return;
-      }
-      case 'txn': {
-        const { succeeded, results, revision } = operation.output;
-        this.#readActions(operation, {
-          actions: operation.input[succeeded ? 'success' : 'failure'],
-          results,
-          revision,
-        });
-        return;
-      }
-      case 'range':
-        for (const found of operation.output.found) this.#see(found, stateOf(operation), operation);
-        return;
-      default:
+      last = key;
     }
   }
 
-  #readActions(by: MvccOperation, { actions, results, revision }: Answer): void {
-    const isWrite = (at: number) => actions[at]?.[0] === 'put' || results[at] === true;
-    const hasWritten = actions.some((_action, at) => isWrite(at));
-    const before = hasWritten ? revision - 1 : revision;
-    if (hasWritten) this.#own(revision, by);
-    const written = new Set<string>();
-    for (const [at, action] of actions.entries()) {
-      const [f, key] = action;
-      const result = results[at] ?? null;
-      if (f !== 'get' && isWrite(at)) {
-        written.add(key);
-        this.#addWrite(action, revision, by);
-      } else {
-        const seenAt = written.has(key) ? revision : before;
-        if (isVersion(result)) this.#see(result, seenAt, by);
-        else this.#addSighting(key, { revision: seenAt, found: null, by });
-      }
+  #own(revision: number, owner: Owner): void {
+    const other = this.#owners.get(revision)?.request;
+    this.#owners.set(revision, owner);
+    this.#made.set(owner.request, revision);
+    if (other === undefined || other === owner.request) return;
+    this.#report(`Two writes have the same revision ${revision}.`, other.operation, owner.request.operation);
+  }
+
+  #addWrite(write: WriteStep, mod: number, by: MvccOperation): void {
+    const known = this.#versionAt(write.key, mod, by);
+    this.#learn(known, 'value', write.f === 'put' ? write.value : null, by);
+    if (write.f === 'put') this.#learn(known, 'lease', write.lease ?? null, by);
+  }
+
+  #versionAt(key: string, mod: number, by: MvccOperation): KnownVersion {
+    let changes = this.#byRevision.get(mod);
+    if (changes === undefined) {
+      changes = new Map();
+      this.#byRevision.set(mod, changes);
     }
-  }
-
-  #own(revision: number, operation: MvccOperation): void {
-    const owner = this.#owners.get(revision);
-    this.#owners.set(revision, operation);
-    if (owner === undefined || owner === operation) return;
-    this.#report(`Two writes have the same revision ${revision}.`, owner, operation);
-  }
-
-  #addWrite(action: Write['action'], mod: number, by: MvccOperation): void {
-    const [f, key, value, lease = null] = action;
-    const isPut = f === 'put';
-    const numbers = isPut ? { create: undefined, version: undefined } : { create: 0, version: 0 };
-    this.#learn({ key, mod, value: isPut ? value : null, lease, ...numbers, by });
-  }
-
-  /** Adds what was seen of a version, and reports a difference to what is known of it. */
-  #learn(seen: KnownVersion): KnownVersion {
-    const id = `${seen.mod} ${seen.key}`;
-    const known = this.#versions.get(id);
+    let known = changes.get(key);
     if (known === undefined) {
-      this.#versions.set(id, seen);
-      this.#addSighting(seen.key, { revision: seen.mod, found: seen.value === null ? null : seen, by: seen.by });
-      return seen;
+      const none = undefined;
+      known = { key, mod, value: none, lease: none, create: none, version: none, by, until: mod, untilBy: by };
+      changes.set(key, known);
     }
-    const differs = (['value', 'lease', 'create', 'version'] as const).find((field) => {
-      return known[field] !== undefined && seen[field] !== undefined && known[field] !== seen[field];
-    });
-    if (differs !== undefined) {
-      const values = `${known[differs] ?? 'none'} and ${seen[differs] ?? 'none'}`;
-      const noun = differs === 'value' ? 'values' : `different numbers (${differs})`;
-      this.#report(`${seen.key} has two ${noun} at revision ${seen.mod}: ${values}.`, known.by, seen.by);
-    }
-    known.create ??= seen.create;
-    known.version ??= seen.version;
     return known;
   }
 
-  /** Notes that an operation found this version at a revision. */
-  #see(version: KeyVersion, revision: number, by: MvccOperation): void {
-    const { key, mod, value } = version;
+  /** Adds one field of a version, and reports a difference to what is known of it. */
+  #learn<F extends (typeof VERSION_FIELDS)[number]>(
+    known: KnownVersion,
+    field: F,
+    seen: KnownVersion[F],
+    by: MvccOperation,
+  ): void {
+    if (seen === undefined || known[field] === seen) return;
+    if (known[field] === undefined) {
+      known[field] = seen;
+      return;
+    }
+    const noun = field === 'value' ? 'values' : `different numbers (${field})`;
+    const values = `${known[field] ?? 'none'} and ${seen ?? 'none'}`;
+    this.#report(`${known.key} has two ${noun} at revision ${known.mod}: ${values}.`, known.by, by);
+  }
+
+  #seePrevious(previous: SeenVersion, event: SeenVersion, by: Watch): void {
+    const said = () =>
+      `${sightingText(event, by)} at revision ${event.mod}, and as its previous value ${scalarText(previous.value ?? null)}`;
+    if (previous.mod >= event.mod) this.#report(`${said()} of revision ${previous.mod}, which is not older.`, by);
+    this.#see(previous, event.mod - 1, by, said);
+  }
+
+  /** Notes that an operation found this version at a revision. `said` tells that in words. */
+  #see(seen: SeenVersion, revision: number, by: MvccOperation, said = () => sightingText(seen, by)): void {
+    const { key, mod, value, create } = seen;
     if (mod > revision) {
-      this.#report(`A read at revision ${revision} returned ${key} with ${versionText(version)}, which is newer.`, by);
+      this.#report(`A read at revision ${revision} returned ${key} with ${versionText(seen)}, which is newer.`, by);
     }
-    if (value !== null) this.#attribute(version, value, by);
-    const found = this.#learn({ ...version, lease: version.lease ?? null, by });
-    if (mod !== revision) this.#addSighting(key, { revision, found, by });
+    if (typeof value === 'string') this.#attribute(seen, value, by, said);
+    const known = this.#versionAt(key, mod, by);
+    this.#learn(known, 'value', value, by);
+    this.#learn(known, 'lease', leaseOf(seen), by);
+    this.#learn(known, 'create', create, by);
+    this.#learn(known, 'version', seen.version, by);
+    if (revision <= known.until) return;
+    known.until = revision;
+    known.untilBy = by;
   }
 
-  /** Finds the write of a value, and with it the revision of an operation with unknown outcome. */
-  #attribute({ key, mod }: KeyVersion, value: string, by: MvccOperation): void {
-    const writer = this.#writers.get(value);
-    const seen = `Client ${by.process} read ${scalarText(value)} from ${key}`;
-    if (writer === null) return;
-    if (writer === undefined) {
-      const why = this.#failedValues.has(value) ? 'although its write had failed' : 'which nobody wrote';
-      this.#report(`${seen}, ${why}.`, by);
+  /** Finds the write of a value, and with it the revision of a request with unknown outcome. */
+  #attribute(seen: SeenVersion, value: string, by: MvccOperation, said: () => string): void {
+    const puts = this.#puts.get(value) ?? [];
+    const [put] = puts;
+    if (put === undefined) {
+      const nobody = by.f === 'watch' ? 'which nobody had written' : 'which nobody wrote';
+      const why = this.#failedValues.has(value) ? 'although its write had failed' : nobody;
+      this.#report(`${said()}, ${why}.`, by);
       return;
     }
-    const { operation, branch } = writer;
-    if (writer.action[1] !== key) this.#report(`${seen}, but it was written to ${writer.action[1]}.`, operation, by);
-    else if (precedes(by, operation)) this.#report(`${seen}, before it was written.`, by, operation);
-    else this.#place(operation, branch, { mod, seen, by });
+    if (puts.length > 1) return;
+    const { request, branch, key } = put;
+    const report = (why: string) => this.#report(`${said()}${why}.`, request.operation, by);
+    const made = request.revision ?? this.#made.get(request);
+    const taken = request.answer?.branch ?? (made === undefined ? branch : this.#owners.get(made)?.branch);
+    if (key !== seen.key) report(`, but it was written to ${key}`);
+    else if (precedes(by, request.operation)) report(', before it was written');
+    else if (taken !== branch) report(', although its transaction did not write it');
+    else if (made === undefined) this.#place(put, seen.mod);
+    else if (made !== seen.mod) report(` with revision ${seen.mod}, but it was written at revision ${made}`);
   }
 
-  #place(
-    operation: MvccOperation,
-    branch: Write['branch'],
-    evidence: { mod: number; seen: string; by: MvccOperation },
-  ) {
-    const { mod, seen, by } = evidence;
-    const known = this.#revisionOf(operation, branch);
-    if (known === mod) return;
-    if (known === undefined) {
-      this.#placed.set(operation, mod);
-      this.#own(mod, operation);
-      // All writes of a transaction have one revision.
-      const others = writesOf(operation).filter((write) => write.branch === branch);
-      for (const { action } of others) {
-        if (action[0] === 'put') this.#addWrite(action, mod, operation);
-        // Whether there was something to remove is not known.
-        else this.#addSighting(action[1], { revision: mod, found: null, by: operation });
-      }
-      return;
+  /** All puts of a transaction have one revision. Whether its removals found something is not known. */
+  #place(owner: Owner, revision: number): void {
+    const { request, branch } = owner;
+    this.#own(revision, owner);
+    if (isLenient(request)) return;
+    const last = new Map<string, WriteStep>();
+    for (const step of request.transaction?.[branch] ?? []) if (step.f !== 'read') last.set(step.key, step);
+    for (const step of last.values()) if (step.f === 'put') this.#addWrite(step, revision, request.operation);
+  }
+
+  /** Adds the next version of its key, and checks it against the one before and against the owner of its revision. */
+  #append(version: KnownVersion): void {
+    const { key, mod, by } = version;
+    const last = this.#byKey.get(key)?.at(-1);
+    addTo(this.#byKey, key, version);
+    if (last !== undefined && last.until >= mod) {
+      const older = `At revision ${last.until}, ${key} had ${versionText(last)} for client ${last.untilBy.process}`;
+      const newer = `client ${by.process} saw ${changeText(version)} at revision ${mod}`;
+      this.#report(`${older}, but ${newer}.`, by, last.untilBy);
     }
-    if (known === null) this.#report(`${seen}, although its transaction did not write it.`, operation, by);
-    else this.#report(`${seen} with revision ${mod}, but it was written at revision ${known}.`, operation, by);
-  }
-
-  /** The revision that an operation made. Undefined if it is not known yet, null if it did not write this branch. */
-  #revisionOf(operation: MvccOperation, branch: Write['branch']): number | null | undefined {
-    if (operation.outcome !== 'ok') return this.#placed.get(operation);
-    if (operation.f === 'txn' && operation.output.succeeded !== (branch === 'success')) return null;
-    return 'revision' in operation.output ? operation.output.revision : null;
-  }
-
-  #addSighting(key: string, sighting: Sighting): void {
-    const sightings = this.#sightings.get(key);
-    if (sightings === undefined) this.#sightings.set(key, [sighting]);
-    else sightings.push(sighting);
-  }
-
-  /** A range also shows which keys did not exist. */
-  #addAbsences(): void {
-    const keys = [...this.#sightings.keys()];
-    for (const operation of this.operations) {
-      if (operation.f !== 'range' || operation.outcome !== 'ok') continue;
-      const found = new Set(operation.output.found.map(({ key }) => key));
-      for (const key of keys) {
-        if (!key.startsWith(operation.input.prefix) || found.has(key)) continue;
-        this.#addSighting(key, { revision: stateOf(operation), found: null, by: operation });
-      }
-    }
-  }
-
-  /** Compares what was seen of a key at one revision with what was seen at the next one. */
-  #compare(key: string, sightings: Sighting[]): void {
-    sightings.sort((a, b) => a.revision - b.revision);
-    let last: Sighting | undefined;
-    for (const next of sightings) {
-      this.#follows(key, last, next);
-      last = next;
-    }
-  }
-
-  #follows(key: string, last: Sighting | undefined, next: Sighting): void {
-    const from = last?.revision ?? FIRST_REVISION;
-    const [before, after] = [last?.found ?? null, next.found];
-    if (after === null) {
-      if (before !== null) this.#checkRemoval(key, before, { from, to: next.revision, by: next.by });
-      return;
-    }
-    if (after.mod <= from) {
-      if (before?.mod === after.mod) return;
-      const newer = last === undefined ? 'the store was empty' : `it had ${versionText(before)}`;
-      const because = `At revision ${next.revision}, ${key} had ${versionText(after)}, but at revision ${from} ${newer}.`;
-      this.#report(because, last?.by, next.by);
-      return;
-    }
-    this.#checkNumbers(key, last, { after, by: next.by });
-  }
-
-  /** A key that is gone was removed by a known write, by one of unknown outcome, or by its lease. */
-  #checkRemoval(key: string, before: KnownVersion, { from, to, by }: Span): void {
-    const owner = this.#owners.get(to);
-    if (owner !== undefined && writesOf(owner).some(({ action }) => action[0] === 'remove' && action[1] === key))
-      return;
-    const isPossible = ({ operation, action: [f, , , lease] }: Write) =>
-      (f === 'remove' || lease !== undefined) && !precedes(by, operation);
-    const hasGap = this.#unknownRevisions(from, to) > 0;
-    if (hasGap && (this.#unseen.get(key) ?? []).some(isPossible)) return;
-    if (hasGap && before.lease !== null) {
-      this.leaseEnds.push({ lease: before.lease, key, by });
-      return;
-    }
+    const seen = () => `${sightingText(version, by)} with revision ${mod}`;
+    if (mod <= FIRST_REVISION) this.#report(`${seen()}, but the store was empty then.`, by);
+    const owner = this.#owners.get(mod);
+    if (owner === undefined) return;
+    const { operation, transaction } = owner.request;
+    if (transaction?.[owner.branch].some((step) => step.f !== 'read' && step.key === key)) return;
     this.#report(
-      `Lost write: ${key} had ${versionText(before)} at revision ${from}, and none at revision ${to}, but nobody removed it.`,
-      before.by,
+      `${seen()}, but client ${operation.process} made this revision and did not change ${key}.`,
+      operation,
       by,
     );
   }
-
-  /** Checks the create revision and the number of changes of a version that follows another one. */
-  #checkNumbers(
-    key: string,
-    last: Sighting | undefined,
-    { after, by }: { after: KnownVersion; by: MvccOperation },
-  ): void {
-    const { create, version, mod } = after;
-    if (create === undefined || version === undefined) return;
-    const from = last?.revision ?? FIRST_REVISION;
-    const before = last?.found ?? null;
-    const isSame = create <= from;
-    if (isSame && (before === null || (before.create !== undefined && before.create !== create))) {
-      const was = before === null ? 'did not exist' : `was created at revision ${before.create}`;
-      this.#report(`${key} was created at revision ${create}, but at revision ${from} it ${was}.`, last?.by, by);
-      return;
-    }
-    if (!isSame && before !== null) this.#checkRemoval(key, before, { from, to: create - 1, by });
-    const known = isSame ? (before?.version ?? (before?.mod === create ? 1 : undefined)) : 0;
-    if (known === undefined) return;
-    const hidden = version - known - 1;
-    const possible = (this.#unseen.get(key) ?? []).filter(({ action }) => action[0] === 'put').length;
-    if (hidden >= 0 && hidden <= Math.min(possible, this.#unknownRevisions(from, mod - 1))) return;
-    const writes = `${version - known} times between revisions ${from} and ${mod}`;
-    this.#report(`${key} was changed ${writes}, by its version, but clients wrote it once.`, last?.by, by);
-  }
-
-  /** The number of revisions above `from` and up to `to` whose writer is not known. */
-  #unknownRevisions(from: number, to: number): number {
-    const known = (revision: number) => firstAbove(this.#owned, revision, (owned) => owned);
-    return Math.max(0, to - from - (known(to) - known(from)));
-  }
 }
 
-interface Answer {
-  readonly actions: readonly TxnAction[];
-  readonly results: readonly ActionResult[];
-  readonly revision: number;
+/** Null if the version has no lease, and undefined if that was not recorded. */
+export const leaseOf = ({ lease, create }: SeenVersion): LeaseId | null | undefined =>
+  lease ?? (create === undefined ? undefined : null);
+
+function repeatsKey(steps: readonly Step[] = []): boolean {
+  if (steps.length < 2) return false;
+  const keys = steps.flatMap((step) => (step.f === 'read' ? [] : [step.key]));
+  return new Set(keys).size < keys.length;
 }
 
-interface Span {
-  readonly from: number;
-  readonly to: number;
-  readonly by: MvccOperation;
-}
-
-/** The revision whose state a range returned. */
-const stateOf = ({ input, output }: Extract<MvccOperation, { f: 'range'; outcome: 'ok' }>): number =>
-  input.at ?? output.revision;
-
-/** Index of the first element whose number is above a limit. The elements are in order. */
-export function firstAbove<T>(sorted: readonly T[], limit: number, numberOf: (element: T) => number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numberOf(sorted[middle] as T) <= limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-/** All writes that an operation may have made, in both branches of a transaction. */
-function writesOf(operation: MvccOperation): readonly Write[] {
-  const { f, input } = operation;
-  const isWrite = (action: TxnAction): action is Write['action'] => action[0] !== 'get';
-  switch (f) {
-    case 'put': {
-      const { key, value, lease } = input;
-      const action = lease === undefined ? (['put', key, value] as const) : (['put', key, value, lease] as const);
-      return [{ operation, branch: 'success', action }];
-    }
-    case 'remove':
-      return [{ operation, branch: 'success', action: ['remove', input.key] }];
-    case 'txn':
-      return (['success', 'failure'] as const).flatMap((branch) => {
-        return input[branch].filter(isWrite).map((action) => ({ operation, branch, action }));
-      });
-    default:
-      return [];
-  }
-}
-
-/** The values that an event writes. */
-function valuesIn(op: Op<MvccOps>): readonly string[] {
-  if (op.f === 'put') return [op.value.value];
-  if (op.f !== 'txn') return [];
-  return [...op.value.success, ...op.value.failure].flatMap((action) => (action[0] === 'put' ? [action[2]] : []));
+function stepThatAnswers(result: Found | boolean | null | undefined): string | undefined {
+  if (result === undefined) return undefined;
+  if (result === null) return 'put';
+  return typeof result === 'boolean' ? 'remove' : 'read';
 }

@@ -2,7 +2,7 @@
 import type { Comparison, KeyVersion, TxnAction } from '../../histories/vocabularies.ts';
 import { judges, type Line } from '../contents/contents.case.ts';
 import { leases } from './leases.ts';
-import { revisions } from './revisions.ts';
+import { revisions, revisionsWith } from './revisions.ts';
 
 type End = 'fail' | 'info';
 
@@ -128,6 +128,72 @@ judges('revisions', revisions, [
       txn(4, { compare: [['a', 'version', '=', 1]], success: pair }, committed(4)),
     ],
   ],
+]);
+
+const grant = (ms: number, lease: number): Line => [ms, ms, 'grant', { lease, ttlMs: 1 }, {}];
+const revoke = (ms: number, lease: number): Line => [ms, ms, 'revoke', { lease }, {}];
+const compact = (ms: number, revision: number, end: object | End = {}): Line => [ms, ms, 'compact', { revision }, end];
+const unknownPuts = (count: number): Line[] =>
+  Array.from({ length: count }, (_, at) => put(2 * at, 'a', `${at}`, 'info'));
+const [a1, b2] = [held('a', '1', 2), held('b', '2', 3)];
+const written = [put(0, 'a', '1', 2), put(2, 'b', '2', 3)];
+
+judges('revisions that the store must have made', revisions, [
+  [
+    'a request of unknown outcome makes one revision at most',
+    false,
+    'revision 42',
+    [...unknownPuts(40), put(99, 'b', 'x', 43)],
+  ],
+  ['as many unknown outcomes as skipped revisions', true, '', [...unknownPuts(40), put(99, 'b', 'x', 42)]],
+  [
+    'a request that began too late for a gap',
+    false,
+    'Skipped revision',
+    [put(0, 'a', '1', 3), put(2, 'b', '2', 'info')],
+  ],
+  ['a removal of an absent key fills no gap', false, 'Skipped revision', [remove(0, 'a', 'info'), put(2, 'b', '2', 3)]],
+  ['a lease without keys fills no gap', false, 'Skipped revision', [grant(0, 7), put(2, 'b', '2', 3)]],
+  ['a lease that expired', true, '', [grant(0, 7), put(2, 'a', '1', 2, 7), put(4, 'b', '2', 4)]],
+  [
+    'a lease that loses only one of its keys',
+    false,
+    'revision 4',
+    [grant(0, 7), put(2, 'a', '1', 2, 7), put(4, 'b', '2', 3, 7), range(6, 4, { ...b2, lease: 7 })],
+  ],
+  ['a put under a lease that nobody granted', false, 'lease 7 did not exist', [put(0, 'a', '1', 2, 7)]],
+  ['a put under a revoked lease', false, 'after it was revoked', [grant(0, 7), revoke(2, 7), put(4, 'a', '1', 2, 7)]],
+  [
+    'a value that two clients wrote',
+    true,
+    '',
+    [put(0, 'a', '1', 'info'), put(2, 'b', '1', 'info'), range(4, 2, held('b', '1', 2))],
+  ],
+  ['keys out of order', false, 'keys must be in order', [...written, range(4, 3, b2, a1)]],
+  [
+    'a wrong count',
+    false,
+    'number of keys',
+    [...written, [4, 4, 'range', { prefix: '', limit: 1 }, { found: [a1], count: 1, revision: 3 }]],
+  ],
+  ['a compaction of the future', false, 'before the store had reached', [...written, compact(4, 9)]],
+  [
+    'a refusal without a compaction',
+    false,
+    'nobody had compacted',
+    [...written, compact(4, 2, { refused: 'compacted' })],
+  ],
+  [
+    'a refusal after a compaction that timed out',
+    true,
+    '',
+    [...written, compact(4, 3, 'info'), compact(6, 2, { refused: 'compacted' })],
+  ],
+]);
+
+judges('revisions with other writers', revisionsWith({ hasOtherWriters: true }), [
+  ['revisions that nobody claims', true, '', [put(0, 'a', '1', 5e9), range(2, 6e9, held('a', '1', 5e9))]],
+  ['a lost write', false, 'Lost write', [put(0, 'a', '1', 50), range(2, 60)]],
 ]);
 
 const granted: Line = [0, 0, 'grant', { lease: 7, ttlMs: 100 }, {}];

@@ -1,96 +1,89 @@
 /**
- * Checks that a store with revisions is strictly serializable. Every answer names its revision, so nothing has to be
- * searched: what clients saw at one revision must fit what they saw at the others, and revisions must follow real time.
+ * Checks that a store with revisions is strictly serializable. A history is valid only if a sequential store was found
+ * that gives all of its answers, in an order that follows real time. What watchers received is not judged here.
  */
 import { precedes } from '../../histories/operations.ts';
-import type { Comparison, MvccOps } from '../../histories/vocabularies.ts';
-import type { Checker } from '../checker.ts';
+import type { Evidence, Verdict } from '../checker.ts';
 import { at, unknown, type Violation } from '../contents/history.ts';
-import { type KnownVersion, RevisionLog } from './revision-log.ts';
-import { comparisonText, type MvccOperation, proven, versionText } from './texts.ts';
+import type { MoveOptions, StoreOptions } from './moves.ts';
+import { hasWritten, type MvccChecker, type Request, type Requests, requestsOf } from './requests.ts';
+import { RevisionLog } from './revision-log.ts';
+import { type Outcome, search } from './search.ts';
+import { proven } from './texts.ts';
 
-export const revisions: Checker<MvccOps> = {
+export const revisionsWith = (options: StoreOptions): MvccChecker => ({
   name: 'revisions',
   summary: 'Every answer fits the revision that it names, and revisions follow real time.',
-  async check(history) {
-    const log = new RevisionLog(history);
-    const answers = log.operations.filter(isAnswer);
-    const evidence = { answers: answers.length, revisions: log.versions().at(-1)?.mod ?? 0 };
-    if (answers.length === 0) return { ...unknown('No answer named a revision: there is nothing to judge.'), evidence };
-    const wrong = log.violation ?? wrongOrder(answers) ?? wrongBranch(log, answers);
-    return { ...(wrong ?? { valid: true }), evidence };
+  async check(history, signal) {
+    const all = requestsOf(history);
+    const answers = all.requests.filter(isAnswer);
+    const evidence = {
+      answers: answers.length,
+      revisions: answers.reduce((most, one) => Math.max(most, one.revision), 0),
+    };
+    const outcome = await explainAnswers(all, options, signal);
+    const isIdle = outcome.valid === true && answers.length === 0;
+    return verdictOf(isIdle ? unknown('No answer named a revision: there is nothing to judge.') : outcome, evidence);
   },
-};
+});
 
-/** An operation whose output has the revision at which it was answered. */
-type Answer = Extract<MvccOperation, { f: 'put' | 'remove' | 'range' | 'txn'; outcome: 'ok' }>;
+/** For a store that only the clients of the history use. */
+export const revisions = revisionsWith({});
 
-const isAnswer = (operation: MvccOperation): operation is Answer =>
-  operation.outcome === 'ok' && ['put', 'remove', 'range', 'txn'].includes(operation.f);
+/** Searches for an execution that gives all answers. */
+export async function explainAnswers(all: Requests, options: MoveOptions, signal?: AbortSignal): Promise<Outcome> {
+  // The events of correct watches leave little to guess, so they are tried first.
+  if (all.watches.length > 0) {
+    const guided = await search(new RevisionLog(all), options, signal);
+    if (guided.valid === true) return guided;
+  }
+  return explainWithoutWatches(all, options, signal);
+}
+
+export async function explainWithoutWatches(
+  all: Requests,
+  options: MoveOptions,
+  signal?: AbortSignal,
+): Promise<Outcome> {
+  const log = new RevisionLog({ ...all, watches: [] });
+  const wrong = log.violation ?? wrongOrder(all.requests.filter(isAnswer));
+  return wrong === undefined ? search(log, options, signal) : { ...wrong, reached: 0 };
+}
+
+export function verdictOf(outcome: Outcome | Violation, evidence: Evidence): Verdict {
+  if (outcome.valid === true) return { valid: true, evidence };
+  if (outcome.valid === 'unknown') return { ...outcome, evidence };
+  const { because, witness } = outcome;
+  return { valid: false, because, ...(witness !== undefined && { witness }), evidence };
+}
+
+type Answered = Request & { readonly revision: number };
+
+const isAnswer = (request: Request): request is Answered => request.revision !== undefined;
 
 /** Compares each answer with the newest revision that was answered before its operation began. */
-function wrongOrder(answers: readonly Answer[]): Violation | undefined {
-  const byReturn = answers.toSorted((a, b) => a.return - b.return);
-  const lastOfProcess = new Map<number, Answer>();
+function wrongOrder(answers: readonly Answered[]): Violation | undefined {
+  const byReturn = answers.toSorted((a, b) => a.operation.return - b.operation.return);
+  const lastOfProcess = new Map<number, Answered>();
   let next = 0;
-  let newest: Answer | undefined;
-  // Operations are in the order of their calls.
+  let newest: Answered | undefined;
+  // Requests are in the order of their calls.
   for (const answer of answers) {
-    for (let before = byReturn[next]; before && before.return < answer.call; before = byReturn[++next]) {
-      if (newest === undefined || before.output.revision > newest.output.revision) newest = before;
+    const { operation, revision } = answer;
+    for (let before = byReturn[next]; before && before.operation.return < operation.call; before = byReturn[++next]) {
+      if (newest === undefined || before.revision > newest.revision) newest = before;
     }
-    const own = lastOfProcess.get(answer.process);
-    lastOfProcess.set(answer.process, answer);
-    const { revision } = answer.output;
-    const ahead = [newest, own].find((other) => other !== undefined && other.output.revision > revision);
-    if (ahead === undefined || !precedes(ahead, answer)) continue;
-    const what = answer.f === 'range' ? 'Stale read' : 'Revisions went back';
+    const own = lastOfProcess.get(operation.process);
+    lastOfProcess.set(operation.process, answer);
+    const found = hasWritten(answer) ? revision - 1 : revision;
+    const ahead = [newest, own].find((other) => other !== undefined && other.revision > found);
+    if (ahead === undefined || !precedes(ahead.operation, operation)) continue;
+    const stale = operation.f === 'range' ? 'Stale read' : 'Revisions went back';
     const because =
-      `${what}: client ${answer.process} got an answer of revision ${revision} at ${at(answer.returnTime)}, but client ` +
-      `${ahead.process} had got one of revision ${ahead.output.revision} at ${at(ahead.returnTime)}, before it asked.`;
-    return proven(because, ahead, answer);
+      `${ahead.revision === revision ? 'A write made no new revision' : stale}: client ${operation.process} got an answer of ` +
+      `revision ${revision} at ${at(operation.returnTime)}, but client ${ahead.operation.process} had got one of revision ` +
+      `${ahead.revision} at ${at(ahead.operation.returnTime)}, before it asked.`;
+    return proven(because, ahead.operation, operation);
   }
   return undefined;
-}
-
-/** Finds a transaction that took the wrong branch, as far as the state before it is certain. */
-function wrongBranch(log: RevisionLog, answers: readonly Answer[]): Violation | undefined {
-  for (const answer of answers) {
-    if (answer.f !== 'txn') continue;
-    const { input, output } = answer;
-    const hasWritten = log.ownerOf(output.revision) === answer;
-    const before = hasWritten ? output.revision - 1 : output.revision;
-    const conditions = input.compare.map((comparison) => {
-      const state = log.stateAt(comparison[0], before);
-      return { comparison, state, holds: state && holds(comparison, state.found) };
-    });
-    const failed = conditions.find(({ holds: held }) => held === false);
-    const isCertain = failed !== undefined || conditions.every(({ holds: held }) => held === true);
-    if (!isCertain || output.succeeded === (failed === undefined)) continue;
-    const { comparison, state } = failed ?? conditions[0] ?? {};
-    const why =
-      comparison === undefined
-        ? 'it had no condition'
-        : `${comparisonText(comparison)} ${failed ? 'did not hold' : 'held'}: ${comparison[0]} had ${versionText(state?.found)}`;
-    const branch = output.succeeded ? 'success' : 'failure';
-    return proven(
-      `Wrong branch: the transaction of client ${answer.process} at revision ${output.revision} took "${branch}", but ${why}.`,
-      state?.found?.by,
-      answer,
-    );
-  }
-  return undefined;
-}
-
-/**
- * Whether a condition holds, as etcd defines it: an absent key has the numbers 0, and any comparison of its value is
- * false. Undefined if the number is not known.
- */
-function holds([, target, is, than]: Comparison, found: KnownVersion | null): boolean | undefined {
-  if (found === null && target === 'value') return false;
-  const held = found === null ? 0 : found[target];
-  if (held === undefined || held === null) return undefined;
-  if (is === '=') return held === than;
-  if (is === '!=') return held !== than;
-  return is === '<' ? held < than : held > than;
 }

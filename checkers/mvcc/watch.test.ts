@@ -62,6 +62,37 @@ judges('watch', watch(), [
     [transaction, watched(2, [events(event(2, '1')), events(event(2, '2', 'b'))])],
   ],
   [
+    'a mark that goes back',
+    false,
+    'after one for revision 3',
+    [...writes, watched(2, [events(one, two), progress(3), progress(2)])],
+  ],
+  ['a watcher from now on', true, '', [...writes, watched(0, [progress(3), events(three)])]],
+  [
+    'a change that a watcher from now on misses',
+    false,
+    'Lost change',
+    [...writes, watched(0, [progress(2), events(three)])],
+  ],
+  ['a wrong version', false, 'has the version 7', [...writes, watched(2, [events(one, { ...two, version: 7 })])]],
+  [
+    'the loss of a change that nobody else saw',
+    false,
+    'revision 6',
+    [
+      ...writes,
+      [10, 2, 'put', { key: 'a', value: '8' }, 'info'],
+      [12, 3, 'put', { key: 'b', value: '9' }, { revision: 7 }],
+      watched(6, [progress(6)]),
+    ],
+  ],
+  [
+    'the changes of a transaction in another order',
+    false,
+    'which was made first',
+    [transaction, watched(2, [events(event(2, '2', 'b'), event(2, '1'))])],
+  ],
+  [
     'a compaction that nobody asked for',
     false,
     'nobody had asked',

@@ -2,15 +2,29 @@
  * Checks what etcd promises to watchers: changes come in the order of their revisions, none twice, none left out and
  * none invented, a transaction comes as a whole, and a progress mark comes after all changes up to it. A watcher may
  * begin at any revision that is not compacted. Changes may come late.
+ *
+ * A history is valid only if a sequential store was found that gives all answers and makes exactly these events.
  */
 import { precedes } from '../../histories/operations.ts';
-import type { KeyVersion, MvccOps } from '../../histories/vocabularies.ts';
-import type { Checker } from '../checker.ts';
 import { at, unknown, type Violation } from '../contents/history.ts';
-import { firstAbove, RevisionLog } from './revision-log.ts';
-import { changeText, type MvccOperation, proven } from './texts.ts';
+import { lostChange } from './evidence.ts';
+import type { StoreOptions } from './moves.ts';
+import {
+  countWhile,
+  covers,
+  eventsOf,
+  type MvccChecker,
+  type Request,
+  requestsOf,
+  spanOf,
+  type Watch,
+} from './requests.ts';
+import { type KnownVersion, RevisionLog } from './revision-log.ts';
+import { explainWithoutWatches, verdictOf } from './revisions.ts';
+import { search } from './search.ts';
+import { changeText, proven, rangeText } from './texts.ts';
 
-export interface WatchOptions {
+export interface WatchOptions extends StoreOptions {
   /**
    * Whether a watcher must have received each change when the client that made it gets its answer. Default: false. etcd
    * does not promise it.
@@ -18,26 +32,29 @@ export interface WatchOptions {
   readonly isImmediate?: boolean;
 }
 
-type Watch = Extract<MvccOperation, { f: 'watch'; outcome: 'ok' }>;
-
-export const watch = ({ isImmediate = false }: WatchOptions = {}): Checker<MvccOps> => ({
+export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): MvccChecker => ({
   name: 'watch',
   summary: isImmediate
     ? 'Watchers have each change when the client that made it gets its answer.'
     : 'Watchers get every change once, in order, and as a whole.',
-  async check(history) {
-    const log = new RevisionLog(history);
-    const watches = log.operations.filter((one): one is Watch => one.f === 'watch' && one.outcome === 'ok');
-    const changes = changesIn(log, watches);
-    const received = watches.reduce((sum, { output }) => sum + eventsOf(output).length, 0);
+  async check(history, signal) {
+    const all = requestsOf(history);
+    const { watches } = all;
+    const received = watches.reduce((sum, one) => sum + eventsOf(one).length, 0);
     const evidence = { watches: watches.length, received };
-    if (received === 0) return { ...unknown('No watcher received a change: there is nothing to judge.'), evidence };
+    const compactions = all.requests.filter(({ operation }) => operation.f === 'compact');
+    const log = new RevisionLog(all);
     const wrong =
-      first(watches, (one) => disorder(one) ?? invented(one, log) ?? wrongCompaction(one, log)) ??
-      changes.violation ??
-      first(watches, (one) => missing(one, changes.inOrder)) ??
-      (isImmediate ? first(watches, (one) => late(one, changes.inOrder)) : undefined);
-    return { ...(wrong ?? { valid: true }), evidence };
+      first(watches, (one) => disorder(one) ?? wrongCompaction(one, compactions, options)) ??
+      (log.violation === undefined ? first(watches, (one) => missing(one, log)) : undefined) ??
+      (isImmediate ? first(watches, (one) => late(one, log)) : undefined);
+    if (wrong !== undefined) return verdictOf(wrong, evidence);
+    const outcome = await search(log, options, signal);
+    if (outcome.valid === false && (await explainWithoutWatches(all, options, signal)).valid === false) {
+      return verdictOf(unknown('Watches cannot be judged, because the answers contradict each other.'), evidence);
+    }
+    const isIdle = outcome.valid === true && watches.every((one) => spanOf(one).last === 0);
+    return verdictOf(isIdle ? unknown('No watcher received a change: there is nothing to judge.') : outcome, evidence);
   },
 });
 
@@ -49,123 +66,81 @@ function first(watches: readonly Watch[], find: (one: Watch) => Violation | unde
   return undefined;
 }
 
-const eventsOf = ({ messages }: Watch['output']): readonly KeyVersion[] => messages.flatMap(({ events }) => events);
+const idOf = ({ key, mod }: Pick<KnownVersion, 'key' | 'mod'>): string => `${mod} ${key}`;
 
-/** A change that certainly happened, and the operation that proves it. */
-interface Change extends Pick<KeyVersion, 'key' | 'value' | 'mod'> {
-  readonly by: MvccOperation;
-}
-
-interface Changes {
-  readonly inOrder: readonly Change[];
-  readonly violation: Violation | undefined;
-}
-
-/** Collects what clients wrote and read, and what watchers received. */
-function changesIn(log: RevisionLog, watches: readonly Watch[]): Changes {
-  const known = new Map<string, Change>(log.versions().map((version) => [idOf(version), version]));
-  let violation: Violation | undefined;
-  for (const by of watches) {
-    for (const event of eventsOf(by.output)) {
-      const other = known.get(idOf(event));
-      if (other === undefined) known.set(idOf(event), { key: event.key, value: event.value, mod: event.mod, by });
-      else if (other.value !== event.value) {
-        const because =
-          `Client ${by.process}, which watched ${event.key}, received ${changeText(event)} for revision ${event.mod}, ` +
-          `but it was ${changeText(other)}.`;
-        violation ??= proven(because, other.by, by);
-      }
-    }
-  }
-  return { inOrder: [...known.values()].sort((a, b) => a.mod - b.mod), violation };
-}
-
-const idOf = ({ key, mod }: Pick<KeyVersion, 'key' | 'mod'>): string => `${mod} ${key}`;
-
-/** Finds changes that came twice, out of order, in pieces, or after a progress mark that promised them. */
+/** Finds changes that came unasked, twice, out of order, in pieces, or after a progress mark that promised them. */
 function disorder(by: Watch): Violation | undefined {
-  const { from, messages } = by.output;
-  const seen = new Set<string>();
-  let [last, promised] = [from - 1, from - 1];
-  for (const { events, progress = 0 } of messages) {
+  const { from } = by.input;
+  const watcher = `Client ${by.process}, which watched from ${from === 0 ? 'now on' : `revision ${from}`}, received`;
+  const keys = new Set<string>();
+  let [last, promised] = [0, 0];
+  for (const { events, progress } of by.output.messages) {
     const lastMessageEnd = last;
     for (const event of events) {
-      const { mod } = event;
-      const received = `Client ${by.process}, which watched from revision ${from}, received ${changeText(event)} at revision ${mod}`;
-      if (seen.has(idOf(event))) return proven(`${received} twice.`, by);
-      if (mod < from) return proven(`${received}, which is older.`, by);
-      if (mod < last) return proven(`${received} after one of revision ${last}.`, by);
-      if (mod <= promised) {
-        return proven(
-          `${received} after a progress mark for revision ${promised}, which promised that nothing was left.`,
-          by,
-        );
-      }
-      if (mod === lastMessageEnd) return proven(`${received} apart from the other changes of this revision.`, by);
-      seen.add(idOf(event));
+      const { key, mod } = event;
+      const wrong = (why: string) => proven(`${watcher} ${changeText(event)} at revision ${mod}${why}.`, by);
+      if (!covers(by.input, key)) return wrong(`, although it watched only ${rangeText(by.input)}`);
+      if (mod === last && keys.has(key)) return wrong(' twice');
+      if (mod < from) return wrong(', which is older');
+      if (mod < last) return wrong(` after one of revision ${last}`);
+      if (mod <= promised)
+        return wrong(` after a progress mark for revision ${promised}, which promised that nothing was left`);
+      if (mod === lastMessageEnd) return wrong(' apart from the other changes of this revision');
+      if (mod === last && by.input.oneChangePerRevision) return wrong(', although no revision may change two keys');
+      if (mod > last) keys.clear();
+      keys.add(key);
       last = mod;
     }
-    promised = Math.max(promised, progress);
-  }
-  return undefined;
-}
-
-function invented(by: Watch, log: RevisionLog): Violation | undefined {
-  for (const event of eventsOf(by.output)) {
-    const owner = log.ownerOf(event.mod);
-    const received = `Client ${by.process} received ${changeText(event)}`;
-    if (!log.mayHaveWritten(event, by)) return proven(`${received}, which nobody had written.`, by);
-    if (owner !== undefined && precedes(by, owner)) return proven(`${received}, before it was made.`, by, owner);
+    if (progress === undefined) continue;
+    if (progress < Math.max(last, promised)) {
+      const earlier = promised >= last ? `one for revision ${promised}` : `a change of revision ${last}`;
+      return proven(`${watcher} a progress mark for revision ${progress} after ${earlier}.`, by);
+    }
+    promised = progress;
   }
   return undefined;
 }
 
 /** The store may say that it has forgotten revisions only if a client asked for it. */
-function wrongCompaction(by: Watch, log: RevisionLog): Violation | undefined {
+function wrongCompaction(by: Watch, compactions: readonly Request[], options: StoreOptions): Violation | undefined {
   const { from, compacted } = by.output;
   if (compacted === undefined) return undefined;
-  const isAsked = log.operations.some(
-    (one) => one.f === 'compact' && one.input.revision >= compacted && !precedes(by, one),
-  );
+  const asks = ({ operation: one }: Request): boolean => {
+    if (one.f !== 'compact' || (one.outcome === 'ok' && one.output.refused !== undefined)) return false;
+    return one.input.revision >= compacted && !precedes(by, one);
+  };
+  const isAsked = options.hasOtherWriters || compactions.some(asks);
   if (isAsked && from < compacted) return undefined;
   const why = isAsked ? `although it watched from revision ${from}` : 'although nobody had asked for it';
   return proven(`Client ${by.process} was told that the store begins at revision ${compacted}, ${why}.`, by);
 }
 
-/** Finds a change that a watcher did not get, although it got a later one, or a progress mark. */
-function missing(by: Watch, changes: readonly Change[]): Violation | undefined {
-  const { from, messages } = by.output;
-  const upTo = messages.reduce(
-    (most, { events, progress = 0 }) => Math.max(most, progress, events.at(-1)?.mod ?? 0),
-    0,
-  );
-  const lost = notReceived(by, changes, upTo)[0];
-  if (lost === undefined) return undefined;
-  const isPart = eventsOf(by.output).some(({ mod }) => mod === lost.mod);
-  const because =
-    `${isPart ? 'Part of a transaction' : 'Lost change'}: client ${by.process} watched from revision ${from} and got as far as ` +
-    `revision ${upTo}, but not ${changeText(lost)} at revision ${lost.mod}.`;
-  return proven(because, lost.by, by);
+/** Finds a known change that a watcher did not get. The search finds the loss of changes that nobody saw. */
+function missing(by: Watch, log: RevisionLog): Violation | undefined {
+  const [lost] = notReceived(by, log, spanOf(by).last);
+  return lost && lostChange(by, lost);
 }
 
 /** Finds a change that a watcher did not have yet when the client that made it got its answer. */
-function late(by: Watch, changes: readonly Change[]): Violation | undefined {
-  const isAcknowledged = ({ by: writer }: Change) =>
-    writer.f !== 'watch' && writer.f !== 'range' && writer.return < by.return;
-  const lost = notReceived(by, changes, Number.POSITIVE_INFINITY).find(isAcknowledged);
-  if (lost === undefined) return undefined;
-  const because =
-    `Late: client ${by.process} stopped watching at ${at(by.returnTime)} without ${changeText(lost)} at revision ` +
-    `${lost.mod}, which was acknowledged at ${at(lost.by.returnTime)}.`;
-  return proven(because, lost.by, by);
+function late(by: Watch, log: RevisionLog): Violation | undefined {
+  for (const lost of notReceived(by, log, Number.POSITIVE_INFINITY)) {
+    const writer = log.ownerOf(lost.mod)?.request.operation;
+    if (writer === undefined || writer.return > by.return) continue;
+    const because =
+      `Late: client ${by.process} stopped watching at ${at(by.returnTime)} without ${changeText(lost)} at revision ` +
+      `${lost.mod}, which was acknowledged at ${at(writer.returnTime)}.`;
+    return proven(because, writer, by);
+  }
+  return undefined;
 }
 
-/** The changes up to a revision that belong to a watch and that it did not get, in order. */
-function notReceived(by: Watch, changes: readonly Change[], upTo: number): readonly Change[] {
-  const { prefix, from } = by.output;
-  const received = new Set(eventsOf(by.output).map(idOf));
-  const meant = changes.slice(firstAbove(changes, from - 1, modOf), firstAbove(changes, upTo, modOf));
-  return meant.filter((change) => change.key.startsWith(prefix) && !received.has(idOf(change)));
+/** The known changes up to a revision that belong to a watch and that it did not get, in order. */
+function notReceived(by: Watch, { versions }: RevisionLog, upTo: number): readonly KnownVersion[] {
+  const { first: from } = spanOf(by);
+  const received = new Set(eventsOf(by).map(idOf));
+  const meant = versions.slice(
+    countWhile(versions, ({ mod }) => mod < from),
+    countWhile(versions, ({ mod }) => mod <= upTo),
+  );
+  return meant.filter((change) => covers(by.input, change.key) && !received.has(idOf(change)));
 }
-
-const modOf = ({ mod }: Change): number => mod;

@@ -3,8 +3,8 @@
  * also in transactions, under leases, and at old revisions. In `watch`, some of them also watch all keys, each from where
  * it stopped before. At the end, every client must be served, and every watcher must receive what was written last.
  */
-import { leases } from '../../checkers/mvcc/leases.ts';
-import { revisions } from '../../checkers/mvcc/revisions.ts';
+import { leasesWith } from '../../checkers/mvcc/leases.ts';
+import { revisionsWith } from '../../checkers/mvcc/revisions.ts';
 import { watch as watchChecker } from '../../checkers/mvcc/watch.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { Comparison, MvccOps, TxnAction } from '../../histories/vocabularies.ts';
@@ -25,7 +25,7 @@ export const keyValue: Workload<MvccOps> = {
   summary: 'Clients use transactions, leases and old revisions: the store must be strictly serializable.',
   generator: (options) => load(options, 0),
   finalGenerator: () => clients(eachThread(ending(LAST_STEPS))),
-  checkers: () => [revisions, leases],
+  checkers: (options) => [revisionsWith(writersOf(options)), leasesWith(writersOf(options))],
 };
 
 /** The same with watchers. */
@@ -34,8 +34,15 @@ export const watch: Workload<MvccOps> = {
   summary: 'Clients watch keys while others write them: no change may be lost or come twice.',
   generator: (plan) => load(plan, WATCH_SHARE),
   finalGenerator: () => clients(eachThread(ending([...LAST_STEPS, 'watch']))),
-  checkers: ({ settings }) => [revisions, watchChecker({ isImmediate: settings.changes === 'at-once' })],
+  checkers: (options) => [
+    revisionsWith(writersOf(options)),
+    watchChecker({ ...writersOf(options), isImmediate: options.settings.changes === 'at-once' }),
+  ],
 };
+
+const writersOf = ({ settings }: Pick<WorkloadOptions, 'settings'>) => ({
+  hasOtherWriters: settings.writers === 'others',
+});
 
 /** The share of operations that watch. Each one takes a client for some time. */
 const WATCH_SHARE = 0.15;

@@ -183,6 +183,13 @@ const etcdSettings = {
   // Before 3.5.18, watchers can miss a removal at the compacted revision (issues 18089 and 19179).
   'compact-at': { ...kvSettings['compact-at'], fallback: 'puts' },
   changes: kvSettings.changes,
+  writers: {
+    kind: 'choice',
+    describe:
+      'whether the test is the only client of a new cluster (alone), or others write or have written other keys',
+    values: ['alone', 'others'],
+    fallback: 'alone',
+  },
   progress: {
     kind: 'choice',
     describe: 'whether watchers ask for progress marks, and go on from there',
