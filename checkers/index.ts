@@ -58,8 +58,8 @@ export { fencedWrites } from './locks/fenced-writes.ts';
 export { tokenOrder } from './locks/tenures.ts';
 export { type ModelName, modelFor, modelNames, models, startingAt } from './models/index.ts';
 export type { Model, Replayer } from './models/model.ts';
-export { leases } from './mvcc/leases.ts';
-export { revisions } from './mvcc/revisions.ts';
+export { leases, leasesWith } from './mvcc/leases.ts';
+export { revisions, revisionsWith } from './mvcc/revisions.ts';
 export { watch } from './mvcc/watch.ts';
 export { acknowledgedWrites, convergence, lastWrite, siblings } from './replication.ts';
 export {

@@ -29,8 +29,8 @@ import { expiry } from './locks/expiry.ts';
 import { fencedWrites } from './locks/fenced-writes.ts';
 import { tokenOrder } from './locks/tenures.ts';
 import type { AnyModel } from './models/index.ts';
-import { leases } from './mvcc/leases.ts';
-import { revisions } from './mvcc/revisions.ts';
+import { leasesWith } from './mvcc/leases.ts';
+import { revisionsWith } from './mvcc/revisions.ts';
 import { watch } from './mvcc/watch.ts';
 import { type NemesisPromise, nemesisBites } from './nemesis.ts';
 import { acknowledgedWrites, convergence, lastWrite, siblings } from './replication.ts';
@@ -66,6 +66,8 @@ export interface CheckerEntry {
   readonly vocabulary?: string;
   /** It judges a file by default if no model fits, and the file has one of these functions. */
   readonly chosenBy?: readonly string[];
+  /** The same for a checker that needs more than a function. */
+  readonly chosenIf?: (op: Op) => boolean;
   readonly options?: { readonly [name: string]: CheckerOption };
   create(context: CheckerContext): AnyChecker;
 }
@@ -73,12 +75,17 @@ export interface CheckerEntry {
 /** The entry of a checker that depends on nothing but its own options. */
 function entry(
   make: AnyChecker | ((options: CheckerOptions) => AnyChecker),
-  about: Pick<CheckerEntry, 'vocabulary' | 'chosenBy' | 'options'> = {},
+  about: Pick<CheckerEntry, 'vocabulary' | 'chosenBy' | 'chosenIf' | 'options'> = {},
 ) {
   const create = ({ options = {} }: Partial<CheckerContext> = {}): AnyChecker =>
     typeof make === 'function' ? make(options) : make;
   return { summary: create().summary, ...about, create };
 }
+
+const writersOf = ({ writers }: CheckerOptions) => ({ hasOtherWriters: writers === 'others' });
+
+const isGrantWith = (field: string, { type, f, value }: Op): boolean =>
+  type === 'ok' && f === 'grant' && Object.hasOwn(Object(value), field);
 
 export const checkers = {
   linearizable: {
@@ -129,13 +136,26 @@ export const checkers = {
   }),
   echo: entry(echo, { vocabulary: 'echo', chosenBy: ['echo'] }),
 
-  revisions: entry(revisions, { vocabulary: 'mvcc', chosenBy: ['put', 'remove', 'range', 'txn'] }),
-  watch: entry((options) => watch({ isImmediate: options['immediate-watches'] === true }), {
+  revisions: entry((options) => revisionsWith(writersOf(options)), {
+    vocabulary: 'mvcc',
+    chosenBy: ['put', 'remove', 'range', 'txn', 'revoke', 'compact'],
+    chosenIf: (op) => isGrantWith('revision', op),
+    options: {
+      writers: {
+        describe: 'Who writes to the store: the history alone (default), or others too',
+        takes: ['alone', 'others'],
+      },
+    },
+  }),
+  watch: entry((options) => watch({ ...writersOf(options), isImmediate: options['immediate-watches'] === true }), {
     vocabulary: 'mvcc',
     chosenBy: ['watch'],
     options: { 'immediate-watches': { describe: 'Watchers have each change when its client gets the answer' } },
   }),
-  leases: entry(leases, { vocabulary: 'mvcc', chosenBy: ['grant'] }),
+  leases: entry((options) => leasesWith(writersOf(options)), {
+    vocabulary: 'mvcc',
+    chosenIf: (op) => isGrantWith('ttlMs', op),
+  }),
 
   tokens: entry(tokenOrder, { vocabulary: 'lock-service' }),
   belief: entry((options) => belief({ areCareful: options['trusting-holders'] !== true }), {

@@ -2,6 +2,7 @@
  * The shapes of the vocabularies that have checkers but no model, by the name that the table of checkers uses. They
  * must match the types in vocabularies.ts.
  */
+import type { RecordedMvccOps } from './mvcc.ts';
 import type { Shape, ShapePair, ShapesOf } from './shape.ts';
 import * as shape from './shape.ts';
 import type {
@@ -12,7 +13,6 @@ import type {
   LeadershipOps,
   LockServiceOps,
   LogOps,
-  MvccOps,
   QuorumOps,
 } from './vocabularies.ts';
 
@@ -91,26 +91,71 @@ const configuration: ShapesOf<ConfigurationOps> = {
   follow: call({ key, forMs: number }, { seen: listOf(pair(whole, number)) }),
 };
 
-const lease = optional(whole);
-const revision = { revision: whole };
-const keyVersion = object({ key: text, value: orNull(text), create: whole, mod: whole, version: whole, lease });
-const steps = listOf(listOf(name));
+const tuple =
+  (...shapes: readonly Shape[]): Shape =>
+  (value) =>
+    Array.isArray(value) && value.length === shapes.length && shapes.every((fits, at) => fits(value[at]));
+const either =
+  (...shapes: readonly Shape[]): Shape =>
+  (value) =>
+    shapes.some((fits) => fits(value));
+const word =
+  (...words: readonly string[]): Shape =>
+  (value) =>
+    words.some((one) => one === value);
 
-const mvcc: ShapesOf<MvccOps> = {
-  put: call({ key: text, value: text, lease }, revision),
-  remove: call({ key: text }, { removed: boolean, ...revision }),
-  range: call({ prefix: text, at: optional(whole) }, { found: listOf(keyVersion), ...revision }),
-  txn: call(
-    { compare: steps, success: steps, failure: steps },
-    { succeeded: boolean, results: listOf((one) => one === null || boolean(one) || keyVersion(one)), ...revision },
+/** An object that names its keys either by `prefix` or by `key`. */
+function ofKeys(fields: Fields): Shape {
+  const [byPrefix, byKey] = [
+    object({ prefix: text, ...fields }),
+    object({ key: text, end: optional(text), ...fields }),
+  ];
+  const chosen = (value: Parameters<Shape>[0]) => (Object.hasOwn(Object(value), 'key') ? byKey : byPrefix);
+  const complaintAbout: Shape['complaintAbout'] = (value) => chosen(value).complaintAbout?.(value);
+  return Object.assign((value: Parameters<Shape>[0]) => chosen(value)(value), { complaintAbout });
+}
+const callOfKeys = (input: Fields, answer: Fields): ShapePair => ({
+  input: ofKeys(input),
+  output: ofKeys({ ...input, ...answer }),
+});
+
+const count: Shape = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+const lease = either(whole, text);
+const flag = optional(boolean);
+const revision = { revision: count };
+const numbers = { mod: count, create: optional(count), version: optional(count), lease: optional(lease) };
+const version = object({ key: text, value: optional(orNull(text)), ...numbers });
+const event = object({ key: text, value: orNull(text), ...numbers, isCreate: flag, previous: optional(version) });
+const selection = { limit: optional(count), keysOnly: flag };
+const found = { found: listOf(version), count: optional(count) };
+const is = word('=', '!=', '<', '>');
+const compare = listOf(
+  either(tuple(text, word('value'), is, text), tuple(text, word('version', 'create', 'mod'), is, number)),
+);
+const steps = listOf(
+  either(
+    tuple(word('put'), text, text),
+    tuple(word('put'), text, text, lease),
+    tuple(word('get', 'remove'), text),
+    tuple(word('range'), ofKeys(selection)),
   ),
-  grant: call({ lease: whole, ttlMs: number }),
-  keepAlive: call({ lease: whole }),
-  revoke: call({ lease: whole }),
-  compact: call(revision),
-  watch: call(
-    { prefix: text, from: whole, forMs: number, until: optional(whole) },
-    { messages: listOf(object({ events: listOf(keyVersion), progress: optional(whole) })), compacted: optional(whole) },
+);
+
+const mvcc: ShapesOf<RecordedMvccOps> = {
+  put: call({ key: text, value: text, lease: optional(lease) }, revision),
+  remove: call({ key: text }, { removed: boolean, ...revision }),
+  range: callOfKeys({ ...selection, at: optional(count) }, { ...found, ...revision }),
+  txn: call(
+    { compare, success: steps, failure: steps, skipsMissingLease: flag },
+    { succeeded: boolean, results: listOf(orNull(either(boolean, version, object(found)))), ...revision },
+  ),
+  grant: call({ lease, ttlMs: optional(number) }, { revision: optional(count) }),
+  keepAlive: call({ lease }),
+  revoke: call({ lease, skipsMissingLease: flag }, { revision: optional(count) }),
+  compact: call(revision, { refused: optional(word('compacted', 'future')) }),
+  watch: callOfKeys(
+    { from: count, forMs: optional(number), until: optional(count), oneChangePerRevision: flag },
+    { messages: listOf(object({ events: listOf(event), progress: optional(count) })), compacted: optional(count) },
   ),
 };
 

@@ -20,6 +20,7 @@ import {
 import { readInputFile } from '../../histories/runs/input-file.ts';
 import { UserError } from '../core/errors.ts';
 import { lookUp } from '../names.ts';
+import { openEtcdReport } from './etcd-report.ts';
 import type { Io } from './io.ts';
 
 export type HistorySource =
@@ -42,6 +43,9 @@ export async function openSource({ reference, store, format, model }: SourceOpti
       'the name of the history is empty: name a run directory, "latest", a file, or - for standard input',
     );
   }
+  const report = reference === '-' || format !== undefined ? undefined : await openEtcdReport(reference);
+  if (report !== undefined)
+    return { kind: 'file', name: reference, format: 'jsonl', model: undefined, isNilSeen: true, ...report };
   const path = reference === '-' ? undefined : await fileOf(reference);
   if (reference !== '-' && path === undefined) {
     if (!(await isRun(reference, store))) {

@@ -69,7 +69,10 @@ export function fittingCheckers({ history }: FileToJudge): readonly CheckerName[
 export function defaultCheckers(file: FileToJudge): readonly CheckerName[] {
   const functions = new Set<string>();
   for (const { process, f } of file.history) if (process !== 'nemesis') functions.add(f);
-  return fittingCheckers(file).filter((name) => entryOf(name).chosenBy?.some((f) => functions.has(f)));
+  return fittingCheckers(file).filter((name) => {
+    const { chosenBy = [], chosenIf } = entryOf(name);
+    return chosenBy.some((f) => functions.has(f)) || (chosenIf !== undefined && file.history.some(chosenIf));
+  });
 }
 
 export function refuse({ name, lineOf }: FileToJudge, misfit: Misfit | undefined): void {

@@ -157,7 +157,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Runs `harness check` in a thread, whose full heap does not abort the process.
   /^harness\/cli\/(?:start|own-thread)\.ts$/,
   // Files that a user names on the command line.
-  /^harness\/cli\/(?:campaign-flags|config|history-source|jepsen-run|output-file)\.ts$/,
+  /^harness\/cli\/(?:campaign-flags|config|etcd-report|history-source|jepsen-run|output-file)\.ts$/,
   // Writes the example files of `harness init` and starts the test runner.
   /^harness\/cli\/commands\/init\.ts$/,
   // Reads the WebAssembly module and the fonts that draw PNGs from their packages.
