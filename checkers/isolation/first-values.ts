@@ -38,6 +38,6 @@ export function fittingFirstValues(txns: Transactions): FirstValues | undefined 
   const [one] = entries;
   if (one === undefined) return undefined;
   const isUniform = entries.length === unwritten.length && entries.every(([, value]) => value === one[1]);
-  if (!isUniform) return { first: Object.fromEntries(entries), isLikely: false };
-  return { first: one[1], isLikely: one[1] === 0 || entries.length > 1 };
+  const isLikely = isUniform && (one[1] === 0 || entries.length > 1);
+  return { first: isLikely ? one[1] : Object.fromEntries(entries), isLikely };
 }

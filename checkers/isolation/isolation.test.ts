@@ -254,6 +254,28 @@ test('finds the order of registers if clients call again at the time of a return
   expect(checkTransactions(paired).strongest).toEqual(['strict-serializable']);
 });
 
+test('a proof contains the delete that two reads of nil need at different times', () => {
+  const write = (key: string, value: number | null) => ['w', key, value] as const;
+  const history = historyOf(
+    [
+      [1, [write('x', null), write('y', 1)]],
+      [2, [write('x', null), write('y', null)]],
+    ],
+    [[1, [['r', 'y', null], write('x', 2)]]],
+    [[1, [['r', 'x', null]]]],
+  );
+  const { levels, anomalies } = checkTransactions(history);
+  expect(levels['strong-session-snapshot-isolation']).toBe(false);
+  expect(anomalies.find(({ name }) => name.endsWith('-process'))?.transactions.toSorted()).toEqual([0, 1, 4, 6]);
+});
+
+test('a list that lacks the first of two appends of a transaction violates read committed', () => {
+  const appends = [1, 2].map((element) => ['append', 'x', element] as const);
+  const { levels, anomalies } = checkTransactions(historyOf([[1, appends]], [[2, [['r', 'x', [2]]]]]));
+  expect(levels['read-committed']).toBe(false);
+  expect(anomalies[0]?.because).toBe('T0 appended 1 to key "x" before 2, but T2 read 2 without 1.');
+});
+
 test('a level that holds implies the weaker ones', () => {
   for (let seed = 1; seed <= 500; seed++) {
     const { levels } = checkTransactions(randomHistory(seed).history);

@@ -3,7 +3,7 @@
  * random histories. The exit code is 1 if they differ.
  */
 import { parseArgs } from 'node:util';
-import { compare } from './compare.ts';
+import { type Comparison, compare } from './compare.ts';
 
 const { values } = parseArgs({
   options: { count: { type: 'string', default: '100000' }, seed: { type: 'string', default: '1' } },
@@ -17,7 +17,7 @@ if (!Number.isSafeInteger(first) || !Number.isSafeInteger(end)) {
 const violated = new Map<string, number>();
 let unknown = 0;
 for (let seed = first; seed < end; seed++) {
-  const { history, truth, differences, undecided } = compare(seed);
+  const { history, truth, differences, undecided } = compareOrName(seed);
   for (const [level, held] of Object.entries(truth)) violated.set(level, (violated.get(level) ?? 0) + Number(!held));
   if (undecided > 0) unknown++;
   if (differences.length === 0) continue;
@@ -31,3 +31,11 @@ for (const [level, count] of violated) console.log(`${String(count).padStart(8)}
 console.log(
   `${end - first} histories: no difference. In ${unknown}, a weak level stayed unknown because of many deletes.`,
 );
+
+function compareOrName(seed: number): Comparison {
+  try {
+    return compare(seed);
+  } catch (cause) {
+    throw new Error(`seed ${seed}: the checker has thrown`, { cause });
+  }
+}

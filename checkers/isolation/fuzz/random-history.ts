@@ -22,8 +22,8 @@ export interface RandomHistory {
   readonly first: 0 | null;
 }
 
-/** Which of the earlier transactions a read sees: all, those up to some point, any, or any for each read anew. */
-const STORES = ['serial', 'snapshot', 'snapshot', 'any', 'any', 'each read'] as const;
+/** Which of the earlier transactions a read sees: all, those up to some point, any, or a new point for each key or read. */
+const STORES = ['serial', 'snapshot', 'snapshot', 'any', 'any', 'each key', 'each read'] as const;
 
 const LONG = 'the same long beginning, '.repeat(4);
 const VALUES: readonly ((number: number) => Json)[] = [
@@ -91,10 +91,12 @@ class Store {
         : [{ key, isRead }];
     }).flat();
     const writes = plan.filter(({ isRead }) => !isRead).map(({ key }) => key);
-    let seen = this.#view(writes);
+    const views = new Map<number, readonly (readonly Micro[])[]>();
     const ops: Micro[] = [];
-    for (const { key, isRead } of plan) {
-      if (this.#sees === 'each read') seen = this.#view(writes);
+    for (const [at, { key, isRead }] of plan.entries()) {
+      const scope = this.#sees === 'each read' ? at : this.#sees === 'each key' ? key : 0;
+      const seen = views.get(scope) ?? this.#view(writes);
+      views.set(scope, seen);
       const isChanged = this.#write === 'change' && this.#written.some(([, other]) => other === key);
       ops.push(isRead || isChanged ? ['r', key, this.#read([...seen, ops].flat(), key)] : this.#newWrite(key));
     }

@@ -245,7 +245,7 @@ class OrderSearch {
       const isEarly = wrong !== undefined && this.#graph.isBefore(commit, snapshot);
       pairs.push(isEarly ? [this.#commit(wrong), commit] : [commit, snapshot]);
     }
-    return { pairs, transactions: () => (wrong === undefined ? [reader] : [reader, wrong]) };
+    return { pairs, transactions: () => [reader, ...pairs.flat().map((node) => Math.floor(node / this.#width))] };
   }
 
   /** If this order of writes closes such a cycle, two of the writes in it must change places. */
