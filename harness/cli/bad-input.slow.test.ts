@@ -269,7 +269,7 @@ describe('histories', () => {
       'a.jsonl',
       register.replace('{"value":1}', '{"val":1}'),
       '--model register',
-      'a.jsonl: op 0: expected a valid input of write for model register',
+      'a.jsonl:1: expected a valid input of write for model register',
     ],
     ['a.jsonl', register, '--format edn', 'a.jsonl:1: '],
     ['a.jsonl', `${register}{"index":1,\n${register}`, '', 'a.jsonl:2: '],

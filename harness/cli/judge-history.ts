@@ -57,7 +57,7 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const file = model === undefined ? given : shared(given);
   if (file.levels !== undefined) return judgeBankAtLevels(file, model);
   if (model === undefined) return judgeWithoutModel(file, ofOptions);
-  if (ofOptions.length > 0) return judgeByCheckers(file, ofOptions);
+  if (ofOptions.length > 0) return judgeAsChosen(given, ofOptions);
   // `set` is also the name of Jepsen's checker, whose histories do not fit our model of that name.
   if (model === 'set' && misfitOf(file.history, model, model) !== undefined && fittingCheckers(file).includes('set'))
     return judgeByCheckers(file, ['set']);
@@ -103,6 +103,10 @@ async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerN
 
 async function judgeAsModel(file: FileToJudge, model: string): Promise<Judgement> {
   if (model !== file.fitting) refuse(file, misfitOf(file.history, model, `model ${model}`));
+  if (file.first !== undefined && typeof file.first !== 'object')
+    throw new UserError(
+      'only the checker isolation takes one start value for all keys: name each key, as in rw-register:{"x":0}',
+    );
   if (file.facts?.lacksRealTime)
     throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
   const judged = await judgeByModel(file, model);
@@ -141,6 +145,10 @@ async function judgeBankAtLevels(file: FileToJudge, model: string | undefined): 
       `${name}: the total of a bank may change at ${levels.join(', ')}; to check it all the same, use --checker bank`,
     );
   const note = `Only the balances were judged: transfers do not show what they read, so they cannot prove ${levels.join(', ')}.`;
+  if (model !== 'bank')
+    throw new UserError(
+      `${name}: below strict-serializable only the total of a bank is judged: name it with --total-amount, not with --model`,
+    );
   const judged = await judgeByCheckers(file, ['bank']);
   return withNotes(judged, judged.valid === true ? [note] : []);
 }
