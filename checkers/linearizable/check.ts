@@ -18,7 +18,7 @@ import { type Interrupter, Limits } from './limits.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
 import { modelError } from './states.ts';
-import { hasTies } from './timeline.ts';
+import { survey, UNSURVEYED } from './survey.ts';
 
 export interface CheckOptions {
   readonly core: Core;
@@ -158,14 +158,18 @@ async function checkWith<V extends Vocabulary, S>(
     isSet && limits.stopReason() === undefined
       ? proveElements(operations as unknown as readonly Operation<SetOps>[])
       : undefined;
-  const unsupported = proved === undefined && findUnsupportedOperation(model, operations);
+  const { unsupported, hasTies, hasKeys } =
+    proved === undefined && split === undefined ? survey(model, operations) : UNSURVEYED;
   if (unsupported) {
     const { id, f } = unsupported;
     const supported = model.fs.join(', ');
     const because = `operation ${id} is a ${f}, which model ${model.name} does not support (it supports ${supported})`;
     return builderOf(0).unknown(because);
   }
-  const parts = split ?? (proved?.left as readonly Part<V>[] | undefined) ?? partsOf(operations, model, limits);
+  const parts =
+    split ??
+    (proved?.left as readonly Part<V>[] | undefined) ??
+    (hasKeys ? partsOf(operations, model, limits) : [{ key: '', operations }]);
   if (parts instanceof Error) return builderOf(0).unknown(parts.message);
 
   const builder = builderOf(proved?.count ?? parts.length);
@@ -181,7 +185,7 @@ async function checkWith<V extends Vocabulary, S>(
     seeds: options.seeds ?? DEFAULT_SEEDS,
     limits,
     memoryLimitBytes: options.memoryLimitBytes ?? DEFAULT_MEMORY_BYTES,
-    hasTies: split !== undefined || proved !== undefined || hasTies(operations),
+    hasTies,
     onConfigurations: (explored) => {
       builder.configurations += explored;
     },
@@ -221,20 +225,6 @@ async function checkWith<V extends Vocabulary, S>(
   }
   for (const checker of undecided) builder.addUndecided(checker, `not decided after ${maxRounds} rounds`);
   return builder.build();
-}
-
-/** Returns the first operation whose function the model does not support. */
-function findUnsupportedOperation<V extends Vocabulary, S>(
-  { fs }: Model<V, S>,
-  operations: readonly Operation<V>[],
-): Operation<V> | undefined {
-  for (const operation of operations) {
-    // A plain loop is the fastest here, because a model has few functions and this runs for every operation.
-    let i = 0;
-    while (i < fs.length && fs[i] !== operation.f) i++;
-    if (i === fs.length) return operation;
-  }
-  return undefined;
 }
 
 /** Adds the results of the parts that worker threads searched. Returns the first illegal one. */
@@ -348,7 +338,7 @@ class ResultBuilder {
 
   illegal(by: string, why: Explanation): LinearizabilityResult {
     this.#addAlgorithm(by);
-    return { valid: false, ...why, ...this.#report() };
+    return Object.assign({ valid: false as const, because: why.because, witness: why.witness }, this.#report());
   }
 
   unknown(because: string): LinearizabilityResult {
@@ -366,7 +356,7 @@ class ResultBuilder {
   #valid(): LinearizabilityResult {
     const proved = this.#proved;
     const others = this.#linearizations;
-    if (proved === undefined) return { valid: true, linearizations: others, ...this.#report() };
+    if (proved === undefined) return Object.assign({ valid: true as const, linearizations: others }, this.#report());
     let all: readonly Linearization[] | undefined;
     return {
       valid: true,

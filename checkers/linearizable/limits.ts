@@ -47,8 +47,9 @@ export class Limits {
 
   /** Makes a call that may run code of the model. Throws ModelCallTimeout if it does not return by the time limit. */
   callModel<T>(call: () => T): T {
+    if (this.#interrupter === undefined) return call();
     const { remainingMs } = this;
-    if (this.#interrupter === undefined || remainingMs === undefined || remainingMs === Infinity) return call();
+    if (remainingMs === undefined || remainingMs === Infinity) return call();
     return this.#interrupter(call, Math.ceil(remainingMs) + GRACE_MS);
   }
 

@@ -52,34 +52,28 @@ function rankByPosition<V extends Vocabulary>(
   operations: readonly Operation<V>[],
   arrays: Arrays,
 ): Timeline | undefined {
-  const count = operations.length;
-  // These hold the positions at first, so that each operation is read only once.
-  const call = arrays.ints(count);
-  const end = arrays.ints(count);
-  let first = NEVER;
-  let last = -NEVER;
+  let first = Infinity;
+  let last = -Infinity;
   let completed = 0;
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < operations.length; i++) {
     const operation = operations[i] as Operation<V>;
-    const isOk = operation.outcome === 'ok';
-    const from = operation.call | 0;
-    const to = isOk ? operation.return | 0 : from;
-    if (from !== operation.call || (isOk && to !== operation.return) || to >= NEVER) return undefined;
-    call[i] = from;
-    end[i] = isOk ? to : NEVER;
-    if (isOk) completed++;
-    if (from < first) first = from;
-    if (to > last) last = to;
+    const { call } = operation;
+    if (call < first) first = call;
+    if (call > last) last = call;
+    if (operation.outcome !== 'ok') continue;
+    completed++;
+    if (operation.return > last) last = operation.return;
   }
   const spread = last - first + 1;
-  if (!(spread > 0 && spread <= MAX_SPREAD * (count + completed))) return undefined;
+  if (!(spread > 0 && spread <= MAX_SPREAD * (operations.length + completed))) return undefined;
+  const timeline = emptyTimeline(operations.length, completed, arrays);
   const eventAt = arrays.ints(spread);
-  for (let i = 0; i < count; i++) {
-    if (!placeEvent(eventAt, intAt(call, i) - first, 2 * i)) return undefined;
-    const to = intAt(end, i);
-    if (to !== NEVER && !placeEvent(eventAt, to - first, 2 * i + 1)) return undefined;
+  for (let i = 0; i < operations.length; i++) {
+    const operation = operations[i] as Operation<V>;
+    if (!placeEvent(eventAt, operation.call - first, 2 * i)) return undefined;
+    if (operation.outcome === 'ok' && !placeEvent(eventAt, operation.return - first, 2 * i + 1)) return undefined;
   }
-  const events = spread === count + completed ? eventAt : arrays.ints(count + completed);
+  const { call, return: end, events } = timeline;
   let rank = 0;
   for (let position = 0; position < spread; position++) {
     const event = intAt(eventAt, position) - 1;
@@ -88,10 +82,10 @@ function rankByPosition<V extends Vocabulary>(
     else call[event >> 1] = rank;
     events[rank++] = event;
   }
-  return { call, return: end, events };
+  return timeline;
 }
 
-/** Stores the event plus 1, because 0 means "free". Returns false if the position is taken or out of range. */
+/** Stores the event plus 1, because 0 means "free". Returns false if the position is taken or is not an integer. */
 function placeEvent(eventAt: Int32Array, at: number, event: number): boolean {
   if (eventAt[at] !== 0) return false;
   eventAt[at] = event + 1;
@@ -154,18 +148,6 @@ const returnOf = <V extends Vocabulary>(operations: readonly Operation<V>[], i: 
  * For each operation: the position of the operation that must come before it, plus 1, or 0 if it is not tied.
  */
 export type Ties = Int32Array;
-
-/** Whether any operation is tied to an earlier one of its process. Expects operations in the order of their calls. */
-export function hasTies<V extends Vocabulary>(operations: readonly Operation<V>[]): boolean {
-  const ended: number[] = [];
-  for (let i = 0; i < operations.length; i++) {
-    const { process, call, return: end } = operations[i] as Operation<V>;
-    const before = ended[process];
-    if (before !== undefined && isTied(before, call)) return true;
-    ended[process] = end;
-  }
-  return false;
-}
 
 /** Returns the ties of a part, or undefined if it has none. */
 export function tiesOf<V extends Vocabulary>(
