@@ -14,8 +14,11 @@ export function canonical(value: Json | bigint | undefined): string {
   return `{${fields.map(([name, of]) => `${JSON.stringify(name)}:${canonical(of)}`).join(',')}}`;
 }
 
-/** Fields that contain a list of values instead of one value. */
-const LISTS: ReadonlySet<string> = new Set(['elements']);
+/** Fields that contain lists of values instead of one value, with the depth of the values: a record is a pair. */
+const LISTS: ReadonlyMap<string, number> = new Map([
+  ['elements', 1],
+  ['records', 2],
+]);
 
 /** Returns the history with one shared object for equal collections. Does not change transactions. */
 export function withSharedValues(history: readonly Op[]): readonly Op[] {
@@ -27,11 +30,13 @@ export function withSharedValues(history: readonly Op[]): readonly Op[] {
     known.set(name, first);
     return first;
   };
+  const shareBelow = (depth: number, value: Json | undefined): unknown =>
+    depth > 0 && Array.isArray(value) ? value.map((one) => shareBelow(depth - 1, one)) : share(value);
   if (!history.some(hasCollection)) return history;
   return history.map((op) => {
     if (!hasCollection(op)) return op;
     const fields = Object.entries(op.value as Fields);
-    const shared = fields.map(([name, of]) => [name, LISTS.has(name) && Array.isArray(of) ? of.map(share) : share(of)]);
+    const shared = fields.map(([name, of]) => [name, shareBelow(LISTS.get(name) ?? 0, of)]);
     return { ...op, value: Object.fromEntries(shared) } as Op;
   });
 }

@@ -31,6 +31,35 @@ judges('a bank', bankTotals({ accounts }), [
     ],
   ],
   [
+    'cents add up exactly',
+    true,
+    '',
+    [
+      look(0, [
+        [0, 0.3],
+        [1, 0],
+      ]),
+      pay(2),
+      look(4, [
+        [0, 0.1],
+        [1, 0.2],
+      ]),
+    ],
+  ],
+  [
+    'an account is returned twice',
+    false,
+    'Account 0 is twice in',
+    [
+      look(0, [
+        [0, 9],
+        [0, 5],
+        [1, 5],
+      ]),
+      pay(2),
+    ],
+  ],
+  [
     'stale reads are allowed',
     true,
     '',

@@ -57,9 +57,14 @@ export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotal
 /** The total of a read, or the reason why it has none. */
 function totalOf(read: Read, accounts: readonly Key[], allowNegative: boolean): number | Violation | Undecided {
   // Compared as texts, because drivers return the key 0 of a table as a number or as a text.
-  const balances = new Map(read.output.balances.map(([account, balance]) => [String(account), balance]));
+  const balances = new Map<string, number | null>();
+  const repeated = new Set<string>();
+  for (const [account, balance] of read.output.balances) {
+    if (balances.has(String(account))) repeated.add(String(account));
+    balances.set(String(account), balance);
+  }
   const reader = `client ${read.process}'s read at ${at(read.returnTime)}`;
-  let total = 0;
+  let [total, decimals] = [0, 0];
   for (const account of accounts) {
     const balance = balances.get(String(account));
     const name = scalarText(account);
@@ -74,7 +79,19 @@ function totalOf(read: Read, accounts: readonly Key[], allowNegative: boolean): 
     if (balance < 0 && !allowNegative) {
       return violation(`Account ${name} is overdrawn: ${reader} found ${balance}.`, bank.describe, read);
     }
+    if (repeated.has(String(account))) return violation(`Account ${name} is twice in ${reader}.`, bank.describe, read);
     total = exactSum(total, balance);
+    decimals = Math.max(decimals, decimalsOf(balance));
   }
-  return total;
+  // A database adds 0.1 and 0.2 exactly, but binary fractions do not.
+  return decimals === 0 ? total : Number(total.toFixed(decimals));
+}
+
+const MOST_DECIMALS = 9;
+
+function decimalsOf(balance: number): number {
+  let decimals = 0;
+  if (typeof balance !== 'number' || Number.isInteger(balance)) return decimals;
+  while (decimals < MOST_DECIMALS && Number(balance.toFixed(decimals)) !== balance) decimals++;
+  return decimals;
 }

@@ -139,7 +139,7 @@ export function failedValues<V extends Vocabulary>(
  */
 export function otherType(value: Element, isKnown: (value: Element) => boolean): Undecided | undefined {
   const other = typeof value === 'string' ? Number(value) : String(value);
-  if (!isKnown(other)) return undefined;
+  if (typeof value === 'object' || String(other) !== String(value) || !isKnown(other)) return undefined;
   const kind = (one: Element): string => (typeof one === 'string' ? 'text' : 'number');
   return unknown(
     `The client returned the ${kind(value)} ${scalarText(value)}, but the ${kind(other)} ${scalarText(other)} was written. ` +

@@ -205,6 +205,37 @@ judges('a log', logOffsets(), [
     'nobody polled offset 1',
     [append(0, 'a', 0), append(2, 'b', 1), poll(4, 0, [[0, 'a']])],
   ],
+  [
+    'two appends of one value get one offset',
+    false,
+    'got the same offset 0',
+    [append(0, 'a', 0), append(2, 'a', 0), poll(4, 0, [[0, 'a']])],
+  ],
+  [
+    'a value that was appended twice is in the log three times',
+    false,
+    'more often than the 2 times that it was appended',
+    [append(0, 'a', 0), append(2, 'a', 1), poll(4, 2, [[2, 'a']])],
+  ],
+  [
+    'an append of unknown outcome lands before an acknowledged one',
+    false,
+    '"b" of partition 0 got offset 0, although it was appended after "a" had been acknowledged at offset 1',
+    [
+      append(0, 'a', 1),
+      append(2, 'b', 'info'),
+      poll(4, 0, [
+        [0, 'b'],
+        [1, 'a'],
+      ]),
+    ],
+  ],
+  [
+    'an append lands before a record that was polled',
+    false,
+    'after "a" had been polled at offset 1',
+    [append(0, 'a', 'info'), poll(2, 1, [[1, 'a']]), append(4, 'b', 0, 2)],
+  ],
   ['offsets as texts', 'unknown', 'offsets must be numbers', [append(0, 'a', 0), poll(2, 0, [['0', 'a']])]],
   [
     'nothing was acknowledged',

@@ -9,6 +9,7 @@ import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, Key, LogOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { countWhile, greatestBefore } from '../greatest-before.ts';
 import { describeElements, describeOperation, scalarText } from '../models/texts.ts';
 import {
   afterAll,
@@ -56,10 +57,8 @@ export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOpt
 interface Partition {
   /** ` of partition 0`, for sentences. */
   readonly of: string;
-  /** The first append of each value. */
-  readonly appends: ReadonlyMap<Element, Append>;
-  /** Values that several operations appended. */
-  readonly repeated: ReadonlySet<Element>;
+  /** The appends of each value. */
+  readonly appends: ReadonlyMap<Element, readonly Append[]>;
   /** In the order of their calls. */
   readonly acknowledged: readonly Appended[];
   readonly polls: readonly Poll[];
@@ -78,19 +77,19 @@ function partitionOf(
   key: Key | undefined,
   hasFailed: (value: Element) => boolean,
 ): Partition {
-  const appends = new Map<Element, Append>();
-  const repeated = new Set<Element>();
+  const appends = new Map<Element, Append[]>();
   const acknowledged: Appended[] = [];
   const polls: Poll[] = [];
   for (const operation of operations) {
     if (operation.f === 'append') {
       const { value } = operation.input;
-      if (appends.has(value)) repeated.add(value);
-      else appends.set(value, operation);
+      const others = appends.get(value);
+      if (others === undefined) appends.set(value, [operation]);
+      else others.push(operation);
       if (operation.outcome === 'ok') acknowledged.push(operation);
     } else if (operation.outcome === 'ok') polls.push(operation);
   }
-  return { of: ofKey('partition', key), appends, repeated, acknowledged, polls, hasFailed };
+  return { of: ofKey('partition', key), appends, acknowledged, polls, hasFailed };
 }
 
 function judge(partition: Partition, { duplicates = false, unread = false }: LogOffsetsOptions): Judgement {
@@ -101,14 +100,29 @@ function judge(partition: Partition, { duplicates = false, unread = false }: Log
     polled: polls.reduce((sum, { output }) => sum + output.records.length, 0),
   };
   const known = new Map<number, KnownRecord>();
+  const knownBefore = greatestBefore(
+    lastRecords(partition),
+    ({ by }) => by,
+    ({ offset }) => offset,
+  );
   const verdict =
     untypedOffset(partition) ??
     misplacedRecord(partition, known, duplicates) ??
-    unorderedOffsets(partition) ??
-    lostRecord(partition, known, unread) ??
+    unorderedOffsets(partition, knownBefore) ??
+    recordWithoutAppend(partition, known, knownBefore, duplicates) ??
+    lostRecord(partition, known, knownBefore, unread) ??
     (acknowledged.length === 0 ? unknown(`No append${of} was acknowledged, so no record can be lost.`) : undefined);
   return { verdict, counts };
 }
+
+/** The record with the greatest offset that a client had received when an operation began. */
+type KnownBefore = (operation: Append | Poll) => KnownRecord | undefined;
+
+/** The last record of each answer. */
+const lastRecords = ({ acknowledged, polls }: Partition): readonly KnownRecord[] => [
+  ...acknowledged.map((by) => ({ offset: by.output.offset, value: by.input.value, by })),
+  ...polls.flatMap((by) => by.output.records.slice(-1).map(([offset, value]) => ({ offset, value, by }))),
+];
 
 /** Offsets must be numbers, because texts compare in another order: "10" before "9". */
 function untypedOffset({ acknowledged, polls }: Partition): Undecided | undefined {
@@ -137,7 +151,7 @@ function misplacedRecord(partition: Partition, known: Map<number, KnownRecord>, 
     const copy = offsets.get(value);
     if (copy === undefined) offsets.set(value, record);
     if (copy === undefined || copy.offset === offset) return undefined;
-    if (duplicates || partition.repeated.has(value)) return undefined;
+    if (duplicates || partition.appends.get(value)?.length !== 1) return undefined;
     const because = `Value ${scalarText(value)}${partition.of} is in the log twice, at offsets ${copy.offset} and ${offset}, but was appended once.`;
     return violation(because, describeLogOperation, copy.by, by);
   };
@@ -174,8 +188,9 @@ function disorderIn({ of }: Partition, poll: Poll, previous: number, offset: num
 }
 
 function inventedBy(partition: Partition, poll: Poll, value: Element): Wrong {
-  const append = partition.appends.get(value);
-  if (append !== undefined && !precedes(poll, append)) return undefined;
+  const appends = partition.appends.get(value) ?? [];
+  if (appends.some((one) => !precedes(poll, one))) return undefined;
+  const [append] = appends;
   const got = `Client ${poll.process} polled ${scalarText(value)}${partition.of} at ${at(poll.returnTime)}`;
   if (append !== undefined) return violation(`${got}, before anybody appended it.`, describeLogOperation, poll, append);
   if (partition.hasFailed(value)) {
@@ -187,43 +202,102 @@ function inventedBy(partition: Partition, poll: Poll, value: Element): Wrong {
   );
 }
 
-/** Compares each append with the greatest offset that was acknowledged before it began. */
-function unorderedOffsets({ acknowledged, of }: Partition): Violation | undefined {
-  const byReturn = [...acknowledged].sort((a, b) => a.return - b.return);
-  const lastOfProcess = new Map<number, Appended>();
-  let next = 0;
-  let greatest: Appended | undefined;
+/** Compares each acknowledged append with the other ones, and with the greatest offset that was known before it began. */
+function unorderedOffsets({ acknowledged, of }: Partition, knownBefore: KnownBefore): Violation | undefined {
+  const appendAt = new Map<number, Appended>();
   for (const append of acknowledged) {
-    for (let before = byReturn[next]; before && before.return < append.call; before = byReturn[++next]) {
-      if (greatest === undefined || before.output.offset > greatest.output.offset) greatest = before;
+    const { offset } = append.output;
+    const value = scalarText(append.input.value);
+    const other = appendAt.get(offset);
+    appendAt.set(offset, append);
+    if (other !== undefined) {
+      const because = `Two appends of ${value}${of} got the same offset ${offset}, at ${at(other.returnTime)} and at ${at(append.returnTime)}, so one record is lost.`;
+      return violation(because, describeLogOperation, other, append);
     }
-    const own = lastOfProcess.get(append.process);
-    lastOfProcess.set(append.process, append);
-    const ahead = [greatest, own].find((other) => other !== undefined && other.output.offset > append.output.offset);
-    if (ahead === undefined) continue;
-    const because =
-      `${scalarText(append.input.value)}${of} got offset ${append.output.offset}, although it was appended after ` +
-      `${scalarText(ahead.input.value)} had been acknowledged at offset ${ahead.output.offset}, at ${at(ahead.returnTime)}.`;
-    return violation(because, describeLogOperation, ahead, append);
+    const ahead = knownBefore(append);
+    if (ahead === undefined || ahead.offset < offset) continue;
+    return violation(appendedLate(`${value}${of}`, offset, ahead), describeLogOperation, ahead.by, append);
   }
   return undefined;
 }
 
+const appendedLate = (what: string, offset: number, ahead: KnownRecord): string =>
+  `${what} got offset ${offset}, although it was appended after ${scalarText(ahead.value)} had been ` +
+  `${ahead.by.f === 'append' ? 'acknowledged' : 'polled'} at offset ${ahead.offset}, at ${at(ahead.by.returnTime)}.`;
+
+/**
+ * A record at an offset that no append returned needs an append of unknown outcome for itself, or any append if producers
+ * retry. That append must have begun before anybody knew of a later offset. The lowest record of a value gets the
+ * earliest append, which is best for the others.
+ */
+function recordWithoutAppend(
+  { acknowledged, appends, of }: Partition,
+  known: ReadonlyMap<number, KnownRecord>,
+  knownBefore: KnownBefore,
+  duplicates: boolean,
+): Violation | undefined {
+  const returned = new Set(acknowledged.map(({ output }) => output.offset));
+  const byValue = new Map<Element, KnownRecord[]>();
+  for (const record of byOffset(known).filter(({ offset }) => !returned.has(offset))) {
+    const records = byValue.get(record.value);
+    if (records === undefined) byValue.set(record.value, [record]);
+    else records.push(record);
+  }
+  for (const [value, records] of byValue) {
+    const all = appends.get(value) ?? [];
+    const free = all
+      .filter(({ outcome }) => duplicates || outcome === 'info')
+      .map((append) => ({ append, ahead: knownBefore(append) }))
+      .sort((a, b) => Number(a.ahead?.offset ?? -Number.MAX_VALUE) - Number(b.ahead?.offset ?? -Number.MAX_VALUE));
+    for (const [i, { offset }] of records.entries()) {
+      const used = duplicates ? 0 : i;
+      const next = free[used];
+      if (next !== undefined && (next.ahead === undefined || next.ahead.offset < offset)) continue;
+      const what = `${scalarText(value)}${of}`;
+      const because =
+        next?.ahead === undefined
+          ? `Value ${what} is in the log more often than the ${all.length} times that it was appended: offset ${offset} is one too many.`
+          : appendedLate(what, offset, next.ahead);
+      const polls = records.slice(i - used, i + 1).map(({ by }) => by);
+      return violation(
+        because,
+        describeLogOperation,
+        ...all,
+        ...polls,
+        ...free.slice(used).map(({ ahead }) => ahead?.by),
+      );
+    }
+  }
+  return undefined;
+}
+
+const byOffset = (known: ReadonlyMap<number, KnownRecord>): readonly KnownRecord[] =>
+  [...known.values()].sort((a, b) => Number(a.offset - b.offset));
+
 /** Finds a record that a poll skipped, or that is missing at the end of the log. */
-function lostRecord(partition: Partition, known: ReadonlyMap<number, KnownRecord>, mayBeUnread: boolean): Wrong {
+function lostRecord(
+  partition: Partition,
+  known: ReadonlyMap<number, KnownRecord>,
+  knownBefore: KnownBefore,
+  mayBeUnread: boolean,
+): Wrong {
   const { polls, of } = partition;
-  const records = [...known.values()].sort((a, b) => a.offset - b.offset);
+  const records = byOffset(known);
   for (const poll of polls) {
     const skipped = skippedBy(poll, records);
     if (skipped === undefined) continue;
     const because = `Client ${poll.process}'s poll from offset ${poll.input.from}${of} skipped offset ${skipped.offset} at ${at(poll.returnTime)}: ${holds(skipped)}.`;
     return violation(because, describeLogOperation, skipped.by, poll);
   }
-  return mayBeUnread ? undefined : truncatedRecord(partition, records);
+  return mayBeUnread ? undefined : truncatedRecord(partition, records, knownBefore);
 }
 
 /** Finds a record at or after the end of the log, as polls found it after the last acknowledged append. */
-function truncatedRecord({ polls, acknowledged, of }: Partition, records: readonly KnownRecord[]): Wrong {
+function truncatedRecord(
+  { polls, acknowledged, of }: Partition,
+  records: readonly KnownRecord[],
+  knownBefore: KnownBefore,
+): Wrong {
   const offsetsIn = (some: readonly Poll[]): Set<number> =>
     new Set(some.flatMap(({ output }) => output.records.map(([offset]) => offset)));
   const final = polls.filter(afterAll<LogOps>(acknowledged));
@@ -231,19 +305,17 @@ function truncatedRecord({ polls, acknowledged, of }: Partition, records: readon
   let last = Number.NEGATIVE_INFINITY;
   for (const offset of seen) if (offset > last) last = offset;
   // An empty answer before the last record is not the end: some systems return nothing when they are slow.
-  const end = final
+  const ends = final
     .filter(({ input, output }) => output.records.length === 0 && input.from > last)
-    .sort((a, b) => a.input.from - b.input.from || b.call - a.call)[0];
-  let unread: KnownRecord | undefined;
-  for (const record of records) {
-    if (end === undefined || record.offset < end.input.from) {
-      if (!polled.has(record.offset)) unread ??= record;
-      continue;
-    }
-    if (!precedes(record.by, end)) continue;
+    .sort((a, b) => a.input.from - b.input.from || b.call - a.call);
+  for (const end of ends) {
+    const greatest = knownBefore(end);
+    if (greatest === undefined || greatest.offset < end.input.from) continue;
+    const record = records.find(({ offset, by }) => offset >= end.input.from && precedes(by, end)) ?? greatest;
     const because = `Offset ${record.offset}${of} is lost: ${holds(record)}, but client ${end.process}'s poll from offset ${end.input.from} found the end of the log there at ${at(end.returnTime)}. ${LATER}`;
     return violation(because, describeLogOperation, record.by, end);
   }
+  const unread = records.find(({ offset }) => !polled.has(offset));
   if (unread === undefined) return undefined;
   return unknown(
     `The log${of} was not read to its end: nobody polled offset ${unread.offset}, which was acknowledged. ` +
@@ -256,25 +328,13 @@ const holds = ({ value, by }: KnownRecord): string =>
 
 /** The first record in the range of a poll that it did not return. `records` are in the order of their offsets. */
 function skippedBy({ input, output }: Poll, records: readonly KnownRecord[]): KnownRecord | undefined {
-  let index = firstFrom(input.from, records);
+  let index = countWhile(records, ({ offset }) => offset < input.from);
   for (const [offset] of output.records) {
     const record = records[index];
     if (record !== undefined && record.offset < offset) return record;
     index++;
   }
   return undefined;
-}
-
-/** Index of the first record with at least this offset. */
-function firstFrom(offset: number, records: readonly KnownRecord[]): number {
-  let [low, high] = [0, records.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const record = records[middle];
-    if (record !== undefined && record.offset < offset) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 function describeLogOperation(operation: Operation<LogOps>): string {

@@ -95,6 +95,8 @@ judges('a queue that delivers once', totalQueue(), [
     'was enqueued more than once',
     [put(0, 1), put(2, 1), take(4, 1), take(6, 1)],
   ],
+  ['a repeated value does not hide a violation', false, 'nobody ever enqueued', [put(0, 1), put(2, 1), take(4, 9)]],
+  ['nil is enqueued', 'unknown', 'looks like an empty queue', [[0, 0, 'enqueue', { value: null }, {}], take(2, null)]],
   ['nothing was acknowledged', 'unknown', 'No enqueue was acknowledged', [put(0, 1, 'info'), take(2, null)]],
 ]);
 

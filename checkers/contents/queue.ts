@@ -54,8 +54,9 @@ interface Queue {
   /** ` of queue jobs`, for sentences. */
   readonly of: string;
   readonly enqueues: ReadonlyMap<Element, Enqueue>;
-  /** A value that was enqueued by two operations, which cannot be told apart. */
-  readonly ambiguous: Element | undefined;
+  readonly acknowledged: readonly Enqueue[];
+  /** Values that several operations enqueued, so that their deliveries cannot be told apart. */
+  readonly ambiguous: ReadonlySet<Element>;
   /** Dequeues that returned a value, in the order of their calls. */
   readonly deliveries: readonly (readonly [value: Element, by: Dequeue])[];
   /** Dequeues that found the queue empty. */
@@ -73,12 +74,14 @@ function queueOf(
   const enqueues = new Map<Element, Enqueue>();
   const deliveries: (readonly [Element, Dequeue])[] = [];
   const empties: Dequeue[] = [];
-  let ambiguous: Element | undefined;
+  const acknowledged: Enqueue[] = [];
+  const ambiguous = new Set<Element>();
   let open = 0;
   for (const operation of operations) {
     if (operation.f === 'enqueue') {
       const { value } = operation.input;
-      if (enqueues.has(value)) ambiguous ??= value;
+      if (enqueues.has(value)) ambiguous.add(value);
+      if (operation.outcome === 'ok') acknowledged.push(operation);
       enqueues.set(value, operation);
     } else if (operation.outcome === 'info') {
       open++;
@@ -88,31 +91,26 @@ function queueOf(
       else deliveries.push([value, operation]);
     }
   }
-  return { of: ofKey('queue', key), enqueues, ambiguous, deliveries, empties, open, hasFailed };
+  return { of: ofKey('queue', key), enqueues, acknowledged, ambiguous, deliveries, empties, open, hasFailed };
 }
 
 function judge(queue: Queue, redelivers: boolean): Judgement {
-  const { enqueues, deliveries, ambiguous, open } = queue;
+  const { acknowledged, deliveries, ambiguous, open } = queue;
   const delivered = new Map<Element, Dequeue>();
   let again = 0;
   let wrong: Violation | Undecided | undefined;
   for (const [value, by] of deliveries) {
     const first = delivered.get(value);
-    wrong ??= inventedBy(queue, value, by);
+    if (!ambiguous.has(value)) wrong ??= inventedBy(queue, value, by);
     if (first === undefined) delivered.set(value, by);
     else {
       again++;
-      if (!redelivers) wrong ??= deliveredTwice(queue, value, first, by);
+      if (!redelivers && !ambiguous.has(value)) wrong ??= deliveredTwice(queue, value, first, by);
     }
   }
-  const acknowledged = [...enqueues.values()].filter(({ outcome }) => outcome === 'ok');
-  const missing = acknowledged.filter(({ input }) => !delivered.has(input.value));
-  const verdict =
-    ambiguous === undefined
-      ? (wrong ?? lossOf(queue, acknowledged, missing))
-      : unknown(
-          `Value ${scalarText(ambiguous)}${queue.of} was enqueued more than once, so its deliveries cannot be told apart: enqueue each value once.`,
-        );
+  const missing = acknowledged.filter(({ input }) => !delivered.has(input.value) && !ambiguous.has(input.value));
+  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, acknowledged, missing);
+  const verdict = found?.valid === false ? found : (enqueuedTwice(queue) ?? found);
   const counts = {
     acknowledged: acknowledged.length,
     delivered: delivered.size,
@@ -122,6 +120,19 @@ function judge(queue: Queue, redelivers: boolean): Judgement {
     ...waitedFor(queue, acknowledged, delivered),
   };
   return { verdict, counts };
+}
+
+function enqueuedTwice({ ambiguous: [value], of }: Queue): Undecided | undefined {
+  if (value === undefined) return undefined;
+  return unknown(
+    `Value ${scalarText(value)}${of} was enqueued more than once, so its deliveries cannot be told apart: enqueue each value once.`,
+  );
+}
+
+/** The vocabulary has no such value, but files can have it. */
+function enqueuedNil({ enqueues, of }: Queue): Undecided | undefined {
+  if (!(enqueues as ReadonlyMap<Element | null, Enqueue>).has(null)) return undefined;
+  return unknown(`Value null${of} was enqueued, so its delivery looks like an empty queue: enqueue other values.`);
 }
 
 /** If the queue seemed empty at the end and delivered later: the time from the last enqueue to the last new value. */
@@ -198,7 +209,8 @@ function lossOf(
   return violation(
     `${lost}no dequeue returned ${missing.length === 1 ? 'it' : 'them'}, and at ${at(drained.returnTime)} the queue was empty.${openDequeues} ${LATER}`,
     describeQueueOperation,
-    first,
+    // One more than the dequeues of unknown outcome can have taken.
+    ...missing.slice(0, open + 1),
     drained,
   );
 }

@@ -81,6 +81,13 @@ judges('a set', setElements, [
     'with the type with which they were written',
     [add(0, 1), read(2, ['1'])],
   ],
+  ['the empty text is not the number 0', false, 'nobody ever added', [add(0, 0), read(2, [0, ''])]],
+  [
+    'a read before a repeated add is not at the end',
+    'unknown',
+    'not read at the end',
+    [add(0, 1), read(2, [1]), add(4, 1)],
+  ],
   ['no read at the end', 'unknown', 'The set was not read at the end', [add(0, 1), read(2, [1]), add(4, 2)]],
   ['nothing was acknowledged', 'unknown', 'No add was acknowledged', [add(0, 1, 'info'), read(2, [])]],
 ]);

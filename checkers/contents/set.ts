@@ -39,14 +39,16 @@ export const setElements: Checker<GrowOnlySetOps> = {
       op.f === 'add' ? { ...op.value, value: op.value.element } : undefined,
     );
     return judgeKeys<GrowOnlySetOps>(history, (operations, key) => {
-      const adds = new Map<Element, Add>();
-      const acknowledged = new Map<Element, Add>();
+      const adds = new Map<Element, Add[]>();
+      const acknowledged: Add[] = [];
       const reads: Read[] = [];
       for (const operation of operations) {
         if (operation.f === 'add') {
           const { element } = operation.input;
-          if (!adds.has(element)) adds.set(element, operation);
-          if (operation.outcome === 'ok' && !acknowledged.has(element)) acknowledged.set(element, operation);
+          const others = adds.get(element);
+          if (others === undefined) adds.set(element, [operation]);
+          else others.push(operation);
+          if (operation.outcome === 'ok') acknowledged.push(operation);
         } else if (operation.outcome === 'ok') reads.push(operation);
       }
       return judge({ of: ofKey('set', key), adds, acknowledged, reads, hasFailed: (value) => hasFailed(key, value) });
@@ -57,16 +59,15 @@ export const setElements: Checker<GrowOnlySetOps> = {
 interface ReadSet {
   /** ` of set a`, for sentences. */
   readonly of: string;
-  /** The first add of each element. */
-  readonly adds: ReadonlyMap<Element, Add>;
-  /** The first acknowledged add of each element. */
-  readonly acknowledged: ReadonlyMap<Element, Add>;
+  /** The adds of each element. All lists are in the order of their calls. */
+  readonly adds: ReadonlyMap<Element, readonly Add[]>;
+  readonly acknowledged: readonly Add[];
   readonly reads: readonly Read[];
   hasFailed(element: Element): boolean;
 }
 
 function judge(set: ReadSet): Judgement {
-  const acknowledged = [...set.acknowledged.values()];
+  const { acknowledged } = set;
   const isAtTheEnd = afterAll<GrowOnlySetOps>(acknowledged);
   const final = set.reads.filter(isAtTheEnd);
   const counts = {
@@ -110,11 +111,13 @@ function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | 
 function oddElementIn(set: ReadSet, read: Read): Violation | Undecided | undefined {
   const seen = new Set<Element>();
   for (const element of read.output.elements) {
-    const add = set.adds.get(element);
-    const saw = `Client ${read.process} read element ${scalarText(element)}${set.of} at ${at(read.returnTime)}`;
-    if (seen.has(element)) return violation(`${saw} twice in one answer.`, gSet.describe, add, read);
+    const adds = set.adds.get(element) ?? [];
+    const isRepeated = seen.has(element);
     seen.add(element);
-    if (add !== undefined && !precedes(read, add)) continue;
+    if (!isRepeated && adds.some((one) => !precedes(read, one))) continue;
+    const [add] = adds;
+    const saw = `Client ${read.process} read element ${scalarText(element)}${set.of} at ${at(read.returnTime)}`;
+    if (isRepeated) return violation(`${saw} twice in one answer.`, gSet.describe, add, read);
     if (add !== undefined) return violation(`${saw}, before anybody added it.`, gSet.describe, read, add);
     if (set.hasFailed(element)) {
       return violation(`${saw}, although its add had failed.`, gSet.describe, read);
@@ -130,12 +133,16 @@ function oddElementIn(set: ReadSet, read: Read): Violation | Undecided | undefin
 function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read[]): Violation | undefined {
   if (final.length === 0) return undefined;
   const [firstReadOf, lastReadOf] = [firstReads(set.reads), lastReads(set.reads)];
+  // Of reads at the same instant, only that of the same process counts, which need not be the first or the last one.
+  const readOf = (element: Element, fits: (other: Read) => boolean): Read | undefined =>
+    set.reads.find((other) => fits(other) && other.output.elements.includes(element));
   // The latest first, because it shows how long the element was missing.
   for (const read of final.toReversed()) {
     const elements = new Set(read.output.elements);
     const isFound = (element: Element): boolean => {
       const last = lastReadOf.get(element);
-      return elements.has(element) || (last !== undefined && precedes(read, last));
+      if (elements.has(element) || (last !== undefined && precedes(read, last))) return true;
+      return last?.callTime === read.returnTime && readOf(element, (other) => precedes(read, other)) !== undefined;
     };
     const lacks = `but client ${read.process}'s read at ${at(read.returnTime)} lacks it.`;
     for (const add of acknowledged) {
@@ -145,10 +152,12 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
       const advice = firstReadOf.has(element) || final.length === 1 ? '' : ` ${LATER}`;
       return violation(`${lost}, ${lacks}${advice}`, gSet.describe, add, read);
     }
-    for (const [element, earlier] of firstReadOf) {
-      if (isFound(element) || !precedes(earlier, read)) continue;
+    for (const [element, first] of firstReadOf) {
+      if (isFound(element) || first.returnTime > read.callTime) continue;
+      const earlier = precedes(first, read) ? first : readOf(element, (other) => precedes(other, read));
+      if (earlier === undefined) continue;
       const lost = `Element ${scalarText(element)}${set.of} is lost: client ${earlier.process} had read it at ${at(earlier.returnTime)}`;
-      return violation(`${lost}, ${lacks}`, gSet.describe, set.adds.get(element), earlier, read);
+      return violation(`${lost}, ${lacks}`, gSet.describe, set.adds.get(element)?.[0], earlier, read);
     }
   }
   return undefined;
