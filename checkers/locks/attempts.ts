@@ -7,6 +7,7 @@
 import type { Json } from '../../harness/core/json.ts';
 import { nsToSeconds } from '../../harness/core/time.ts';
 import type { Op, Vocabulary } from '../../histories/op.ts';
+import { precedes } from '../../histories/operations.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { type LinearizableOptions, linearizable } from '../linearizable/index.ts';
@@ -55,6 +56,17 @@ export function attemptsOf<V extends Vocabulary>(history: readonly Op<V>[]): rea
 export function isOk<A extends Attempt>(attempt: A): attempt is Extract<A, { outcome: 'ok' }> {
   return attempt.outcome === 'ok';
 }
+
+/** The attempt in the form that `precedes` and `greatestBefore` expect. */
+export const spanOf = ({ id, process, callTime, returnTime }: Attempt) => ({
+  id,
+  process,
+  call: callTime,
+  return: returnTime,
+});
+
+/** Whether the first attempt had returned before the second one began. */
+export const isBefore = (first: Attempt, second: Attempt): boolean => precedes(spanOf(first), spanOf(second));
 
 const HELD = /(?<!\bnot )\b(?:held|holds|locked|taken)\b/i;
 

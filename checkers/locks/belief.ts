@@ -5,10 +5,9 @@
  * that there is only one holder.
  */
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
-import { SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { at, attemptsOf, clients, tokens, witness } from './attempts.ts';
-import { byResource, sentAt, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
+import { type Attempt, at, attemptsOf, clients, tokens, witness } from './attempts.ts';
+import { byResource, leasesOf, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
 
 interface BeliefOptions {
   /** Whether holders stop when their lease may have run out. */
@@ -31,16 +30,18 @@ export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> =
   },
 });
 
-/** A time in which a client believed that it held the lock. */
+/** A time in which a client believed that it held the lock. It is one instant if the client released the lock at once. */
 interface Span {
   readonly tenure: Tenure;
+  /** The answer with which it began. */
+  readonly by: Attempt;
   readonly from: number;
   readonly to: number;
 }
 
 interface Overlap {
-  readonly one: Tenure;
-  readonly other: Tenure;
+  readonly one: Span;
+  readonly other: Span;
   readonly from: number;
   readonly to: number;
 }
@@ -55,14 +56,9 @@ export function beliefsOf(tenure: Tenure, { areCareful }: BeliefOptions, endOfHi
  * starts a new time.
  */
 function careful(tenure: Tenure): Span[] {
-  const { granted, renewals, ttlNs, end } = tenure;
-  const believed = ttlNs * SAFE_LEASE_SHARE;
-  return [
-    { from: granted.returnTime, to: sentAt(tenure) + believed },
-    ...renewals.map(({ callTime, returnTime }) => ({ from: returnTime, to: callTime + believed })),
-  ]
-    .map(({ from, to }) => ({ tenure, from, to: Math.min(to, end?.time ?? to) }))
-    .filter(({ from, to }) => from < to);
+  return leasesOf(tenure)
+    .filter(({ by, until }) => by.returnTime < until)
+    .map(({ by, until }) => ({ tenure, by, from: by.returnTime, to: Math.min(until, tenure.end?.time ?? until) }));
 }
 
 /**
@@ -72,30 +68,38 @@ function careful(tenure: Tenure): Span[] {
 function trusting(tenure: Tenure, endOfHistory: number): Span[] {
   const { granted, renewals, end } = tenure;
   const lastAnswer = renewals.at(-1)?.returnTime ?? granted.returnTime;
-  return [{ tenure, from: granted.returnTime, to: end?.how === 'left' ? lastAnswer : (end?.time ?? endOfHistory) }];
+  return [
+    {
+      tenure,
+      by: granted,
+      from: granted.returnTime,
+      to: end?.how === 'left' ? lastAnswer : (end?.time ?? endOfHistory),
+    },
+  ];
 }
 
 /** Pairs each span with the earlier span that ends last. */
 function overlapsIn(spans: readonly Span[]): Overlap[] {
   const found: Overlap[] = [];
   let longest: Span | undefined;
-  for (const span of [...spans].sort((a, b) => a.from - b.from)) {
+  for (const span of [...spans].sort((a, b) => a.from - b.from || a.to - b.to)) {
     if (longest !== undefined && longest.tenure !== span.tenure && span.from < longest.to) {
       const to = Math.min(span.to, longest.to);
-      found.push({ one: longest.tenure, other: span.tenure, from: span.from, to });
+      found.push({ one: longest, other: span, from: span.from, to });
     }
     if (longest === undefined || span.to > longest.to) longest = span;
   }
   return found;
 }
 
-function violation({ one, other, from, to }: Overlap): Verdict & { readonly valid: false } {
+function violation({ from, to, ...spans }: Overlap): Verdict & { readonly valid: false } {
+  const [one, other] = [spans.one.tenure, spans.other.tenure];
   const who = clients(one.client, other.client);
   const both =
     one.client === other.client ? `${who} believed twice that it held` : `${who} both believed that they held`;
   return {
     valid: false,
     because: `${both} ${one.resource} from ${at(from)} to ${at(to)} (${tokens(one.token, other.token)}).`,
-    witness: witness(...witnessOperations(one), ...witnessOperations(other)),
+    witness: witness(...witnessOperations(one), ...witnessOperations(other), spans.one.by, spans.other.by),
   };
 }

@@ -5,7 +5,7 @@
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import type { Model } from '../models/model.ts';
-import { type AttemptOf, at, attemptsOf, clients, isOk, tokens, witness } from './attempts.ts';
+import { type AttemptOf, at, attemptsOf, clients, isBefore, isOk, tokens, witness } from './attempts.ts';
 import { byResource } from './tenures.ts';
 
 type Run = Extract<AttemptOf<'runJob'>, { outcome: 'ok' }>;
@@ -23,13 +23,13 @@ export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
     const audited = byResource(audits.map((audit) => ({ resource: audit.input.resource, audit })));
     const jobs = runsOf.size;
     const evidence = { jobs, audited: [...audited.keys()].filter((job) => runsOf.has(job)).length };
-    if (evidence.audited === 0) {
-      return { valid: 'unknown', because: 'No job was run and then read, so there is nothing to check.', evidence };
-    }
-    for (const [job, group] of runsOf) {
-      const all = group.map(({ run }) => run);
+    for (const job of new Set([...runsOf.keys(), ...audited.keys()])) {
+      const all = runsOf.get(job)?.map(({ run }) => run) ?? [];
       const wrong = ranTwice(all) ?? miscountedEffects(job, all, audited.get(job)?.map(({ audit }) => audit) ?? []);
       if (wrong !== undefined) return { ...wrong, evidence };
+    }
+    if (evidence.audited === 0) {
+      return { valid: 'unknown', because: 'No job was run and then read, so there is nothing to check.', evidence };
     }
     return { valid: true, evidence };
   },
@@ -56,8 +56,16 @@ function miscountedEffects(job: string, runs: readonly Run[], audits: readonly A
         `${effects.map(({ owner, token }) => `by client ${owner} with token ${token}`).join(', ')}.`;
       return { valid: false, because, witness: witness(...runs, audit) };
     }
-    const finished = runs.find(({ returnTime }) => returnTime < audit.callTime);
-    if (effects.length > 0 || finished === undefined) continue;
+    if (effects.length > 0) continue;
+    const finished = runs.find((run) => isBefore(run, audit));
+    if (finished === undefined) {
+      const earlier = audits.find((other) => other.output.effects.length > 0 && isBefore(other, audit));
+      if (earlier === undefined) continue;
+      const because =
+        `The effect of ${job} is lost: client ${earlier.process} had found it at ${at(earlier.returnTime)}, ` +
+        `but client ${audit.process} found none at ${at(audit.returnTime)}.`;
+      return { valid: false, because, witness: witness(earlier, audit) };
+    }
     const because =
       `Client ${finished.process} was told at ${at(finished.returnTime)} that ${job} was done, ` +
       `but it had no effect until ${at(audit.returnTime)}.`;
@@ -84,15 +92,15 @@ export const lostUpdates: Checker<Pick<LockServiceOps, 'increment' | 'read'>> = 
     const reads = attempts.filter((attempt) => attempt.f === 'read').filter(isOk);
     const ok = increments.filter(isOk);
     const evidence = { increments: ok.length, reads: reads.length };
-    if (ok.length === 0) return { valid: 'unknown', because: 'No increment succeeded.', evidence };
-    const readsOf = byResource(reads.map(named));
-    for (const [resource, group] of byResource(increments.map(named))) {
-      const all = group.map(({ attempt }) => attempt);
+    const [incrementsOf, readsOf] = [byResource(increments.map(named)), byResource(reads.map(named))];
+    for (const resource of new Set([...incrementsOf.keys(), ...readsOf.keys()])) {
+      const all = incrementsOf.get(resource)?.map(({ attempt }) => attempt) ?? [];
       const wrong =
         overwritten(all.filter(isOk)) ??
         miscountedIncrements(all, readsOf.get(resource)?.map(({ attempt }) => attempt) ?? []);
       if (wrong !== undefined) return { ...wrong, evidence };
     }
+    if (ok.length === 0) return { valid: 'unknown', because: 'No increment succeeded.', evidence };
     return { valid: true, evidence };
   },
 };
@@ -118,13 +126,19 @@ function overwritten(increments: readonly Incremented[]): Violation | undefined 
 function miscountedIncrements(increments: readonly Increment[], reads: readonly Read[]): Violation | undefined {
   for (const read of reads) {
     const { value, resource } = read.output;
-    const before = increments.filter(({ outcome, returnTime }) => outcome === 'ok' && returnTime < read.callTime);
-    const begun = increments.filter(({ outcome, callTime }) => outcome !== 'fail' && callTime <= read.returnTime);
-    if (value >= before.length && value <= begun.length) continue;
-    const because =
-      `Client ${read.process} read ${value} from ${resource} at ${at(read.returnTime)}, ` +
-      `although ${before.length} increments had been acknowledged and ${begun.length} had begun.`;
-    return { valid: false, because, witness: witness(before.at(-1), read) };
+    const before = increments.filter(isOk).filter((increment) => isBefore(increment, read));
+    const begun = increments.filter((increment) => increment.outcome !== 'fail' && !isBefore(read, increment));
+    const higher = before.findLast(({ output }) => output.value > value);
+    const isCounted = value >= before.length && value <= begun.length;
+    if (isCounted && higher === undefined) continue;
+    const although =
+      isCounted && higher !== undefined
+        ? `client ${higher.process} had counted it up to ${higher.output.value} by ${at(higher.returnTime)}`
+        : `${before.length} increments had been acknowledged and ${begun.length} had begun`;
+    const because = `Client ${read.process} read ${value} from ${resource} at ${at(read.returnTime)}, although ${although}.`;
+    // One increment with a higher value proves that the read is too low. Otherwise only their number does.
+    const proof = higher === undefined ? before.slice(value < before.length ? -Math.max(0, value) - 1 : -1) : [higher];
+    return { valid: false, because, witness: witness(...proof, read) };
   }
   return undefined;
 }

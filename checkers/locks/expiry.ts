@@ -6,9 +6,10 @@ import { msToNs, nsToMs, secondsToNs } from '../../harness/core/time.ts';
 import type { Op } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { countWhile } from '../greatest-before.ts';
 import { bitesOf, healedAt } from '../nemesis.ts';
-import { type Attempt, type AttemptOf, at, attemptsOf, isOk, isRefusal, witness } from './attempts.ts';
-import { byResource, promisedUntil, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
+import { type Attempt, type AttemptOf, at, attemptsOf, isBefore, isOk, isRefusal, witness } from './attempts.ts';
+import { byResource, longestLease, promisedUntil, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
 
 /** The clocks of nodes run at most 5 % slow. */
 const SLOWEST_CLOCK = 0.95;
@@ -49,11 +50,18 @@ interface Succession {
   readonly after: Tenure;
 }
 
+/** Pairs each tenure without a release with the first later grant. Only tokens tell the order of concurrent grants. */
 function successionsIn(tenures: readonly Tenure[]): Succession[] {
-  const byToken = [...tenures].sort((a, b) => a.token - b.token);
-  return byToken.flatMap((after, index) => {
-    const before = byToken[index - 1];
-    return before === undefined || before.end?.how === 'released' ? [] : [{ before, after }];
+  const byReturn = tenures.toSorted((a, b) => a.granted.returnTime - b.granted.returnTime);
+  return tenures.flatMap((before) => {
+    if (before.isReleased) return [];
+    const { granted, token } = before;
+    const first = countWhile(byReturn, (other) => other.granted.returnTime < granted.callTime);
+    for (let [i, after] = [first, byReturn[first]]; after !== undefined; after = byReturn[++i]) {
+      if (isBefore(granted, after.granted) || (after.token > token && !isBefore(after.granted, granted)))
+        return [{ before, after }];
+    }
+    return [];
   });
 }
 
@@ -66,7 +74,7 @@ function tooEarly({ before, after }: Succession): Verdict & { readonly valid: fa
       `A lease ended too early: ${after.resource} was granted to client ${after.client} (token ${after.token}) at ` +
       `${at(after.granted.returnTime)}, although it was promised to client ${before.client}${holder} until ` +
       `${at(promisedUntil(before))} (token ${before.token}).`,
-    witness: witness(...witnessOperations(before), after.granted),
+    witness: witness(...witnessOperations(before), longestLease(before).by, after.granted),
   };
 }
 
@@ -79,7 +87,8 @@ interface Overdue {
 
 /** Selects the failed requests after which their lock was never granted. */
 function failsForGood(tenures: readonly Tenure[]): (request: LeaseRequest) => boolean {
-  const lastGrant = new Map(tenures.map(({ resource, granted }) => [resource, granted.returnTime]));
+  const byReturn = tenures.toSorted((a, b) => a.granted.returnTime - b.granted.returnTime);
+  const lastGrant = new Map(byReturn.map(({ resource, granted }) => [resource, granted.returnTime]));
   return ({ outcome, input, callTime }) =>
     outcome === 'fail' && callTime > (lastGrant.get(input.resource) ?? Number.POSITIVE_INFINITY);
 }
@@ -153,7 +162,11 @@ function healthyFrom(history: readonly Op<LockServiceOps>[]): number | undefined
   const healed = healedAt(history);
   if (!hasFaults) return 0;
   if (healed === undefined) return undefined;
-  const ttls = history.flatMap((op) => (op.f === 'tryAcquire' && op.process !== 'nemesis' ? [op.value.ttlMs] : []));
+  const ttls = history.flatMap((op) =>
+    op.process !== 'nemesis' && (op.f === 'tryAcquire' || op.f === 'acquire' || op.f === 'renew')
+      ? [op.value.ttlMs]
+      : [],
+  );
   const longestTtlNs = msToNs(ttls.reduce((a, b) => Math.max(a, b), 0));
   return (history[healed]?.time ?? 0) + FAILOVER_NS + longestTtlNs / SLOWEST_CLOCK + SLACK_NS;
 }

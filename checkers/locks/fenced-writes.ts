@@ -4,7 +4,8 @@
  */
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { type Attempt, type AttemptOf, at, attemptsOf, isOk, witness } from './attempts.ts';
+import { greatestBefore } from '../greatest-before.ts';
+import { type Attempt, type AttemptOf, at, attemptsOf, isOk, spanOf, witness } from './attempts.ts';
 import { byResource } from './tenures.ts';
 
 type Grant = Extract<AttemptOf<'tryAcquire' | 'acquire'>, { outcome: 'ok' }>;
@@ -44,13 +45,9 @@ export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>>
 
 /** Finds a write that was called after a greater token had been granted. */
 function lateWrite(grants: readonly Grant[], writes: readonly Write[]) {
-  const byReturn = grants.toSorted((a, b) => a.returnTime - b.returnTime);
-  let [next, greatest] = [0, undefined as Grant | undefined];
-  // Attempts are in the order of their calls.
+  const knownBefore = greatestBefore(grants, spanOf, ({ output }) => output.token);
   for (const write of writes) {
-    for (let grant = byReturn[next]; grant && grant.returnTime < write.callTime; grant = byReturn[++next]) {
-      if (greatest === undefined || grant.output.token > greatest.output.token) greatest = grant;
-    }
+    const greatest = knownBefore(spanOf(write));
     if (greatest !== undefined && greatest.output.token > write.output.token) return { grant: greatest, write };
   }
   return undefined;

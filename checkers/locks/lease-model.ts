@@ -21,7 +21,7 @@ export const leaseModel: Model<LeaseOps, NewestGrant> = {
   name: 'lock with leases',
   summary: 'A lock whose grants have increasing tokens; only the newest grant can be renewed or released.',
   fs: ['tryAcquire', 'acquire', 'renew', 'release', 'info'],
-  init: () => ({ token: 0, owner: null, isReleased: true }),
+  init: () => ({ token: -Infinity, owner: null, isReleased: true }),
   step,
   key: ({ token, owner, isReleased }) => `${token} ${JSON.stringify(owner)} ${isReleased}`,
   partition: ({ input }) => input.resource,
@@ -31,7 +31,11 @@ export const leaseModel: Model<LeaseOps, NewestGrant> = {
       : operation.f === 'info' && operation.output.holder === null,
   describe: (operation) => `${operation.f} ${operation.input.resource} -> ${answer(operation)}`,
   describeState: ({ token, owner, isReleased }) =>
-    isReleased ? `released, newest token ${token}` : `token ${token} of client ${owner}`,
+    owner === null
+      ? 'never granted'
+      : isReleased
+        ? `released, newest token ${token}`
+        : `token ${token} of client ${owner}`,
 };
 
 function step(state: NewestGrant, operation: Operation<LeaseOps>): readonly NewestGrant[] {

@@ -107,6 +107,12 @@ describe('belief of careful holders', () => {
       '',
       [got(A, [0, 5], 5), refused(A, [100, 105]), got(B, [100, 102], 6)],
     ],
+    [
+      'a second holder releases the lock at once',
+      false,
+      'from 0.200 s to 0.200 s',
+      [got(A, [0, 5], 5), got(B, [190, 200], 6), released(B, [200, 205], 6)],
+    ],
     ['one client gets the lock twice', true, '', [got(A, [0, 5], 5), got(A, [10, 15], 6)]],
   ];
   test.each(cases)('%s: %s', (...one) => judge(belief({ areCareful: true }), one));
@@ -153,6 +159,7 @@ describe('tokens', () => {
       'Client 7 got lock-1 with token 4 at 0.015 s, although client 3 had got it with token 5 at 0.005 s.',
       [got(A, [0, 5], 5), got(B, [10, 15], 4)],
     ],
+    ['decrease for one client at one instant', false, 'token 4', [got(A, [0, 5], 5), got(A, [5, 9], 4)]],
     ['of concurrent grants may have any order', true, '', [got(A, [0, 20], 5), got(B, [10, 15], 4)]],
     [
       'are used twice',
@@ -198,6 +205,12 @@ describe('expiry', () => {
       true,
       '',
       [...crashedHolder, got(B, [1_000, 1_005], 6), released(B, [1_010, 1_015], 6), got(A, [1_020, 1_025], 7)],
+    ],
+    [
+      'a holder releases the lock after a renewal failed',
+      'unknown',
+      'without a release',
+      [got(A, [0, 5], 5), lost(A, [10, 15]), released(A, [20, 25], 5), got(B, [30, 35], 6)],
     ],
     [
       'a release without an answer may end the lease',
@@ -294,6 +307,7 @@ describe('expiry', () => {
 
 describe('the order of leases', () => {
   const cases: readonly Case[] = [
+    ['tokens begin at 0', true, '', [got(A, [0, 5], 0), got(B, [10, 15], 1)]],
     ['tokens increase', true, '', [got(A, [0, 5], 5), got(B, [10, 15], 6)]],
     ['a token decreases', false, 'No legal order of the operations explains', [got(A, [0, 5], 5), got(B, [10, 15], 4)]],
     [
@@ -355,6 +369,7 @@ const counters: readonly Case[] = [
 
 describe('lost updates', () => {
   const cases: readonly Case[] = [
+    ['a counter that nobody raised is not 0', false, 'read 5', [read(9, [10, 11], 5)]],
     ['no increment succeeded', 'unknown', 'No increment succeeded', [read(9, [10, 11], 0)]],
     ...counters,
     [
@@ -397,6 +412,8 @@ describe('the order of increments', () => {
 describe('exactly once', () => {
   const cases: readonly Case[] = [
     ['no job was run', 'unknown', 'No job was run', [read(9, [0, 1], 0)]],
+    ['an effect occurs twice, and no run was answered', false, 'had occurred 2 times', [read(9, [0, 1], 0, 1, 2)]],
+    ['an effect disappears', false, 'is lost', [read(9, [0, 1], 0, 1), read(9, [2, 3], 0)]],
     ['no job was read', 'unknown', 'No job was run and then read', [ran(A, [0, 5], 'ran', 1)]],
     [
       'a job is run once, and then found done',

@@ -6,7 +6,8 @@
 import { msToNs } from '../../harness/core/time.ts';
 import { type LockServiceOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { type Attempt, type AttemptOf, at, attemptsOf, clients, isOk, witness } from './attempts.ts';
+import { greatestBefore } from '../greatest-before.ts';
+import { type Attempt, type AttemptOf, at, attemptsOf, clients, isOk, spanOf, witness } from './attempts.ts';
 
 type Granted = Extract<AttemptOf<'tryAcquire' | 'acquire'>, { outcome: 'ok' }>;
 type Renewed = Extract<AttemptOf<'renew'>, { outcome: 'ok' }>;
@@ -19,6 +20,8 @@ export interface Tenure {
   readonly granted: Granted;
   readonly renewals: readonly Renewed[];
   readonly end?: End;
+  /** Whether the client tried to release the lock, even if it had stopped to rely on it before. */
+  readonly isReleased: boolean;
 }
 
 interface End {
@@ -31,16 +34,25 @@ interface End {
   readonly attempt: Attempt;
 }
 
-type Building = Omit<Tenure, 'renewals' | 'end'> & { readonly renewals: Renewed[]; end?: End };
+type Building = Omit<Tenure, 'renewals' | 'end' | 'isReleased'> & {
+  readonly renewals: Renewed[];
+  end?: End;
+  isReleased: boolean;
+};
 
 /** The tenures in the order in which their locks were requested. */
 export function tenuresOf(attempts: readonly Attempt[]): readonly Tenure[] {
   const tenures: Building[] = [];
   const current = new Map<number, Building>();
+  /** By client and lock. */
+  const latest = new Map<string, Building>();
   for (const attempt of attempts) {
     const { f, process } = attempt;
     if (f !== 'tryAcquire' && f !== 'acquire' && f !== 'renew' && f !== 'release' && f !== 'crash') continue;
     const tenure = current.get(process);
+    const name = `${process} ${attempt.input.resource}`;
+    const released = f === 'release' ? latest.get(name) : undefined;
+    if (released !== undefined) released.isReleased = true;
     if (f === 'tryAcquire' || f === 'acquire') {
       if (tenure !== undefined) tenure.end = { how: 'left', time: attempt.callTime, attempt };
       current.delete(process);
@@ -48,6 +60,7 @@ export function tenuresOf(attempts: readonly Attempt[]): readonly Tenure[] {
       const next = begun(attempt);
       tenures.push(next);
       current.set(process, next);
+      latest.set(name, next);
       continue;
     }
     if (tenure === undefined || tenure.resource !== attempt.input.resource) continue;
@@ -75,22 +88,30 @@ export function byResource<T extends { readonly resource: string }>(
   return groups;
 }
 
-/** Time at which the successful request was sent. A careful client counts its lease from this time. */
-export const sentAt = ({ granted }: Tenure): number => granted.callTime + msToNs(granted.output.waitedMs);
-
-/**
- * Time until which the service guarantees the lock to this holder, whatever the clocks do: the TTL after the last
- * success, less a margin.
- */
-export function promisedUntil(tenure: Tenure): number {
-  const from = tenure.renewals.reduce((latest, { callTime }) => Math.max(latest, callTime), sentAt(tenure));
-  return from + tenure.ttlNs * SAFE_LEASE_SHARE;
+/** What a grant or a renewal guarantees, whatever the clocks do: its TTL from the time it was sent, less a margin. */
+interface Lease {
+  readonly by: Granted | Renewed;
+  readonly until: number;
 }
+
+export function leasesOf({ granted, renewals, ttlNs }: Tenure): readonly Lease[] {
+  const sentAt = granted.callTime + msToNs(granted.output.waitedMs);
+  return [
+    { by: granted, until: sentAt + ttlNs * SAFE_LEASE_SHARE },
+    ...renewals.map((by) => ({ by, until: by.callTime + msToNs(by.input.ttlMs) * SAFE_LEASE_SHARE })),
+  ];
+}
+
+export const longestLease = (tenure: Tenure): Lease =>
+  leasesOf(tenure).reduce((longest, lease) => (lease.until >= longest.until ? lease : longest));
+
+/** Time until which the service guarantees the lock to this holder. */
+export const promisedUntil = (tenure: Tenure): number => longestLease(tenure).until;
 
 function begun(granted: Granted): Building {
   const { process: client, input, output } = granted;
   const ttlNs = msToNs(input.ttlMs);
-  return { resource: input.resource, client, token: output.token, ttlNs, granted, renewals: [] };
+  return { resource: input.resource, client, token: output.token, ttlNs, granted, renewals: [], isReleased: false };
 }
 
 function endBy(attempt: AttemptOf<'renew' | 'release' | 'crash'>): End | undefined {
@@ -140,13 +161,13 @@ function repeated(tenures: readonly Tenure[]): Violation | undefined {
 
 /** Compares each grant with the greatest token that was known before the request. */
 function descending(tenures: readonly Tenure[]): Violation | undefined {
-  const byReturn = [...tenures].sort((a, b) => a.granted.returnTime - b.granted.returnTime);
-  let [next, greatest] = [0, undefined as Tenure | undefined];
+  const knownBefore = greatestBefore(
+    tenures,
+    ({ granted }) => spanOf(granted),
+    ({ token }) => token,
+  );
   for (const tenure of tenures) {
-    for (let before = byReturn[next]; before && before.granted.returnTime < tenure.granted.callTime; ) {
-      if (greatest === undefined || before.token > greatest.token) greatest = before;
-      before = byReturn[++next];
-    }
+    const greatest = knownBefore(spanOf(tenure.granted));
     if (greatest === undefined || greatest.token < tenure.token) continue;
     const because =
       `Client ${tenure.client} got ${tenure.resource} with token ${tenure.token} at ${at(tenure.granted.returnTime)}, ` +
