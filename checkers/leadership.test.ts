@@ -32,9 +32,9 @@ judges('one leader at a time', oneLeader(), [
     [asked(0, 'n1'), asked(2, 'n2'), asked(4, 'n1'), asked(6, 'n2')],
   ],
   [
-    'a single answer between two others proves nothing, because its node may have led only for a moment',
-    true,
-    '',
+    'a node leads for a moment, while another one leads all the time',
+    false,
+    'n2 said that it leads at 0.003 s, and n1 said so before and after',
     [asked(0, 'n1'), asked(2, 'n2'), asked(4, 'n1')],
   ],
   [

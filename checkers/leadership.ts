@@ -5,7 +5,7 @@
  */
 import { nsToSeconds } from '../harness/core/time.ts';
 import type { Op, Operation } from '../histories/op.ts';
-import { operationsOf } from '../histories/operations.ts';
+import { operationsOf, precedes } from '../histories/operations.ts';
 import type { LeadershipOps } from '../histories/vocabularies.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { at, unknown, violation } from './contents/history.ts';
@@ -13,12 +13,14 @@ import { healedAt } from './nemesis.ts';
 
 type Answer = Extract<Operation<LeadershipOps>, { outcome: 'ok' }>;
 
-/** A time in which a node certainly led: from the return of the first answer to the call of the last. */
+/** A node led at some moment of each of these answers, and all the time between them. */
 interface Reign {
   readonly node: string;
-  readonly term: number | null;
+  /** The answer that returned first, and the one that was called last. */
   first: Answer;
   last: Answer;
+  /** The same for each client. */
+  readonly ofClient: Map<number, { readonly first: Answer; readonly last: Answer }>;
 }
 
 /** An invalid verdict with the answers that prove it. */
@@ -47,7 +49,7 @@ export const oneLeader = ({ per = 'time' }: OneLeaderOptions = {}): Checker<Lead
     const reigns = reignsIn(answers);
     const evidence = { answers: answers.length, reigns: reigns.length };
     if (reigns.length === 0) return { ...unknown('No node said that it leads: there is nothing to judge.'), evidence };
-    const wrong = per === 'time' ? overlap(reigns) : sharedTerm(reigns);
+    const wrong = per === 'time' ? overlap(reigns) : sharedTerm(answers);
     return { ...(wrong ?? { valid: true }), evidence };
   },
 });
@@ -106,52 +108,74 @@ const answersIn = (history: readonly Op<LeadershipOps>[]): readonly Answer[] =>
 function reignsIn(answers: readonly Answer[]): readonly Reign[] {
   const reigns = new Map<string, Reign>();
   for (const answer of answers) {
-    const { reign, term } = answer.output;
+    const { reign } = answer.output;
     if (reign === null) continue;
     const { node } = answer.input;
     const name = JSON.stringify([node, reign]);
-    const known = reigns.get(name);
-    if (known === undefined) reigns.set(name, { node, term, first: answer, last: answer });
-    else {
-      if (answer.return < known.first.return) known.first = answer;
-      if (answer.call > known.last.call) known.last = answer;
-    }
+    const known: Reign = reigns.get(name) ?? { node, first: answer, last: answer, ofClient: new Map() };
+    reigns.set(name, known);
+    if (answer.return < known.first.return) known.first = answer;
+    if (answer.call > known.last.call) known.last = answer;
+    known.ofClient.set(answer.process, { first: known.ofClient.get(answer.process)?.first ?? answer, last: answer });
   }
   return [...reigns.values()];
 }
 
-/** Finds two nodes that led at the same time. A reign with a single answer proves only one moment, which is unknown. */
+/**
+ * Finds two nodes that led at the same time: each reign had begun before the other one ended. One of them may have a
+ * single answer, but two longer reigns are preferred, because they show when it happened.
+ */
 function overlap(reigns: readonly Reign[]): Verdict | undefined {
-  const certain = reigns.filter(({ first, last }) => first.return < last.call);
-  const inOrder = certain.toSorted((a, b) => a.first.return - b.first.return);
-  let longest: Reign | undefined;
-  for (const reign of inOrder) {
-    if (longest !== undefined && longest.node !== reign.node && reign.first.return < longest.last.call)
-      return twoLeaders(longest, reign);
-    // Another reign of the same node cannot overlap, so the longest one is enough.
-    if (longest === undefined || reign.last.call > longest.last.call) longest = reign;
+  let running: readonly Reign[] = [];
+  let momentary: Verdict | undefined;
+  for (const reign of reigns.toSorted((a, b) => a.first.return - b.first.return)) {
+    running = running.filter(({ last }) => last.callTime >= reign.first.returnTime);
+    for (const other of running.toSorted((a, b) => b.last.call - a.last.call)) {
+      if (other.node === reign.node) continue;
+      const [begun, ended] = [beganBeforeEnd(other, reign), beganBeforeEnd(reign, other)];
+      if (begun === undefined || ended === undefined) continue;
+      if (isLong(other) && isLong(reign)) return twoLeaders(other, reign, [...begun, ...ended]);
+      momentary ??= proven(
+        `Two leaders at the same time: ${reign.node} said that it leads at ${at(ended[0].returnTime)}, and ${other.node} said so before and after.`,
+        ...begun,
+        ...ended,
+      );
+    }
+    running = [...running, reign];
+  }
+  return momentary;
+}
+
+const isLong = ({ first, last }: Reign): boolean => first.return < last.call;
+
+/** An answer of the one reign that precedes an answer of the other. */
+function beganBeforeEnd(one: Reign, other: Reign): readonly [Answer, Answer] | undefined {
+  if (precedes(one.first, other.last)) return [one.first, other.last];
+  for (const [client, { first }] of one.ofClient) {
+    const last = other.ofClient.get(client)?.last;
+    if (last !== undefined && precedes(first, last)) return [first, last];
   }
   return undefined;
 }
 
-function twoLeaders(one: Reign, other: Reign): Verdict {
+function twoLeaders(one: Reign, other: Reign, answers: readonly Answer[]): Verdict {
   const until = Math.min(one.last.callTime, other.last.callTime);
   const because =
     `Two leaders at the same time: ${one.node} and ${other.node} both led from ${at(other.first.returnTime)} ` +
     `to ${at(until)}, because each said so before and after.`;
-  return proven(because, one.first, one.last, other.first, other.last);
+  return proven(because, ...answers);
 }
 
-function sharedTerm(reigns: readonly Reign[]): Verdict | undefined {
-  const leaders = new Map<number, Reign>();
-  for (const reign of reigns) {
-    if (reign.term === null) continue;
-    const known = leaders.get(reign.term);
-    if (known !== undefined && known.node !== reign.node) {
-      const because = `Two leaders in one term: ${known.node} and ${reign.node} both led in term ${reign.term}.`;
-      return proven(because, known.first, reign.first);
-    }
-    leaders.set(reign.term, known ?? reign);
+function sharedTerm(answers: readonly Answer[]): Verdict | undefined {
+  const leaders = new Map<number, Answer>();
+  for (const answer of answers.toSorted((a, b) => a.return - b.return)) {
+    const { reign, term } = answer.output;
+    if (reign === null || term === null) continue;
+    const known = leaders.get(term) ?? answer;
+    leaders.set(term, known);
+    if (known.input.node === answer.input.node) continue;
+    const because = `Two leaders in one term: ${known.input.node} and ${answer.input.node} both led in term ${term}.`;
+    return proven(because, known, answer);
   }
   return undefined;
 }

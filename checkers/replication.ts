@@ -5,7 +5,7 @@
  */
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import { nsToSeconds } from '../harness/core/time.ts';
-import type { Op } from '../histories/op.ts';
+import type { Op, Operation } from '../histories/op.ts';
 import { operationsOf, precedes } from '../histories/operations.ts';
 import type {
   Context,
@@ -26,12 +26,12 @@ export const acknowledgedWrites: Checker<VersionedOps> = {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
     const acknowledged = keys.flatMap(({ writes }) => writes.filter((write) => write.acknowledged)).length;
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
-    if (acknowledged === 0) return { valid: 'unknown', because: 'No write was acknowledged, so none can be lost.' };
     const evidence = { keys: keys.length, acknowledged };
     for (const key of keys) {
       const violation = judge(key);
       if (violation !== undefined) return { ...violation, evidence };
     }
+    if (acknowledged === 0) return { valid: 'unknown', because: 'No write was acknowledged, so none can be lost.' };
     return { valid: true, evidence };
   },
 };
@@ -44,19 +44,22 @@ function judge({ key, writes, final }: KeyHistory): (Verdict & { valid: false })
     because,
     witness: { key, ...(write && { write: asJson(write) }), states: final.states },
   });
-  if (newest !== undefined && newest.value !== null && !writes.some(({ value }) => value === newest.value)) {
-    return invalid(`The replicas of key ${key} hold ${newest.value}, which nobody wrote.`);
-  }
+  const held = final.states.flatMap(({ found }) => found.map(({ value }) => value));
+  const unwritten = held.find((one) => one !== null && !writes.some(({ value }) => value === one));
+  if (unwritten !== undefined) return invalid(`The replicas of key ${key} hold ${unwritten}, which nobody wrote.`);
   const last = lastOf(writes);
-  if (last?.stamp === undefined) return undefined;
+  const lastStamp = last?.stamp;
+  if (last === undefined || lastStamp === undefined) return undefined;
   if (newest === undefined) {
     // Tombstones are deleted some time after a removal, even if the removal was not acknowledged.
-    const mayBeGone = last.value === null || writes.some(({ value, acknowledged }) => value === null && !acknowledged);
+    const mayBeGone = writes.some(
+      ({ value, stamp }) => value === null && (stamp === undefined || compareStamps(stamp, lastStamp) >= 0),
+    );
     return mayBeGone
       ? undefined
       : invalid(`An acknowledged write is lost: no replica has ${describeWrite(last)}.`, last);
   }
-  if (compareStamps(newest.stamp, last.stamp) >= 0) return undefined;
+  if (compareStamps(newest.stamp, lastStamp) >= 0) return undefined;
   const older = `the older ${newest.value === null ? 'removal' : newest.value} (version ${describeStamp(newest.stamp)})`;
   return last.value === null
     ? invalid(`A removed key came back: ${describeWrite(last)} was acknowledged, but the replicas hold ${older}.`, last)
@@ -94,7 +97,7 @@ export const convergence: Checker<VersionedOps> = {
   name: 'convergence',
   summary: 'After healing and a quiet time, all replicas of a key are equal.',
   async check(history) {
-    const keys = keyHistories(history).flatMap(({ key, final }) => (final === undefined ? [] : [{ key, final }]));
+    const keys = keyHistories(history).flatMap(({ key, final }) => (final?.isQuiet ? [{ key, final }] : []));
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
     const quietSeconds = Math.min(...keys.map(({ final }) => nsToSeconds(final.quietNs)));
     const evidence = { keys: keys.length, replicas: keys[0]?.final.states.length, quietSeconds };
@@ -118,7 +121,7 @@ function witnessOf({ key, final }: Pick<KeyHistory, 'key'> & { readonly final: F
  */
 function livingVersions({ found }: ReplicaState): string {
   const living = found.filter(({ value }) => value !== null);
-  return stringifyJson(living.map(({ value, stamp }) => [...stamp, value]).sort());
+  return [...new Set(living.map(({ value, stamp }) => stringifyJson([...stamp, value])))].sort().join();
 }
 
 function describeReplica({ node, found }: ReplicaState): string {
@@ -140,11 +143,13 @@ export const lastWrite: Checker<VersionedOps> = {
     const evidence = { keys: keys.length };
     for (const { key, writes, final } of keys) {
       const finalValues = final?.states.flatMap(({ found }) => found.map(({ value }) => value)) ?? [];
-      // Values are unique, but a tombstone does not say which removal it came from.
+      // A tombstone does not say which removal it came from, and a value may have several writes.
       const kept = writes.filter(({ value }) => value !== null && finalValues.includes(value));
+      const afterKept = writes.filter(({ acknowledged, op }) => acknowledged && kept.every((write) => write.op < op));
       for (const write of kept) {
-        const later = writes.find((other) => other.acknowledged && precedes(spanOf(write), spanOf(other)));
-        if (later === undefined || kept.some(({ call }) => call >= later.call)) continue;
+        const sources = kept.filter(({ value }) => value === write.value);
+        const later = afterKept.find((other) => sources.every((source) => precedes(spanOf(source), spanOf(other))));
+        if (later === undefined) continue;
         const because =
           `An older write won: the replicas hold ${write.value}, although ${describeWrite(write)} had returned before ` +
           `${describeWrite(later)} began, which was acknowledged.`;
@@ -227,6 +232,7 @@ interface Write {
   readonly key: Key;
   /** Null for a removal. */
   readonly value: RegisterValue;
+  /** Whether it was acknowledged before the replicas were read for the last time. */
   readonly acknowledged: boolean;
   /** Undefined if the outcome is unknown, or if a removal made no version. */
   readonly stamp: Stamp | undefined;
@@ -248,25 +254,29 @@ interface FinalState {
   readonly states: readonly ReplicaState[];
   /** Time from the return of the last write to the `replicas` operation. */
   readonly quietNs: number;
+  /** Whether all writes that were acknowledged had returned before. */
+  readonly isQuiet: boolean;
 }
 
 /** Groups the writes by key, in the order in which keys first occur. Throws if the events cannot be paired. */
 function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
-  const keys = new Map<Key, { writes: Write[]; final: FinalState | undefined; lastReturnNs: number }>();
+  const keys = new Map<
+    Key,
+    { writes: Write[]; read?: Extract<Operation<VersionedOps>, { f: 'replicas'; outcome: 'ok' }>; lastReturnNs: number }
+  >();
   const contexts = new Map<string, Context>();
   for (const operation of operationsOf(history)) {
     const { key } = operation.input;
-    const of = keys.get(key) ?? { writes: [], final: undefined, lastReturnNs: 0 };
+    const of = keys.get(key) ?? { writes: [], lastReturnNs: 0 };
     keys.set(key, of);
     const reader = stringifyJson([operation.process, key]);
-    const { id: op, process, call, return: end, callTime } = operation;
+    const { id: op, process, call, return: end } = operation;
     const isWrite = operation.f === 'put' || operation.f === 'remove';
     if (isWrite && operation.outcome === 'ok') of.lastReturnNs = Math.max(of.lastReturnNs, operation.returnTime);
     if (operation.f === 'get') {
       if (operation.outcome === 'ok') contexts.set(reader, operation.output.context);
     } else if (operation.f === 'replicas') {
-      if (operation.outcome !== 'ok') continue;
-      of.final = { op, states: operation.output.states, quietNs: callTime - of.lastReturnNs };
+      if (operation.outcome === 'ok') of.read = operation;
     } else {
       const shared = { op, process, key, call, return: end, context: contexts.get(reader) ?? {} };
       const value = operation.f === 'put' ? operation.input.value : null;
@@ -274,7 +284,17 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
       of.writes.push({ ...shared, value, acknowledged: operation.outcome === 'ok', stamp });
     }
   }
-  return [...keys].map(([key, { writes, final }]) => ({ key, writes, final }));
+  return [...keys].map(([key, { writes, read, lastReturnNs }]) => {
+    if (read === undefined) return { key, writes, final: undefined };
+    const isLate = (write: Write): boolean => write.acknowledged && !precedes(spanOf(write), read);
+    const final = {
+      op: read.id,
+      states: read.output.states,
+      quietNs: read.callTime - lastReturnNs,
+      isQuiet: !writes.some(isLate),
+    };
+    return { key, writes: writes.map((write) => (isLate(write) ? { ...write, acknowledged: false } : write)), final };
+  });
 }
 
 /** The reason for `unknown` if no `replicas` operation succeeded. */

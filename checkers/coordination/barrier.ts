@@ -24,9 +24,10 @@ export const barrierChecker: Checker<BarrierOps> = {
       const passes = answered.filter(({ output }) => output.passed);
       passed += passes.length;
       const [first] = passes.toSorted((a, b) => a.return - b.return);
+      const earliest = passes.filter(({ returnTime }) => returnTime === first?.returnTime);
       const waiting = answered.filter(({ output }) => !output.passed);
       return {
-        verdict: first && (passedEarly(first, operations, key) ?? waitedInVain(first, waiting, key)),
+        verdict: first && (passedEarly(earliest, operations, key) ?? waitedInVain(first, waiting, key)),
         counts: { passed: passes.length, waited: waiting.length },
       };
     });
@@ -34,14 +35,23 @@ export const barrierChecker: Checker<BarrierOps> = {
   },
 };
 
-function passedEarly(first: Answered, operations: readonly Enter[], key: Key | undefined): Violation | undefined {
-  const { parties } = first.input;
-  const came = operations.filter((one) => !precedes(first, one));
-  if (came.length >= parties) return undefined;
-  const because =
-    `Client ${first.process} passed ${nameOf(key)} at ${at(first.returnTime)}, ` +
-    `when only ${came.length} of ${parties} clients had come.`;
-  return violation<BarrierOps>(because, describe, ...came);
+/** A client that enters twice counts once. */
+function passedEarly(
+  passes: readonly Answered[],
+  operations: readonly Enter[],
+  key: Key | undefined,
+): Violation | undefined {
+  for (const pass of passes) {
+    const { parties } = pass.input;
+    const came = operations.filter((one) => !precedes(pass, one));
+    const { size } = new Set(came.map(({ input }) => input.owner));
+    if (size >= parties) continue;
+    const because =
+      `Client ${pass.process} passed ${nameOf(key)} at ${at(pass.returnTime)}, ` +
+      `when only ${size} of ${parties} clients had come.`;
+    return violation<BarrierOps>(because, describe, ...came);
+  }
+  return undefined;
 }
 
 /** A client looks a last time when its own clock says that it has waited long enough, and clocks can be a little fast. */

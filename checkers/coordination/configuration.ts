@@ -4,6 +4,7 @@
  */
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
+import { canonical } from '../../histories/values.ts';
 import type { ConfigurationOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { at, type Judgement, judgeKeys, unknown, type Violation, violation } from '../contents/history.ts';
@@ -11,6 +12,13 @@ import { at, type Judgement, judgeKeys, unknown, type Violation, violation } fro
 type ConfigurationOperation = Operation<ConfigurationOps>;
 type Change = Extract<ConfigurationOperation, { f: 'change'; outcome: 'ok' }>;
 type Follow = Extract<ConfigurationOperation, { f: 'follow'; outcome: 'ok' }>;
+
+/** A version that a client made or received. */
+interface Version {
+  readonly version: number;
+  readonly value: number;
+  readonly by: Change | Follow;
+}
 
 export const configurationChecker: Checker<ConfigurationOps> = {
   name: 'configuration',
@@ -31,39 +39,64 @@ function judge(operations: readonly ConfigurationOperation[]): Judgement {
     .filter((one): one is Change => one.f === 'change' && one.outcome === 'ok')
     .sort((a, b) => a.output.version - b.output.version);
   const follows = operations.filter((one): one is Follow => one.f === 'follow' && one.outcome === 'ok');
+  const known: readonly Version[] = [
+    ...changes.map((by) => ({ version: by.output.version, value: by.input.value, by })),
+    ...follows.flatMap((by) => by.output.seen.map(([version, value]) => ({ version, value, by }))),
+  ];
   let seen = 0;
   let verdict: Violation | undefined;
   for (const follow of follows) {
     // The first version is the state at the beginning.
     seen += Math.max(0, follow.output.seen.length - 1);
-    verdict ??= wentBack(follow) ?? missed(follow, changes);
+    verdict ??= wentBack(follow) ?? missed(follow, known);
   }
+  verdict ??= twoValues(known);
   return { verdict, counts: { changes: changes.length, follows: follows.length, seen } };
 }
 
 function wentBack(follow: Follow): Violation | undefined {
   const versions = follow.output.seen.map(([version]) => version);
-  const index = versions.findIndex((version, position) => version <= (versions[position - 1] ?? 0));
+  const index = versions.findIndex((version, position) => version <= (versions[position - 1] ?? -Infinity));
   if (index < 0) return undefined;
   const because = `Client ${follow.process} got version ${versions[index]} after version ${versions[index - 1]}.`;
   return violation<ConfigurationOps>(because, describe, follow);
 }
 
 /** A client has to see each change between two versions that it has seen, and those that were made before it began. */
-function missed(follow: Follow, changes: readonly Change[]): Violation | undefined {
+function missed(follow: Follow, known: readonly Version[]): Violation | undefined {
   const versions = follow.output.seen.map(([version]) => version);
-  const [first = 0, last = 0] = [versions[0], versions.at(-1)];
-  const missing = changes.find((change) => {
-    const { version } = change.output;
-    const isExpected = version > first && (version < last || precedes(change, follow));
-    return isExpected && !versions.includes(version);
-  });
+  const [first = -Infinity, last = -Infinity] = [versions[0], versions.at(-1)];
+  const seen = new Set(versions);
+  const missing = known.find(
+    ({ version, by }) => version > first && (version < last || precedes(by, follow)) && !seen.has(version),
+  );
   if (missing === undefined) return undefined;
   const because =
-    `Client ${follow.process} missed version ${missing.output.version} (value ${missing.input.value}), ` +
-    `which client ${missing.process} had made by ${at(missing.returnTime)}.`;
-  return violation<ConfigurationOps>(because, describe, missing, follow);
+    `Client ${follow.process} missed version ${missing.version} (value ${missing.value}), ` +
+    `which client ${missing.by.process} had ${verbOf(missing)} by ${at(missing.by.returnTime)}.`;
+  return violation<ConfigurationOps>(because, describe, missing.by, follow);
 }
+
+function twoValues(known: readonly Version[]): Violation | undefined {
+  const byVersion = new Map<number, Version>();
+  for (const one of known) {
+    const other = byVersion.get(one.version) ?? one;
+    byVersion.set(one.version, other);
+    if (other.value === one.value || canonical(other.value) === canonical(one.value)) continue;
+    const [first, second] = [other, one].map(
+      (it) => `client ${it.by.process} ${verbOf(it)} it with ${canonical(it.value)}`,
+    );
+    return violation<ConfigurationOps>(
+      `Version ${one.version} has two values: ${first}, and ${second}.`,
+      describe,
+      other.by,
+      one.by,
+    );
+  }
+  return undefined;
+}
+
+const verbOf = ({ by }: Version): string => (by.f === 'change' ? 'made' : 'received');
 
 function describe(operation: ConfigurationOperation): string {
   if (operation.f === 'change') {

@@ -20,6 +20,7 @@ judges('a barrier', barrierChecker, [
     'when only 1 of 2 clients had come',
     [enter(0, 1, true, 20), enter(21, 2, true)],
   ],
+  ['one client comes twice', false, 'when only 1 of 2', [enter(0, 1, false, 100), enter(200, 1, true)]],
   ['the other one has not come', false, 'when only 1 of 2', [enter(0, 1, true, 20), enter(10, 2, 'fail', 15)]],
   [
     'one waits although the other one has passed',
@@ -56,6 +57,12 @@ judges('a directory of instances', discoveryChecker, [
     [announce(0, 1), announce(1, 2), find(50, 'i2')],
   ],
   ['one is missing after its second announcement', false, 'i1', [announce(0, 1), announce(60, 1), find(120)]],
+  [
+    'an announcement of unknown outcome may have shortened the time',
+    'unknown',
+    'Nobody looked',
+    [announce(0, 1), [2, 2, 'announce', { key: 's', instance: 'i1', ttlMs: 10 }, 'info'], find(50)],
+  ],
   ['an old one may still be there', true, '', [announce(0, 1), find(50, 'i1'), find(500, 'i1')]],
   [
     'one whose announcement has not ended may be missing',
@@ -69,7 +76,7 @@ const change = (ms: number, version: number | 'info'): Line => [
   ms,
   1,
   'change',
-  { key: 'c', value: ms },
+  { key: 'c', value: version === 'info' ? 4 : version },
   version === 'info' ? 'info' : { version },
 ];
 const follow = (ms: number, ...versions: readonly number[]): Line => [
@@ -89,10 +96,23 @@ judges('a configuration', configurationChecker, [
   [
     'a change is missing',
     false,
-    'Client 2 missed version 5 (value 20), which client 1 had made by 0.021 s',
+    'Client 2 missed version 5 (value 5), which client 1 had made by 0.021 s',
     [change(0, 3), follow(10, 3, 7), change(20, 5), change(30, 7)],
   ],
   ['the first version is old', false, 'missed version 4', [change(0, 3), change(2, 4), follow(10, 3)]],
+  ['versions begin at 0', true, '', [change(0, 0), follow(10, 0, 1), change(20, 1)]],
+  [
+    'a change that only another client saw is missing',
+    false,
+    'missed version 4 (value 4), which client 2 had received',
+    [follow(0, 3, 4, 5), follow(200, 3, 5)],
+  ],
+  [
+    'a version comes with another value',
+    false,
+    'Version 3 has two values: client 1 made it with 9, and client 2 received it with 3.',
+    [[0, 1, 'change', { key: 'c', value: 9 }, { version: 3 }], follow(10, 3)],
+  ],
   ['a version comes twice', false, 'got version 3 after version 3', [change(0, 3), follow(10, 3, 3)]],
   ['a version comes too late', false, 'got version 4 after version 5', [change(0, 3), follow(10, 3, 5, 4)]],
 ]);

@@ -10,7 +10,7 @@ import type { Checker } from '../checker.ts';
 import { at, type Judgement, judgeKeys, unknown, violation } from '../contents/history.ts';
 
 type DiscoveryOperation = Operation<DiscoveryOps>;
-type Announce = Extract<DiscoveryOperation, { f: 'announce'; outcome: 'ok' }>;
+type Announce = Extract<DiscoveryOperation, { f: 'announce' }>;
 type Find = Extract<DiscoveryOperation, { f: 'find'; outcome: 'ok' }>;
 
 export const discoveryChecker: Checker<DiscoveryOps> = {
@@ -33,7 +33,7 @@ function judge(operations: readonly DiscoveryOperation[]): Judgement {
   const finds = operations.filter((one): one is Find => one.f === 'find' && one.outcome === 'ok');
   const announced = new Map<string, Announce[]>();
   for (const one of operations) {
-    if (one.f !== 'announce' || one.outcome !== 'ok') continue;
+    if (one.f !== 'announce') continue;
     const { instance } = one.input;
     announced.set(instance, [...(announced.get(instance) ?? []), one]);
   }
@@ -41,8 +41,8 @@ function judge(operations: readonly DiscoveryOperation[]): Judgement {
   for (const find of finds) {
     const found = new Set(find.output.instances);
     for (const [instance, announcements] of announced) {
-      const last = announcements.findLast((one) => precedes(one, find));
-      if (last === undefined || find.returnTime >= endOf(last)) continue;
+      const last = stillValid(announcements, find);
+      if (last === undefined) continue;
       expected++;
       if (found.has(instance)) continue;
       const because =
@@ -57,8 +57,19 @@ function judge(operations: readonly DiscoveryOperation[]): Judgement {
   return { verdict: undefined, counts: { finds: finds.length, expected } };
 }
 
-/** Until when the instance has to be found, even if the clock of the store is a little fast. */
-const endOf = ({ callTime, input }: Announce): number => callTime + msToNs(input.ttlMs * SAFE_LEASE_SHARE);
+/**
+ * The last acknowledged announcement before the search, if its time is certainly not over. A concurrent announcement, or
+ * one of unknown outcome, may have replaced its time with a shorter one.
+ */
+function stillValid(announcements: readonly Announce[], find: Find): Announce | undefined {
+  const known = announcements.filter((one) => one.outcome === 'ok' && precedes(one, find));
+  const lasts = (one: Announce) => (other: Announce) =>
+    (other.outcome === 'ok' && precedes(other, one)) ||
+    precedes(find, other) ||
+    // The clock of the store may be a little fast.
+    find.returnTime < Math.max(one.callTime, other.callTime) + msToNs(other.input.ttlMs * SAFE_LEASE_SHARE);
+  return known.findLast((one) => one.callTime === known.at(-1)?.callTime && announcements.every(lasts(one)));
+}
 
 function describe(operation: DiscoveryOperation): string {
   if (operation.f === 'announce') return `announce ${operation.input.instance} for ${operation.input.ttlMs} ms`;

@@ -99,6 +99,13 @@ const cases: readonly (readonly [Checker<VersionedOps>, readonly Case[]])[] = [
     acknowledgedWrites,
     [
       ['the replicas have the newest write', true, '', historyOf(put(1, A), put(2, B), all([[2, B]]))],
+      ['a write comes after the replicas were read', true, '', historyOf(put(1, A), all([[1, A]]), put(2, B))],
+      [
+        'one replica has an old value that nobody wrote',
+        false,
+        'which nobody wrote',
+        historyOf(put(2, B), replicas([[2, B]], [[7, A]])),
+      ],
       ['the greater version wins', true, '', historyOf(put(2, C), put(1, B), all([[2, C]]))],
       [
         'the replicas have an older write',
