@@ -43,6 +43,7 @@ export {
   type Anomaly,
   type AnomalyName,
   checkTransactions,
+  type IsolationOptions,
   type IsolationResult,
   isolation,
   type LevelName as IsolationLevel,
