@@ -60,7 +60,7 @@ export const lineOf = (key, value) => `\n${JSON.stringify([key, value])}`;
 /** Reads the whole lines of the file "log". */
 export function recover() {
   const lines = fs.existsSync('log') ? fs.readFileSync('log', 'utf8').split('\n') : [];
-  return new Map(lines.filter((line) => /^\[\d+,\w+\]$/.test(line)).map((line) => JSON.parse(line)));
+  return new Map(lines.filter((line) => /^\[(?:\d+|"[\w-]+"),\w+\]$/.test(line)).map((line) => JSON.parse(line)));
 }
 
 export function sync(path) {

@@ -7,8 +7,8 @@ import { isFaulty, mutex, serve, sync } from './kit.mjs';
 const log = await fs.open('log', 'a');
 const values = new Map();
 let length = 0;
-for (const [record, key, value] of (await fs.readFile('log', 'utf8')).matchAll(/\[(\d+),(\w+)\]\n/gy)) {
-  values.set(Number(key), JSON.parse(value));
+for (const [record, key, value] of (await fs.readFile('log', 'utf8')).matchAll(/\[(\d+|"[\w-]+"),(\w+)\]\n/gy)) {
+  values.set(JSON.parse(key), JSON.parse(value));
   length += record.length;
 }
 if (!isFaulty) await log.truncate(length);
