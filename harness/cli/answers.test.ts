@@ -70,3 +70,15 @@ test.each([
   expect(result.valid).toBe(valid);
   expect({ because: '', ...result.checkers.exceptions }.because).toMatch(because);
 });
+
+test.each([
+  ['finds the leader', { http: '/role', role: 'body', primary: 'leader' }, true, false],
+  ['has a misspelt role', { http: '/role', role: 'body.rolle', primary: 'leader' }, 'unknown', true],
+  ['is missing', undefined, true, true],
+])('a fault of the leader with a status that %s', async (_name, status, valid, isNotTried) => {
+  const local = { command: ['node', fileOf('services/one-leader.mjs')] };
+  const line = targetWith({ local, status, environment: { NODE: '{{node}}' } });
+  const { result } = await sandbox.json(`${line} --rate 40 --nemesis pause:primaries@0.3`);
+  expect(result.checkers.nemesis?.valid).toBe(valid);
+  expect(result.tested?.notReached.join().includes('faults of the leader')).toBe(isNotTried);
+});

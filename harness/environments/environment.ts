@@ -208,6 +208,8 @@ export interface ClusterReport {
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
    */
   readonly notReached?: readonly string[];
+  /** No node has ever reported that it leads. The runner adds this. */
+  readonly isLeaderless?: boolean;
   /** Why a cluster that did not recover may be correct all the same, in sentences. */
   readonly recoveryDoubts?: readonly string[];
   /** Verdicts on what the nodes logged, by the names of their checkers. */

@@ -62,7 +62,7 @@ export function weakTestWarning({ warning, served, faults }: Tested): string | u
       ? `nothing succeeded for ${duration(outageMs)} of ${duration(loadMs)}`
       : `only ${number(succeeded)} of ${count(invoked, 'operations')} succeeded`;
   const advice = Object.values(faults).some(hasEffect)
-    ? ' Choose faults that leave a part of the system working, such as partition:n1, partition:n1-n2 or kill:one.'
+    ? ' Choose faults that leave a part of the system working, such as partition:n1, partition:n1-n2 or kill:one. If clients wait for a silent node, add --failover 0.2.'
     : '';
   return `Warning: ${what}, so this verdict says little.${advice}`;
 }

@@ -56,6 +56,7 @@ export async function judgeRun(
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
     ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
+    ...(report?.isLeaderless && missedLeader(test, verdicts)),
     ...(report === undefined || plan.limits === undefined
       ? {}
       : {
@@ -80,6 +81,16 @@ function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []):
   const { liveness: recovery } = verdicts;
   if (recovery?.valid !== false) return verdicts;
   return { ...verdicts, liveness: { ...recovery, because: [recovery.because, ...doubts].join(' ') } };
+}
+
+/** A mistake in `status` would otherwise turn faults of the leader into faults of any node, without a word. */
+function missedLeader({ plan, target, nemeses }: Test, { nemesis }: Verdicts): Verdicts {
+  const aimed = nemeses.find(({ name }) => name.includes(':primaries'));
+  if (aimed === undefined || nemesis?.valid !== true) return {};
+  const program = target.run({ settings: plan.settings });
+  if (program.kind !== 'service' || program.status === undefined) return {};
+  const because = `${aimed.name} hit random nodes, because no node ever reported that it leads. Check role and primary in the status of the target.`;
+  return { nemesis: { ...nemesis, valid: 'unknown', because } };
 }
 
 function levelOf({ plan, target }: Test): { readonly level?: LevelName } {

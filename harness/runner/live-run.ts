@@ -248,7 +248,7 @@ export class LiveRun {
     try {
       const report = await this.#runAndStop();
       await this.#logs.readFiles(this.#cluster.nodes);
-      return { ...report, logs: this.#logs.verdicts() };
+      return { ...report, logs: this.#logs.verdicts(), isLeaderless: this.leaderChanges === undefined };
     } finally {
       this.#logs.discard();
     }

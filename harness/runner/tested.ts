@@ -40,7 +40,7 @@ export interface InjectedFaults {
 /** The time in which clients began operations, before the faults were healed. */
 export interface Served {
   readonly loadMs: number;
-  /** Times of more than 1 s without a successful operation; of more than 20 operations at a rate below 20. */
+  /** Long times without a successful operation: see checkers/availability.ts. */
   readonly outages: number;
   readonly outageMs: number;
   readonly longestGapMs: number;
@@ -58,15 +58,18 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   const { leaderChanges, notReached = [] } = observed;
   const faults = faultsIn(history, new Map(test.nemeses.map(({ name, bites }) => [name, bites])));
   const served = servedIn(verdicts);
+  const isBlind = leaderChanges === undefined && Object.keys(faults).some((name) => name.includes(':primaries'));
   return {
     faults,
     ...(leaderChanges !== undefined && { leaderChanges }),
     ...(served && { served }),
     notTried: notTried(test, faults),
-    notReached: [...notReached, ...blindSpotsOf(test)],
+    notReached: [...notReached, ...blindSpotsOf(test), ...(isBlind ? [NO_LEADER] : [])],
     ...warningOf(served),
   };
 }
+
+const NO_LEADER = 'faults of the leader, because no node reported that it leads';
 
 const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
   plan.env === 'sim' || plan.env === 'local' ? (target.blindSpots?.(plan.settings) ?? []) : [];

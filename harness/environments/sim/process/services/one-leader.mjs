@@ -7,6 +7,7 @@ const values = new Map();
 
 createServer(async (request, response) => {
   const body = await text(request);
+  if (request.url === '/role') return response.end(NODE === 'n1' ? 'leader' : 'follower');
   if (NODE !== 'n1') return response.writeHead(Number(FOLLOWERS), { location: `http://${LEADER}${request.url}` }).end();
   // A removal, which the target file does not offer.
   if (body === 'null') process.exit(1);
