@@ -4,15 +4,15 @@
  */
 import { open, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { Facts } from '../../histories/codecs/decoded.ts';
 import { levelNamed } from './check-flags.ts';
+import type { RunFacts } from './judgement.ts';
 
 /** Only Maelstrom stores these. */
 const OF_MAELSTROM = ['node-logs', 'net-journal', 'messages.svg'];
 /** The log begins with the options of the test. */
 const START_BYTES = 65_536;
 
-export async function factsBeside(path: string): Promise<Facts> {
+export async function factsBeside(path: string): Promise<RunFacts> {
   if (!/^(?:history\.(?:edn|txt)|jepsen\.log)(?:\.gz)?$/.test(basename(path))) return {};
   const entries = await readdir(dirname(path), { withFileTypes: true }).catch(() => []);
   const hasLog = entries.some((entry) => entry.name === 'jepsen.log' && entry.isFile());
@@ -22,7 +22,7 @@ export async function factsBeside(path: string): Promise<Facts> {
   const levels = names.flatMap((name) => levelNamed(name) ?? []);
   const others = names.filter((name) => levelNamed(name) === undefined);
   return {
-    ...(isMaelstrom ? { eventual: 'it is a run of Maelstrom' } : {}),
+    ...(isMaelstrom ? { eventual: 'it is a run of Maelstrom', beginsEmpty: true } : {}),
     ...(levels.length > 0 && others.length === 0 ? { levels } : {}),
     ...(others.length > 0 ? { notes: [`The test asked for ${others.join(', ')}, which is not judged here.`] } : {}),
   };

@@ -24,7 +24,7 @@ export function judgeLevels(file: FileToJudge): Judgement {
 }
 
 function judgeLevel(file: FileToJudge, level: LevelName): Judgement {
-  const { history, name, facts = {}, first = facts.initial } = file;
+  const { history, name, facts = {}, first = facts.beginsEmpty ? null : facts.initial } = file;
   const judged = judgeTransactions(history, name, level, { first, timeLimitMs: file.judging.timeLimitMs });
   const why = lacking(facts);
   if (why === undefined) return judged;

@@ -41,7 +41,7 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
       read = ignoring;
     } else if (without.valid === true) notes.push(NIL_WAS_SEEN);
   }
-  if (judged.valid === false && !model.includes(':')) {
+  if (judged.valid === false && !model.includes(':') && file.facts?.beginsEmpty !== true) {
     const attempts = operationsOf(read.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
     const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
     const fits = await stateThatFits({ operations: operationsOf(read), attempts, blocked, model }, (operations, by) =>

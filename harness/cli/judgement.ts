@@ -3,7 +3,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { CheckerName, CheckerOptions } from '../../checkers/table.ts';
-import type { Decoded } from '../../histories/codecs/decoded.ts';
+import type { Decoded, Facts } from '../../histories/codecs/decoded.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
 import type { Json } from '../core/json.ts';
 import type { Verdicts } from '../runner/result.ts';
@@ -22,7 +22,14 @@ export interface Choices {
   readonly options?: CheckerOptions;
 }
 
-export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'facts'> {
+/** What the file, and the directory of its run, say about the test. */
+export interface RunFacts extends Facts {
+  /** All objects began empty, so no other start state is tried. */
+  readonly beginsEmpty?: true;
+}
+
+export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf'> {
+  readonly facts?: RunFacts;
   /** For messages. */
   readonly name: string;
   /** True if the format records that a read of nil returned nil, as the harness's own format does. */

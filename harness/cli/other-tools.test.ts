@@ -335,6 +335,9 @@ test('the directory of a run says what its test promised', async () => {
   sandbox.write('run/history.edn', staleSet);
   const check = async () => (await sandbox.json(`check ${sandbox.path('run')}`)).result;
   expect(await check()).toMatchObject({ valid: true, assumed: expect.stringContaining('a run of Maelstrom') });
+  // Its registers begin unset, so no other start state excuses a read.
+  sandbox.write('run/history.edn', all(op(0, 'read', '[0 nil]', '[0 3]')));
+  expect(await check()).toMatchObject({ valid: false });
   sandbox.write('run/history.edn', staleList);
   expect(await check()).toMatchObject({ valid: false, level: 'strict-serializable' });
   sandbox.write('run/jepsen.log', '{:rate 5.0\n :consistency-models (:read-committed)\n :topology :grid}\n');
