@@ -46,7 +46,7 @@ function throwWithIndex(rule: string, op: Op): never {
   throw new Error(`malformed history at index ${op.index}: ${rule}`);
 }
 
-class WellFormedness {
+export class WellFormedness {
   #nextIndex = 0;
   #time = 0;
   /** The open operation of each process, or its last one if that has an unknown outcome (`retired`). */

@@ -16,8 +16,6 @@ export class Pairing<V extends Vocabulary> {
   /** V8 stores an integer in the operation itself. A number from a Float64Array would need 16 bytes more. */
   readonly #ranks: Int32Array;
   readonly #completionAt: Int32Array;
-  /** Has no meaning. The compiler would remove the loads of `invokedAtEach` if their sum were not stored. */
-  loaded = 0;
 
   constructor(history: readonly Op<V>[]) {
     this.#history = history;
@@ -28,22 +26,6 @@ export class Pairing<V extends Vocabulary> {
   all(): Operation<V>[] {
     const operations: Operation<V>[] = [];
     for (let at = 0; at < this.#history.length; at++) {
-      const operation = this.invokedAt(at);
-      if (operation !== undefined) operations.push(operation);
-    }
-    return operations;
-  }
-
-  /** The operations of invocations that lie far apart in the history. */
-  invokedAtEach(positions: Int32Array): Operation<V>[] {
-    // Short loops first, in which the processor loads many events from memory at once. That halves the time.
-    const [history, completionAt] = [this.#history, this.#completionAt];
-    let loaded = 0;
-    for (const at of positions) loaded += (history[at]?.time ?? 0) + (completionAt[at] ?? 0) + (this.#ranks[at] ?? 0);
-    for (const at of positions) loaded += history[Math.max(completionAt[at] ?? 0, 0)]?.time ?? 0;
-    this.loaded = loaded;
-    const operations: Operation<V>[] = [];
-    for (const at of positions) {
       const operation = this.invokedAt(at);
       if (operation !== undefined) operations.push(operation);
     }

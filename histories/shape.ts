@@ -40,21 +40,24 @@ export const listOf =
 /** An object with exactly these fields. */
 export function object(fields: { readonly [field: string]: Shape }): Shape {
   const shapes = Object.entries(fields);
-  const known = new Map(shapes.map(([field, fits]) => [field, { fits, isRequired: !fits(undefined) }]));
-  const required = [...known.values()].filter(({ isRequired }) => isRequired).length;
+  const known = new Set(Object.keys(fields));
+  const rules = shapes.map(([name, fits]) => ({ name, fits, isRequired: !fits(undefined) }));
+  const required = rules.filter(({ isRequired }) => isRequired).length;
   const isValid: Shape = (value) => {
     if (!isObject(value)) return false;
     // One loop over the fields that are there, because V8 reads those of a for-in loop without a lookup.
     let missing = required;
     for (const field in value) {
-      const rule = known.get(field);
+      let at = 0;
+      while (at < rules.length && rules[at]?.name !== field) at++;
+      const rule = rules[at];
       if (rule === undefined || !rule.fits(value[field])) return false;
       if (rule.isRequired) missing--;
     }
     return missing === 0;
   };
   const complaintAbout = (value: Json | undefined): string | undefined => {
-    const all = `the fields are ${[...known.keys()].join(', ')}`;
+    const all = `the fields are ${[...known].join(', ')}`;
     if (!isObject(value)) return `it is no object (${all})`;
     const extra = Object.keys(value).find((field) => !known.has(field));
     if (extra !== undefined) return `the field ${JSON.stringify(extra)} does not belong to it (${all})`;

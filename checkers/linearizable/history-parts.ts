@@ -75,10 +75,10 @@ export class HistoryParts<V extends Vocabulary> {
   at(index: number): Part<V> | undefined {
     const part = this.#parts[index];
     if (part === undefined) return undefined;
-    return {
-      key: part.key,
-      operations: this.#pairing.invokedAtEach(this.#positions.subarray(part.end - part.size, part.end)),
-    };
+    const operations: Operation<V>[] = [];
+    for (let at = part.end - part.size; at < part.end; at++)
+      operations.push(this.#pairing.invokedAt(intAt(this.#positions, at)) ?? outOfRange());
+    return { key: part.key, operations };
   }
 }
 

@@ -4,6 +4,7 @@
  * `harness check` can answer "unknown", whichever reader or checker needed the memory.
  */
 import { Writable } from 'node:stream';
+import { setFlagsFromString } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
 import { moreMemoryAdvice } from '../runner/memory-watch.ts';
 import { EXIT, exitWhenWritten, type Io, type Output, processIo } from './io.ts';
@@ -22,6 +23,9 @@ type Request =
   | { readonly kind: 'stdin' }
   | { readonly kind: 'exit'; readonly code: number };
 
+const UNCOLLECTED_MEBIBYTES = 400;
+/** Half of the default. */
+const YOUNG_MEBIBYTES = 24;
 const ERASE_LINE = '\r\u001b[K';
 
 /** Starts the command line again in a new thread, and ends the process with its exit code. */
@@ -29,9 +33,12 @@ export async function runInOwnThread(words: readonly string[]): Promise<void> {
   const io = processIo();
   const terminalOf = ({ isTTY, columns }: Output): Terminal => ({ isTTY, columns });
   const setup: Setup = { words, stdout: terminalOf(io.stdout), stderr: terminalOf(io.stderr), hasBar: !!io.bar };
+  // A history stays in memory until the end, so full collections while it grows would find nothing.
+  setFlagsFromString(`--initial-old-space-size=${UNCOLLECTED_MEBIBYTES}`);
   const thread = new Worker(new URL('../../../bin/harness.js', import.meta.url), {
     workerData: { setup },
     stdin: true,
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEBIBYTES },
   });
   io.interrupted.addEventListener('abort', () => {
     io.bar?.write(ERASE_LINE);

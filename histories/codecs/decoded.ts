@@ -3,7 +3,7 @@
  * text, not paths. The file name is only used in messages.
  */
 import { UserError } from '../../harness/core/errors.ts';
-import { HistoryBuilder } from '../history.ts';
+import { WellFormedness } from '../history.ts';
 import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
 
@@ -38,21 +38,28 @@ export function malformed(file: string, line: number, problem: string): UserErro
   return new UserError(`${file}:${line}: ${problem}`);
 }
 
-/** A HistoryBuilder that reports a broken rule with the file and line of the event. */
+const BLOCK_EVENTS = 8_192;
+
+/** Builds a history, and reports a broken rule with the file and line of the event. */
 export class HistoryReader {
-  readonly #builder: HistoryBuilder;
+  length = 0;
+  readonly #file: string;
+  readonly #rules = new WellFormedness();
+  /** One array that grows would leave copies of three times its size as garbage. */
+  readonly #blocks: Op[][] = [];
+  #block: Op[] = [];
   #line = 0;
   /** The indices and lines of the events that are not on the line after the event before them. */
   readonly #jumps = { indices: [] as number[], lines: [] as number[] };
 
   constructor(file: string) {
-    this.#builder = new HistoryBuilder((rule) => {
-      throw malformed(file, this.#line, rule);
-    });
+    this.#file = file;
   }
 
-  get history(): readonly Op[] {
-    return this.#builder.history;
+  /** Returns all events, and forgets them. */
+  end(): readonly Op[] {
+    this.#block.length = this.length % BLOCK_EVENTS || this.#block.length;
+    return ([] as Op[]).concat(...this.#blocks.splice(0));
   }
 
   readonly lineOf = (index: number): number => {
@@ -66,6 +73,13 @@ export class HistoryReader {
       this.#jumps.lines.push(line);
     }
     this.#line = line;
-    this.#builder.append(op);
+    const violation = this.#rules.violation(op);
+    if (violation !== undefined) throw malformed(this.#file, line, violation);
+    const at = this.length++ % BLOCK_EVENTS;
+    if (at === 0) {
+      this.#block = new Array<Op>(BLOCK_EVENTS);
+      this.#blocks.push(this.#block);
+    }
+    this.#block[at] = op;
   }
 }

@@ -29,7 +29,8 @@ export const isInWord = (code: number): boolean => (code < 128 ? ASCII_IN_WORD[c
 /** Made once, because capturing a stack costs more than parsing an event. */
 const UNSUPPORTED = new Error('unsupported EDN');
 /** A power of two. */
-const KNOWN_WORDS = 1_024;
+const RECENT_WORDS = 1_024;
+const MAX_WORDS = 10_000;
 
 export class EdnReader {
   /** The position after the last value that was read. */
@@ -40,8 +41,9 @@ export class EdnReader {
   #depth = 0;
   /** Number of open brackets inside a vector of micro-operations; 0 elsewhere. */
   #microDepth = 0;
-  /** Recent words by their hash. A history repeats a few keywords, which then need no new string. */
-  readonly #words: string[] = new Array<string>(KNOWN_WORDS).fill('');
+  /** Recent words by a hash of their beginning. A history repeats a few keywords, which then need no new string. */
+  readonly #recent: string[] = new Array<string>(RECENT_WORDS).fill('');
+  readonly #words = new Map<string, string>();
   /** The elements of all open vectors. Each vector is copied out, so that it has no spare room. */
   readonly #elements: unknown[] = [null];
   #top = 0;
@@ -109,23 +111,35 @@ export class EdnReader {
 
   #word(from: number): string {
     const text = this.#text;
-    let hash = 0;
-    let at = from;
-    for (; at < text.length; at++) {
-      const code = text.charCodeAt(at);
-      if (!isInWord(code)) break;
-      hash = (Math.imul(hash, 31) + code) | 0;
+    // The first three characters usually tell the keywords of a history apart.
+    const slot =
+      from + 2 < text.length
+        ? (text.charCodeAt(from) * 961 + text.charCodeAt(from + 1) * 31 + text.charCodeAt(from + 2)) &
+          (RECENT_WORDS - 1)
+        : 0;
+    const recent = this.#recent[slot] ?? '';
+    const end = from + recent.length;
+    if (end < text.length && !isInWord(text.charCodeAt(end))) {
+      let at = from;
+      while (at < end && recent.charCodeAt(at - from) === text.charCodeAt(at)) at++;
+      this.at = at;
+      if (at === end) return recent;
     }
-    this.at = at;
-    const known = this.#words[hash & (KNOWN_WORDS - 1)] ?? '';
-    if (known.length === at - from) {
-      let same = 0;
-      while (same < known.length && known.charCodeAt(same) === text.charCodeAt(from + same)) same++;
-      if (same === known.length) return known;
-    }
+    const word = this.#otherWord(from);
+    this.#recent[slot] = word;
+    return word;
+  }
+
+  #otherWord(from: number): string {
+    this.at = from;
+    while (this.at < this.#text.length && isInWord(this.#text.charCodeAt(this.at))) this.at++;
+    const text = this.#text.slice(from, this.at);
+    const known = this.#words.get(text);
+    if (known !== undefined) return known;
+    if (this.#words.size === MAX_WORDS) return detached(text);
     // The name of a property is unique in V8, so comparing it compares addresses.
-    const [word = ''] = Object.keys({ [text.slice(from, at)]: null });
-    this.#words[hash & (KNOWN_WORDS - 1)] = word;
+    const [word = ''] = Object.keys({ [text]: null });
+    this.#words.set(word, word);
     return word;
   }
 

@@ -95,12 +95,12 @@ class Translator {
     const { hasTimes, backwardsLine } = this.#extent;
     const warning = 'times go backwards from this line; kept the order of the file and increased the times';
     const warnings = hasTimes && backwardsLine !== undefined ? [`${this.#file}:${backwardsLine}: ${warning}`] : [];
-    return { history: this.#reader.history, lineOf: this.#reader.lineOf, warnings };
+    return { history: this.#reader.end(), lineOf: this.#reader.lineOf, warnings };
   }
 
   #translate(event: RawEvent): Op {
     const { f, type } = event;
-    const index = this.#reader.history.length;
+    const index = this.#reader.length;
     const time = this.#timeOf(event, index);
     // Some versions of Jepsen write invoke events for the nemesis. Here, all nemesis events have the type info.
     if (event.process === 'nemesis')
@@ -202,7 +202,7 @@ class ProcessNumbers {
   of(process: number, type: RawEvent['type']): number {
     if (type === 'invoke' && this.#unknown.delete(process)) this.#current.set(process, this.#next++);
     if (type === 'info') this.#unknown.add(process);
-    return this.#current.get(process) ?? process;
+    return this.#current.size === 0 ? process : (this.#current.get(process) ?? process);
   }
 }
 

@@ -103,7 +103,7 @@ export class OpReader {
   }
 
   end(warnings: readonly string[] = []): Decoded {
-    return { history: this.#reader.history, lineOf: this.#reader.lineOf, warnings };
+    return { history: this.#reader.end(), lineOf: this.#reader.lineOf, warnings };
   }
 }
 

@@ -40,16 +40,19 @@ export class RepeatedValues {
   /** Returns an equal value. For a completion, `input` is the value of its invocation. */
   share(value: Json, input?: Json): Json {
     if (value === input || !isFields(value)) return value;
-    const asked = isFields(input) ? input : undefined;
-    let [fields, asInInput] = [0, 0];
-    for (const name in value) {
-      fields++;
-      if (asked !== undefined && value[name] === asked[name]) asInInput++;
+    let fields = 0;
+    for (const _ in value) fields++;
+    const { key } = value;
+    if (key !== undefined && typeof key !== 'object') {
+      if (fields === 1) return this.key(key);
+      if (fields === 2 && value.value !== undefined) return this.entry(key, value.value);
     }
-    if (asked !== undefined && asInInput === fields && Object.keys(asked).length === fields) return asked;
-    if (value.key === undefined || typeof value.key === 'object') return value;
-    if (fields === 1) return this.key(value.key);
-    return fields === 2 && value.value !== undefined ? this.entry(value.key, value.value) : value;
+    if (!isFields(input)) return value;
+    for (const name in input) {
+      if (input[name] !== value[name]) return value;
+      fields--;
+    }
+    return fields === 0 ? input : value;
   }
 
   #recent(key: Json): Recent {

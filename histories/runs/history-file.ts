@@ -33,7 +33,8 @@ export async function readHistory(pieces: Pieces, name: string, options: DecodeO
     size += piece.length;
     if (size > MAX_HISTORY_BYTES)
       throw new UserError(`${name}: too large: the limit is 4 GiB; split the history by key, or check a shorter run`);
-    decoder.push(text.decode(piece));
+    for (let at = 0; at < piece.length; at += TEXT_BYTES)
+      decoder.push(text.decode(piece.subarray(at, at + TEXT_BYTES)));
   }
   decoder.push(text.decode());
   const decoded = decoder.end();
@@ -44,7 +45,7 @@ export async function readHistory(pieces: Pieces, name: string, options: DecodeO
 /** Reads the history.jsonl of a run. Throws the errors of the file system. */
 export function readStoredHistory(path: string): Decoded {
   const [text, lineEnds, decoder] = [new StringDecoder(), new LineEnds(), jsonlDecoder(path)];
-  const piece = Buffer.allocUnsafe(PIECE_BYTES);
+  const piece = Buffer.allocUnsafe(TEXT_BYTES);
   const fd = openSync(path, 'r');
   try {
     for (let length = readSync(fd, piece); length > 0; length = readSync(fd, piece))
@@ -56,6 +57,8 @@ export function readStoredHistory(path: string): Decoded {
   return decoder.end();
 }
 
+/** V8 keeps a string of 128 KiB or more until a full collection if it is in use during a small one. */
+const TEXT_BYTES = 32 * 1_024;
 /** The bytes that show the kind of a file. */
 const START_BYTES = 6;
 /** A zero byte among this many is the mark of a binary file. */
