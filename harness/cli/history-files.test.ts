@@ -1,4 +1,5 @@
 /** What `harness check` does with files whose lines are damaged, blank or nested deeply, and with long ones. */
+import { Writable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from './cli.support.ts';
 
@@ -72,4 +73,24 @@ describe.each<[string, (value: string) => string]>([
 test('tags count as levels', async () => {
   const { err } = await check(`{:process 0 :type :invoke :f :write :value ${'#a ['.repeat(400)}1${']'.repeat(400)}}`);
   expect(err).toContain(':1: nested more than 500 levels deep');
+});
+
+describe('a long file', () => {
+  const long = `${EDN.join('\n')}\n${`; ${'x'.repeat(1_000)}\n`.repeat(2_000)}`;
+
+  test('has a progress bar on a terminal', async () => {
+    let shown = '';
+    const bar = new Writable({
+      write(chunk, _encoding, done) {
+        shown += chunk;
+        done();
+      },
+    });
+    expect((await check(long, { bar: Object.assign(bar, { isTTY: true, columns: 80 }) })).code).toBe(1);
+    expect(shown).toMatch(/reading 3 MB [█░]+ \d+%/);
+  });
+
+  test('is not read to its end after Ctrl-C', async () => {
+    expect(await check(long, { interrupted: AbortSignal.abort('SIGINT') })).toEqual({ code: 130, out: '', err: '' });
+  });
 });

@@ -8,7 +8,9 @@ type Fields = { readonly [name: string]: Json | undefined };
 
 interface Recent {
   alone: Json | undefined;
-  entry: { readonly key: Json; readonly value: Json } | undefined;
+  entry: Json | undefined;
+  /** That of the entry, so that a comparison need not fetch the entry from memory. */
+  value: Json | undefined;
 }
 
 /** If a history has more keys, the table begins again. */
@@ -33,7 +35,10 @@ export class RepeatedValues {
   /** Returns `{ key, value }`. */
   entry(key: Json, value: Json): Json {
     const recent = this.#recent(key);
-    if (recent.entry === undefined || !Object.is(recent.entry.value, value)) recent.entry = { key, value };
+    if (recent.entry === undefined || !Object.is(recent.value, value)) {
+      recent.entry = { key, value };
+      recent.value = value;
+    }
     return recent.entry;
   }
 
@@ -57,13 +62,13 @@ export class RepeatedValues {
 
   #recent(key: Json): Recent {
     if (typeof key === 'number' && key > 0 && (key & (SMALL_KEYS - 1)) === key) {
-      this.#byNumber[key] ??= { alone: undefined, entry: undefined };
+      this.#byNumber[key] ??= { alone: undefined, entry: undefined, value: undefined };
       return this.#byNumber[key];
     }
     let recent = this.#byKey.get(key);
     if (recent === undefined) {
       if (this.#byKey.size === MAX_KEYS) this.#byKey.clear();
-      recent = { alone: undefined, entry: undefined };
+      recent = { alone: undefined, entry: undefined, value: undefined };
       this.#byKey.set(key, recent);
     }
     return recent;

@@ -48,12 +48,6 @@ export async function* readInputPieces(input: InputFile): AsyncGenerator<Uint8Ar
   }
 }
 
-export async function readInputFile(input: InputFile): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
-  for await (const piece of readInputPieces(input)) pieces.push(piece);
-  return Buffer.concat(pieces);
-}
-
 async function* piecesOf(
   handle: FileHandle,
   { file, kind, maxBytes = MAX_BYTES }: InputFile,

@@ -87,7 +87,7 @@ export const check: Command = {
     const model =
       choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
     const judging = judgingOf(values);
-    const source = await openSource({ reference: positional, store, format: formatOf(values), model }, session.io);
+    const source = await openSource({ reference: positional, store, format: formatOf(values), model }, session);
     const progress = new Progress(session);
     const judgement = await judgeSource(
       source,
