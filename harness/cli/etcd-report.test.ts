@@ -83,6 +83,10 @@ describe('the legal report with changed files', () => {
     expect(await check(changed(change))).toEqual(says(254, text));
   });
 
+  test('warns of an empty file', async () => {
+    expect((await check(changed(() => '')))[1]).toContain('operations.json: the file is empty');
+  });
+
   test('refuses a compressed file, because the report would lack its operations', async () => {
     const folder = changed((text) => text);
     renameSync(join(folder, 'client-1', 'operations.json'), join(folder, 'client-1', 'operations.json.xz'));

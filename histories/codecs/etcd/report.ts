@@ -5,7 +5,7 @@
 import type { Json } from '../../../harness/core/json.ts';
 import type { Op, OpType } from '../../op.ts';
 import { type Decoded, malformed } from '../decoded.ts';
-import { objectsOf } from './objects.ts';
+import { type Field, objectsOf } from './objects.ts';
 import { type Exchange, Records } from './records.ts';
 
 export interface ReportFile {
@@ -32,9 +32,18 @@ interface Timed extends Exchange {
 export async function decodeEtcdReport(files: ReportFiles): Promise<Decoded> {
   const records = new Records();
   const all: Timed[] = [];
+  const warnings: string[] = [];
+  async function* recordsIn({ name, text }: ReportFile): AsyncGenerator<Field> {
+    let isEmpty = true;
+    for await (const record of objectsOf(name, text())) {
+      isEmpty = false;
+      yield record;
+    }
+    if (isEmpty) warnings.push(`${name}: the file is empty; if its content was lost, the verdict may be wrong`);
+  }
   let leftOut = 0;
-  for (const { name: file, text } of files.operations) {
-    for await (const record of objectsOf(file, text())) {
+  for (const source of files.operations) {
+    for await (const record of recordsIn(source)) {
       const exchange = records.exchange(record.get('Input'), record.get('Output'));
       if (exchange === undefined) {
         leftOut++;
@@ -43,21 +52,30 @@ export async function decodeEtcdReport(files: ReportFiles): Promise<Decoded> {
       const [client, start] = [record.get('ClientId').whole(), record.get('Call').whole()];
       // The return of a request that failed means nothing, and old reports invent it.
       const end = exchange.answer === undefined ? start : record.get('Return').whole(Math.max(1, start));
-      all.push({ call: exchange.call, answer: exchange.answer, client, start, end, file, line: record.line });
+      all.push({
+        call: exchange.call,
+        answer: exchange.answer,
+        client,
+        start,
+        end,
+        file: source.name,
+        line: record.line,
+      });
     }
   }
   const lastTime = all.reduce((last, { end }) => Math.max(last, end), 0);
   const isUnique = files.traffic !== undefined && (await expectsUniqueRevisions(files.traffic));
-  for (const { name: file, text } of files.watches) {
-    for await (const record of objectsOf(file, text())) {
+  for (const source of files.watches) {
+    for await (const record of recordsIn(source)) {
       const exchange = records.watch(record, isUnique);
       const responses = record.get('Responses').list();
       const end = responses.reduce((last, response) => Math.max(last, response.get('Time').whole()), 0) || lastTime;
-      if (exchange !== undefined) all.push({ ...exchange, client: undefined, start: 0, end, file, line: record.line });
+      if (exchange !== undefined)
+        all.push({ ...exchange, client: undefined, start: 0, end, file: source.name, line: record.line });
     }
   }
   records.finish();
-  return { history: eventsOf(all), warnings: [], facts: { notes: [noteOf(leftOut)] } };
+  return { history: eventsOf(all), warnings, facts: { notes: [noteOf(leftOut)] } };
 }
 
 function noteOf(leftOut: number): string {
