@@ -36,11 +36,15 @@ export class Moves {
   readonly #options: MoveOptions;
   /** The revisions that the history names, in order. Only needed with other writers. */
   readonly #named: readonly number[];
+  /** How many revisions our own requests and leases can make without an answer that says so. */
+  readonly #mostUnclaimed: number;
 
   constructor(execution: Execution, options: MoveOptions) {
     this.#execution = execution;
     this.#options = options;
     this.#named = options.hasOtherWriters ? namedRevisions(execution) : [];
+    const isUnclaimed = ({ operation: { f, outcome } }: Request) => outcome !== 'ok' || f === 'revoke' || f === 'grant';
+    this.#mostUnclaimed = execution.log.requests.filter(isUnclaimed).length;
   }
 
   /** Places all requests that fit now and that cannot be of more use later. */
@@ -88,11 +92,10 @@ export class Moves {
 
   /** Skips a long gap at once, except for as many revisions as our own requests and leases can make. */
   *#otherWriters(): Generator<Move> {
-    const { store, unknowns, log } = this.#execution;
+    const { store } = this.#execution;
     const named = this.#named[countWhile(this.#named, (revision) => revision <= store.revision)];
     if (named === undefined) return;
-    const ours = named - store.revision === 1 ? 0 : log.requests.length + unknowns.leases.size;
-    yield { make: () => this.#execution.skipTo(Math.max(store.revision + 1, named - ours - 1)) };
+    yield { make: () => this.#execution.skipTo(Math.max(store.revision + 1, named - this.#mostUnclaimed - 1)) };
   }
 
   *#leaseMoves(id: LeaseId, window: Window, isSpent: boolean): Generator<Move> {

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { compare } from './fuzz/compare.ts';
 
-/** Seeds that once showed a difference: `revisions` used the events of a wrong watch. */
-const REGRESSIONS = [9_228, 18_574, 27_804, 32_582];
+/** Seeds that once showed a difference. */
+const REGRESSIONS = [9_228, 18_574, 27_804, 32_582, 206_752];
 
 test('the checkers agree with brute force', async () => {
   const counts = { valid: 0, 'wrong answer': 0, 'wrong watch': 0 };

@@ -151,6 +151,11 @@ export class RevisionLog {
     if (!fits || steps.length !== answer.results.length) {
       this.#report(`The results that client ${by.process} got do not fit the steps of its transaction.`, by);
     }
+    for (const [index, step] of steps.entries()) {
+      const result = answer.results[index];
+      if (step.f === 'read' && typeof result === 'object' && result !== null)
+        this.#checkSelection(step.selection, result, by);
+    }
     if (isLenient(request)) return;
     if (isWrite) this.#own(revision, { request, branch: answer.branch });
     const writes = new Map<string, WriteStep>();
@@ -158,7 +163,6 @@ export class RevisionLog {
       const result = answer.results[index];
       if (step.f === 'put' || (step.f === 'remove' && result === true)) writes.set(step.key, step);
       if (step.f !== 'read' || typeof result !== 'object' || result === null) continue;
-      this.#checkSelection(step.selection, result, by);
       for (const seen of result.found) if (!writes.has(seen.key)) this.#see(seen, at ?? before, by);
     }
     for (const write of writes.values()) this.#addWrite(write, revision, by);

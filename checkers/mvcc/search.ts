@@ -19,7 +19,7 @@ export type Outcome =
 /** Limits of time and of memory. They are counted, so that a verdict is the same on every machine. */
 const MOST_MOVES = 2_000_000;
 const MOVES_PER_REQUEST = 50;
-const MOST_DEAD_ENDS = 500_000;
+const MOST_STATES = 300_000;
 const MOVES_BETWEEN_PAUSES = 10_000;
 
 /**
@@ -52,7 +52,7 @@ export async function search(log: RevisionLog, options: MoveOptions, signal?: Ab
     if (signal?.aborted) return unknown(`The check was stopped at revision ${running.reached}.`);
     if (
       moves >= MOST_MOVES + MOVES_PER_REQUEST * log.requests.length ||
-      running.deadEnds >= MOST_DEAD_ENDS + log.requests.length
+      running.states >= MOST_STATES + log.requests.length
     ) {
       return unknown(
         `The answers fit up to revision ${running.reached}. Too many operations have unknown outcomes to decide the rest: ` +
@@ -64,7 +64,7 @@ export async function search(log: RevisionLog, options: MoveOptions, signal?: Ab
 }
 
 class Search {
-  deadEnds = 0;
+  states = 0;
   /** The highest revision of any execution so far. */
   reached = 0;
   readonly #execution: Execution;
@@ -117,6 +117,7 @@ class Search {
     const { store, schedule, trail, expiries } = this.#execution;
     if (schedule.isDone(store.revision)) return { valid: true, expiries };
     this.reached = Math.max(this.reached, store.revision);
+    this.states++;
     this.#stack.push({ state, pool, undo: trail.mark(), moves: this.#moves.all(), needs: NO_NEEDS });
     return undefined;
   }
@@ -129,7 +130,6 @@ class Search {
       if (obstacle.since > (guesses.at(-1) ?? 0)) return this.#invalid(obstacle.explain());
       this.#best = { revision, waiting, obstacle };
     }
-    this.deadEnds++;
     this.#dead.set(state, [...(this.#dead.get(state) ?? []), needs]);
     this.#stack.pop();
     const parent = this.#stack.at(-1);
