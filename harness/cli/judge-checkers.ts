@@ -104,7 +104,7 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
   const noFaults = chosen.map((checker) =>
     checker.name === 'nemesis' && nemeses.length === 0 ? { ...checker, check: async () => NO_FAULTS } : checker,
   );
-  const { valid, verdicts: found } = await checkAll(noFaults, history, judging.signal);
+  const { valid, verdicts: found } = await checkAll(noFaults, history, signalOf(judging));
   const verdicts = Object.fromEntries(Object.entries(found).map(([name, verdict]) => [name, forFile(verdict)]));
   const [, problem] = notValid(verdicts).find(([, verdict]) => verdict.valid === valid) ?? [];
   const reports = Object.values(verdicts).flatMap(({ evidence }) =>
@@ -134,6 +134,14 @@ const forFile = (verdict: Verdict): Verdict =>
 
 const POLLS_UNKNOWN =
   'The file does not say what some polls returned. So a record at the end of a log that no other poll returned may be lost.';
+
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** Ends a check at an interrupt, and at the time limit. */
+function signalOf({ signal, timeLimitMs }: FileToJudge['judging']): AbortSignal {
+  if (timeLimitMs === undefined) return signal;
+  return AbortSignal.any([signal, AbortSignal.timeout(Math.min(Math.ceil(timeLimitMs), LONGEST_TIMER_MS))]);
+}
 
 const NO_FAULTS: Verdict = { valid: 'unknown', because: 'The history does not record what any fault did.' };
 
