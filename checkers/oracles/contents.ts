@@ -204,10 +204,12 @@ export function bank(random: Random): Subject<BankOps> {
   // Whole amounts or cents, which a DECIMAL column adds exactly.
   const [scale, each, allowNegative] = [random.pick([1, 1, 100]), random.pick([0, 10, 100_010]), random.chance(0.5)];
   const total = random.chance(0.5) ? (ACCOUNTS.length * each) / scale : undefined;
+  const mayOverdraw = allowNegative || random.chance(0.3);
   const accountOf = statesOf(() => ({ units: each }));
   return {
     checker: bankTotals({ accounts: ACCOUNTS, total, allowNegative }),
     definition: bankDefinition(total, allowNegative),
+    isBroken: mayOverdraw && !allowNegative,
     system: {
       request() {
         if (random.chance(0.4)) return { f: 'read', value: {} };
@@ -219,7 +221,7 @@ export function bank(random: Random): Subject<BankOps> {
           return { balances: random.shuffle(ACCOUNTS).map((name) => [name, accountOf(name).units / scale]) };
         const { from, to, amount } = request.value;
         const units = Math.round(amount * scale);
-        if (!allowNegative && accountOf(from).units < units) return 'not enough money';
+        if (!mayOverdraw && accountOf(from).units < units) return 'not enough money';
         accountOf(from).units -= units;
         accountOf(to).units += units;
         return {};
