@@ -35,7 +35,9 @@ export function randomHistory(random: Random): Drawn {
       draw.state = apply(draw.state, call)?.state ?? draw.state;
     const call = index === count && random.chance(0.5) ? draw.watch() : draw.call();
     const result = apply(draw.state, call);
-    const isUnknown = call.f !== 'watch' && call.f !== 'range' && random.chance(unknownShare);
+    // With other writers, more unknown outcomes have too many orders for brute force.
+    const isFull = hasOthers && entries.filter(({ outcome }) => outcome === 'info').length >= 4;
+    const isUnknown = call.f !== 'watch' && call.f !== 'range' && random.chance(unknownShare) && !isFull;
     if (isUnknown && random.chance(0.5)) late.push(call);
     else draw.state = result?.state ?? draw.state;
     const reach = () => random.pick([0, 0, 1, 1, STEP, 2 * STEP]);
