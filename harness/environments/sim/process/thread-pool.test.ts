@@ -1,5 +1,6 @@
 /** A run must not depend on what its threads have run before. packages.slow.test.ts shows that for real packages. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { fakeLongTimers } from '../../../core/timers.support.ts';
 import { findTarget } from '../../../definitions/loaded.ts';
 import { DEFAULTS, planOf } from '../../../plan.ts';
 import { runTest } from '../../../runner/run.ts';
@@ -16,12 +17,7 @@ const optionsFor = (change: string) => ({
 });
 
 // Idle threads must not expire while a busy machine prepares the next run.
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const faked = setTimeout;
-  // On a busy machine the checker yields with a timer of 0 ms, which has to fire.
-  vi.stubGlobal('setTimeout', (fire: () => void, ms: number) => (ms === 0 ? setImmediate(fire) : faked(fire, ms)));
-});
+beforeEach(fakeLongTimers);
 afterEach(() => void vi.unstubAllGlobals().runAllTimers().useRealTimers());
 
 test.each([
