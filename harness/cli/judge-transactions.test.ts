@@ -6,7 +6,7 @@ import { Sandbox } from './cli.support.ts';
 import { judgeTransactions } from './judge-transactions.ts';
 
 const sandbox = new Sandbox();
-const FOLDER = fileURLToPath(new URL('../../checkers/isolation/fixtures/', import.meta.url));
+const FOLDER = fileURLToPath(new URL('../../histories/fixtures/answers/', import.meta.url));
 
 const files: readonly (readonly [command: string, valid: boolean | 'unknown', says?: RegExp])[] = [
   ['delete-then-read.edn', true],
