@@ -139,6 +139,9 @@ part_soak() {
 
 part_fuzz() {
   step 'fuzz the checkers for 30 s' npm run fuzz checker -- --seconds 30 --seed "$seed"
+  step 'isolation levels against their oracle' npm run fuzz isolation -- --count 30000 --seed "$seed"
+  step 'revisions against their oracle' npm run fuzz revisions -- --count 30000 --seed "$seed"
+  step 'other checkers against their oracles' npm run fuzz oracles -- --seed "$seed"
   step 'false alarms in 1,000 runs with extreme options' npm run fuzz alarms -- --count 1000 --seed "$seed"
   step 'fuzz the command line with 300 inputs' npm run fuzz input -- --count 300 --seed "$seed"
 }
