@@ -14,7 +14,7 @@ import { finalCount } from './contents/counter.ts';
 import { echo } from './contents/echo.ts';
 import { logOffsets } from './contents/log.ts';
 import { totalQueue } from './contents/queue.ts';
-import { setElements } from './contents/set.ts';
+import { setElementsWith } from './contents/set.ts';
 import { barrierChecker } from './coordination/barrier.ts';
 import { configurationChecker } from './coordination/configuration.ts';
 import { discoveryChecker } from './coordination/discovery.ts';
@@ -48,6 +48,8 @@ export interface CheckerContext {
   readonly linearizable?: LinearizableOptions;
   readonly level?: IsolationLevel | undefined;
   readonly options?: CheckerOptions;
+  /** The indices of the events that a file marks as final. */
+  readonly finalEvents?: ReadonlySet<number> | undefined;
 }
 
 /** The values of the options that entries declare, by name. A switch is true or missing. */
@@ -74,11 +76,11 @@ export interface CheckerEntry {
 
 /** The entry of a checker that depends on nothing but its own options. */
 function entry(
-  make: AnyChecker | ((options: CheckerOptions) => AnyChecker),
+  make: AnyChecker | ((options: CheckerOptions, finalEvents?: ReadonlySet<number>) => AnyChecker),
   about: Pick<CheckerEntry, 'vocabulary' | 'chosenBy' | 'chosenIf' | 'options'> = {},
 ) {
-  const create = ({ options = {} }: Partial<CheckerContext> = {}): AnyChecker =>
-    typeof make === 'function' ? make(options) : make;
+  const create = ({ options = {}, finalEvents }: Partial<CheckerContext> = {}): AnyChecker =>
+    typeof make === 'function' ? make(options, finalEvents) : make;
   return { summary: create().summary, ...about, create };
 }
 
@@ -113,7 +115,7 @@ export const checkers = {
   },
   nemesis: { summary: nemesisBites([]).summary, create: (context) => nemesisBites(context.nemeses) },
 
-  set: entry(setElements, { vocabulary: 'g-set' }),
+  set: entry((_, finalEvents) => setElementsWith(finalEvents), { vocabulary: 'g-set' }),
   counter: entry(finalCount, { vocabulary: 'counter' }),
   'total-queue': entry(({ redelivers }) => totalQueue({ redelivers: redelivers === true }), {
     vocabulary: 'fifo-queue',

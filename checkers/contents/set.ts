@@ -31,7 +31,8 @@ import {
 type Add = Extract<Operation<GrowOnlySetOps>, { f: 'add' }>;
 type Read = Extract<Operation<GrowOnlySetOps>, { f: 'read'; outcome: 'ok' }>;
 
-export const setElements: Checker<GrowOnlySetOps> = {
+/** `finalEvents` has the indices of reads that the test has marked as final. No later read excuses what they lack. */
+export const setElementsWith = (finalEvents: ReadonlySet<number> = new Set()): Checker<GrowOnlySetOps> => ({
   name: 'set',
   summary: 'At the end a set has every element that was acknowledged or seen before, and none that nobody added.',
   async check(history) {
@@ -51,10 +52,13 @@ export const setElements: Checker<GrowOnlySetOps> = {
           if (operation.outcome === 'ok') acknowledged.push(operation);
         } else if (operation.outcome === 'ok') reads.push(operation);
       }
-      return judge({ of: ofKey('set', key), adds, acknowledged, reads, hasFailed: (value) => hasFailed(key, value) });
+      const of = ofKey('set', key);
+      return judge({ of, adds, acknowledged, reads, finalEvents, hasFailed: (value) => hasFailed(key, value) });
     });
   },
-};
+});
+
+export const setElements = setElementsWith();
 
 interface ReadSet {
   /** ` of set a`, for sentences. */
@@ -63,6 +67,7 @@ interface ReadSet {
   readonly adds: ReadonlyMap<Element, readonly Add[]>;
   readonly acknowledged: readonly Add[];
   readonly reads: readonly Read[];
+  readonly finalEvents: ReadonlySet<number>;
   hasFailed(element: Element): boolean;
 }
 
@@ -139,7 +144,9 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
   // The latest first, because it shows how long the element was missing.
   for (const read of final.toReversed()) {
     const elements = new Set(read.output.elements);
+    const isMarked = set.finalEvents.has(read.call) || set.finalEvents.has(read.return);
     const isFound = (element: Element): boolean => {
+      if (isMarked) return elements.has(element);
       const last = lastReadOf.get(element);
       if (elements.has(element) || (last !== undefined && precedes(read, last))) return true;
       return last?.callTime === read.returnTime && readOf(element, (other) => precedes(read, other)) !== undefined;

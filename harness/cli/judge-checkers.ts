@@ -98,6 +98,7 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
     concurrency: threadsOf(file),
     nemeses,
     linearizable: judging,
+    finalEvents: file.facts?.finalEvents,
     options,
   };
   const chosen = names.map((name) => entryOf(name).create(context));

@@ -26,6 +26,7 @@ import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
 import { hasTransactions, levelsText } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
+import { legendOf } from './legend.ts';
 import { loadTargetOfRun } from './plan-flags.ts';
 import { modelNames } from './shared-flags.ts';
 import { planOfRun } from './stored-plan.ts';
@@ -35,7 +36,7 @@ export type { Judgement } from './judgement.ts';
 export async function judgeFile(file: FileToJudge): Promise<Judgement> {
   refuse(file, changedArgument(file.history));
   const judged = await (file.checkers === undefined ? judgeByDefault(file) : judgeAsChosen(file, file.checkers));
-  return withNotes(judged, file.facts?.notes ?? []);
+  return withNotes(judged, [...legendOf(file, judged), ...(file.facts?.notes ?? [])]);
 }
 
 function withNotes(judged: Judgement, notes: readonly string[]): Judgement {

@@ -62,6 +62,73 @@ const cases: readonly Case[] = [
     0,
     'line 4 has a message twice',
   ],
+  [
+    'a final read that a later one corrects',
+    all(op(0, 'broadcast', '4'), finalRead(1, '[]'), finalRead(2, '[4]')),
+    '',
+    1,
+    'Element 4 is lost',
+  ],
+  [
+    'an earlier read that is not final',
+    all(op(0, 'broadcast', '4'), op(1, 'read', '', '[]'), finalRead(2, '[4]')),
+    '',
+    0,
+    'passes',
+  ],
+  [
+    'a skip without :assign',
+    all(
+      ...sent,
+      poll('{"a" [[0 7]]}'),
+      poll('{"a" [[2 9]]}'),
+      op(2, 'poll', '[[:poll]]', '[[:poll {"a" [[0 7] [1 8] [2 9]]}]]'),
+    ),
+    '',
+    1,
+    'skip',
+  ],
+  [
+    'polls in order without :assign',
+    all(...sent, poll('{"a" [[0 7]]}'), poll('{}'), poll('{"a" [[1 8] [2 9]]}')),
+    '',
+    0,
+    'passes',
+  ],
+  [
+    'polls after :subscribe',
+    all(...sent, op(1, 'subscribe', '["a"]'), poll('{"a" [[0 7] [1 8] [2 9]]}')),
+    '',
+    0,
+    'were not checked',
+  ],
+  [
+    'clients with names',
+    all(op('"n1"', 'write', '1'), op('"n0"', 'write', '2'), op('"n0"', 'read', '', '1')),
+    '',
+    1,
+    'client 0 is "n1", client 1 is "n0"',
+  ],
+  ['a file without times', staleSet, '', 1, 'The file has no times'],
+  [
+    'transactions of PolySI',
+    'w(1,5,7,100)\nw(2,5,7,100)\nr(1,5,3,200)\nr(2,0,3,200)\n',
+    '',
+    1,
+    'client 1 is "3", T0 begins on line 1, T2 begins on line 3',
+  ],
+  [
+    'JSON with an index and names',
+    ['invoke', 'ok']
+      .map(
+        (type, index) =>
+          `${JSON.stringify({ index, time: index, process: 'a', type, f: 'txn', value: [['w', 0, 1]] })}\n`,
+      )
+      .join(''),
+    '',
+    0,
+    'VALID',
+  ],
   ['a broadcast that is never read', all(op(0, 'broadcast', '4')), '', 2, 'not read at the end'],
   ['a stale read of a set', staleSet, '', 1, 'use --checker set, which it passes'],
   ['the same, with the checker', staleSet, '--checker set', 0, 'passes the checker set'],
@@ -352,4 +419,12 @@ test('the library compares vectors by their contents', async () => {
       (await library.check(queue(taken), library.modelFor('fifo-queue'), { algorithm })).valid;
     expect([await valid('[1 2 3]'), await valid('[1 2 4]')]).toEqual([true, false]);
   }
+});
+
+test.each([
+  [all(op(0, 'broadcast', '1', '7'), finalRead(1, '[1]')), 'as in the invocation, got 7'],
+  [all(op(0, 'enqueue', '1', '7'), op(1, 'dequeue', '', '1')), 'as in the invocation, got 7'],
+  [all(op(0, 'transfer', '{:from 0 :to 1 :amont 3}')), 'a whole number as :amount'],
+])('a refusal names what is wrong: %#', async (text, says) => {
+  expectRefusal(await sandbox.run(`check ${sandbox.write('history.edn', text)}`), says);
 });

@@ -20,6 +20,12 @@ export interface Decoded {
 export interface Facts {
   /** The file has no invocations, so all operations overlap. */
   readonly lacksRealTime?: true;
+  /** The position of each event stands for its time. */
+  readonly lacksTimes?: true;
+  /** The names that the file has for processes. */
+  readonly processNames?: ReadonlyMap<number, string>;
+  /** The indices of the events that the file marks as final. */
+  readonly finalEvents?: ReadonlySet<number>;
   /** Transactions have no process, so each one got its own. */
   readonly lacksSessions?: true;
   /** A read of nil found no value. */

@@ -7,7 +7,7 @@
 
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Op, Process } from '../op.ts';
-import { type Decoded, HistoryReader, malformed } from './decoded.ts';
+import { type Decoded, type Facts, HistoryReader, malformed } from './decoded.ts';
 import { type Completion, type Dialect, DialectMismatch } from './dialects/dialect.ts';
 import { recognise, recogniseBySample } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
@@ -46,14 +46,16 @@ export class EventImporter {
     const { prepare, dialects, facts } = recognised;
     const translator = new Translator(this.#file, dialects, this.#extent);
     this.#table.drain((event) => translator.add(prepare(event)));
-    return { ...translator.end(), facts };
+    return withFacts(translator.end(), facts);
   }
 }
 
 export function importEvents(given: readonly RawEvent[], file: string, model?: string): Decoded {
   const { events, dialects, facts } = recognise(given, file, model);
-  return { ...importHistory(events, file, dialects), facts };
+  return withFacts(importHistory(events, file, dialects), facts);
 }
+
+const withFacts = (decoded: Decoded, facts: Facts): Decoded => ({ ...decoded, facts: { ...decoded.facts, ...facts } });
 
 export function importHistory(events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded {
   const extent = new Extent();
@@ -71,6 +73,8 @@ class Translator {
   readonly #open = new Map<Process, Op | undefined>();
   readonly #values = new RepeatedValues();
   readonly #reader: HistoryReader;
+  readonly #names = new Map<number, string>();
+  readonly #finalEvents = new Set<number>();
   #time = -1;
 
   constructor(file: string, dialects: readonly Dialect[], extent: Extent) {
@@ -95,7 +99,12 @@ class Translator {
     const { hasTimes, backwardsLine } = this.#extent;
     const warning = 'times go backwards from this line; kept the order of the file and increased the times';
     const warnings = hasTimes && backwardsLine !== undefined ? [`${this.#file}:${backwardsLine}: ${warning}`] : [];
-    return { history: this.#reader.end(), lineOf: this.#reader.lineOf, warnings };
+    const facts: Facts = {
+      ...(!hasTimes && { lacksTimes: true }),
+      ...(this.#names.size > 0 && { processNames: this.#names }),
+      ...(this.#finalEvents.size > 0 && { finalEvents: this.#finalEvents }),
+    };
+    return { history: this.#reader.end(), lineOf: this.#reader.lineOf, warnings, facts };
   }
 
   #translate(event: RawEvent): Op {
@@ -106,6 +115,8 @@ class Translator {
     if (event.process === 'nemesis')
       return { index, time, process: 'nemesis', type: 'info', f, value: toJson(event.value) };
     const process = this.#processes.of(event.process, type);
+    if (event.processName !== undefined) this.#names.set(process, event.processName);
+    if (event.isFinal) this.#finalEvents.add(index);
     const dialect = this.#dialects.get(f);
     if (dialect === undefined) {
       const known = [...this.#dialects.keys()].join(', ');

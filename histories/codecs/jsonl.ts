@@ -117,6 +117,11 @@ export function isOwnFormat(events: readonly unknown[]): boolean {
   const [first] = sample;
   if (first === undefined) return false;
   const ofClients = sample.filter(({ process }) => process !== 'nemesis');
+  if (
+    ofClients.length > 0 &&
+    ofClients.every(({ process, value }) => typeof process === 'string' && Array.isArray(value))
+  )
+    return false;
   const isInOrder = Object.keys(first).slice(0, 3).join() === 'index,time,process';
   if (isInOrder)
     return !ofClients.some(({ f, value }) => value !== undefined && functionsWithObjects.has(f) && !isObject(value));

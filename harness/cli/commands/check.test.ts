@@ -117,6 +117,7 @@ describe('harness check', () => {
     expect(code).toBe(0);
     expect(result).toEqual({
       ...judged,
+      notes: ['The file has no times, so those above show only an order.'],
       assumed: undefined,
       source: run.result.run,
       operations: run.result.operations,

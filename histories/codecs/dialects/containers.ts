@@ -5,6 +5,7 @@
  * expands `:drain` into dequeues.
  */
 
+import type { Json } from '../../../harness/core/json.ts';
 import { unknownReadError } from '../../nil-reads.ts';
 import { type Edn, type RawEvent, toNumber } from '../edn.ts';
 import {
@@ -19,6 +20,15 @@ import {
 } from './dialect.ts';
 import { Tuple } from './independent-keys.ts';
 
+type JsonObject = { readonly [field: string]: Json };
+
+/** Keeps another number than that of the invocation, so that the check refuses it. A completion may also say `:ok` or nothing. */
+function echoed(input: Json, field: string, rawValue: Edn): Completion {
+  const [asked, { value }] = [(input as JsonObject)[field], splitKey(rawValue ?? null)];
+  const isOther = typeof asked === 'number' && typeof value === 'number' && value !== asked;
+  return { type: 'ok', value: isOther ? { ...(input as JsonObject), [field]: value } : input };
+}
+
 const container = (put: string, take: string): Dialect => ({
   fs: [put, take],
   input({ f, value: rawValue }) {
@@ -27,7 +37,7 @@ const container = (put: string, take: string): Dialect => ({
     return { ...keyed, value: element(value) };
   },
   ok({ f, value: rawValue }, input) {
-    if (f === put) return { type: 'ok', value: input };
+    if (f === put) return echoed(input, 'value', rawValue);
     const { keyed, value } = splitKey(rawValue ?? null);
     return { type: 'ok', value: { ...keyed, value: value === null ? null : element(value) } };
   },
@@ -136,7 +146,7 @@ const jepsenSet: Dialect = {
     return f === 'read' ? keyed : { ...keyed, element: element(value) };
   },
   ok({ f, value: rawValue }, input): Completion {
-    if (f === 'add' || f === 'remove') return { type: 'ok', value: input };
+    if (f === 'add' || f === 'remove') return echoed(input, 'element', rawValue);
     const { keyed, value } = splitKey(rawValue ?? null);
     if (value === null) return unknown;
     if (f === 'contains') {

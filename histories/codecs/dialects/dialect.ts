@@ -84,10 +84,10 @@ export function element(value: Edn): Element {
   return datum(value) as Element;
 }
 
-export function wholeNumber(value: Edn): number {
+export function wholeNumber(value: Edn, field?: string): number {
   const plain = toNumber(value);
   if (typeof plain === 'bigint' || Number.isSafeInteger(plain)) return plain as number;
-  throw new DialectMismatch(`a whole number, got ${excerptOfEdn(value)}`);
+  throw new DialectMismatch(`a whole number${field === undefined ? '' : ` as ${field}`}, got ${excerptOfEdn(value)}`);
 }
 
 /** Separates the independent key of an operation from its value. */

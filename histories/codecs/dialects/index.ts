@@ -23,6 +23,9 @@ interface Recognised {
   readonly facts: Facts;
 }
 
+const SUBSCRIBED =
+  'After :subscribe the broker may move keys between consumers, so records that are skipped between two polls were not checked.';
+
 /** `model` is the name of the model or checker that the user chose. It decides where the events allow two readings. */
 export function recognise(given: readonly RawEvent[], file: string, model?: string): Recognised {
   let facts: Facts = given.some(({ isFinal }) => isFinal) ? { eventual: 'it marks its final reads' } : {};
@@ -33,8 +36,10 @@ export function recognise(given: readonly RawEvent[], file: string, model?: stri
   let events = learn(addInvocations(renameLongFork(learn(numberProcesses(given, file)), model)));
   const rows = translateRows(events, file);
   if (rows !== undefined) return { events: rows, dialects: [translatedDialect('txn')], facts };
-  if (isKafka(events))
+  if (isKafka(events)) {
+    if (events.some(({ f }) => f === 'subscribe')) facts = { ...facts, notes: [...(facts.notes ?? []), SUBSCRIBED] };
     return { events: translateKafka(events, file), dialects: [translatedDialect('append', 'poll')], facts };
+  }
   const isBroadcast = events.some(({ f }) => f === 'broadcast');
   events = learn(renameGetAndPut(learn(renameBroadcast(events)), model));
   if (hasKeyInValue(events)) events = events.map(moveKeyIntoValue);

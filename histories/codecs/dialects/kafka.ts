@@ -4,7 +4,8 @@
  *
  * A poll becomes one concurrent poll for each key. The file does not say at which offset it began, so this module
  * follows the position of each consumer: it is after the last record that the consumer got, as long as `:assign` keeps
- * the key. Where the position is not known, the poll begins at its first record, and so cannot have skipped one.
+ * the key. In a file without `:assign` and `:subscribe`, a consumer keeps each key from its first record on. Where the
+ * position is not known, the poll begins at its first record, and so cannot have skipped one.
  */
 import type { Json } from '../../../harness/core/json.ts';
 import type { LogRecord } from '../../vocabularies.ts';
@@ -81,7 +82,7 @@ function sendOf(event: RawEvent): Translated {
 }
 
 function recordOf(record: Edn): LogRecord {
-  if (Array.isArray(record) && record.length === 2) return [wholeNumber(record[0]), element(record[1])];
+  if (Array.isArray(record) && record.length === 2) return [wholeNumber(record[0], 'the offset'), element(record[1])];
   throw new DialectMismatch(`[offset value], got ${excerptOfEdn(record)}`);
 }
 
@@ -92,6 +93,7 @@ function followConsumers(events: readonly RawEvent[], file: string): ReadonlyMap
   const consumers = new Map<RawEvent['process'], Positions>();
   /** Keys whose log is known to exist. An empty poll of another key shows nothing. */
   const written = new Set<string>();
+  const keepsKeys = !events.some(({ f }) => f === 'assign' || f === 'subscribe');
   const follow = (event: RawEvent): void => {
     const { process, type, f } = event;
     if (f !== 'send' && f !== 'poll' && !OF_CONSUMERS.has(f))
@@ -111,6 +113,7 @@ function followConsumers(events: readonly RawEvent[], file: string): ReadonlyMap
     } else if (f === 'poll') {
       const polls = pollsIn(event, positions).filter(({ key, records }) => records.length > 0 || written.has(key));
       pollsOf.set(call, polls).set(event, polls);
+      if (keepsKeys) consumers.set(process, new Map([...(positions ?? []), ...polls.map(positionAfter)]));
     } else if (f === 'assign') consumers.set(process, assigned(call, positions));
     // After :subscribe, the broker moves keys between consumers at any time.
     else if (f === 'subscribe') consumers.delete(process);
@@ -137,11 +140,12 @@ function pollsIn(event: RawEvent, positions: Positions | undefined): readonly Po
   return [...byKey].flatMap(([key, records]) => {
     const from = positions?.get(key) ?? records[0]?.[0];
     if (from === undefined) return [];
-    if (positions?.has(key))
-      positions.set(
-        key,
-        records.reduce((next, [offset]) => Math.max(next, Number(offset) + 1), Number(from)),
-      );
+    if (positions?.has(key)) positions.set(...positionAfter({ key, from, records }));
     return [{ key, from, records }];
   });
 }
+
+const positionAfter = ({ key, from, records }: Poll): [key: string, offset: number] => [
+  key,
+  records.reduce((next, [offset]) => Math.max(next, Number(offset) + 1), Number(from)),
+];

@@ -69,8 +69,8 @@ function readLock(rawValue: Edn, owners: ReadonlySet<Edn>): Lock {
     keyed: name === undefined ? keyed : { key: key(name) },
     isRefused: firstOf('acquired', 'released') === false,
     ...(owner === undefined ? {} : { owner: element(owner) }),
-    ...(token === undefined ? {} : { token: wholeNumber(token) }),
-    ...(permits === undefined ? {} : { permits: wholeNumber(permits) }),
+    ...(token === undefined ? {} : { token: wholeNumber(token, 'the fence') }),
+    ...(permits === undefined ? {} : { permits: wholeNumber(permits, ':permits') }),
   };
 }
 

@@ -151,7 +151,11 @@ export const bankDialect: Dialect = {
     if (f === 'read') return {};
     if (!(value instanceof Map))
       throw new DialectMismatch(`{:from account, :to account, :amount n}, got ${excerptOfEdn(value)}`);
-    return { from: key(value.get('from')), to: key(value.get('to')), amount: wholeNumber(value.get('amount')) };
+    return {
+      from: key(value.get('from')),
+      to: key(value.get('to')),
+      amount: wholeNumber(value.get('amount'), ':amount'),
+    };
   },
   ok({ f, value }, input) {
     if (f === 'transfer') return { type: 'ok', value: input };
@@ -166,4 +170,5 @@ function balances(value: Edn): [Key, number | null][] {
   throw new DialectMismatch(`a map from accounts to balances, got ${excerptOfEdn(value)}`);
 }
 
-const balanceOf = (balance: Edn): number | null => (toNumber(balance) === null ? null : wholeNumber(balance));
+const balanceOf = (balance: Edn): number | null =>
+  toNumber(balance) === null ? null : wholeNumber(balance, 'the balance');
