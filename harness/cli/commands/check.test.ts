@@ -77,6 +77,7 @@ describe('harness check', () => {
     const { code, result } = await sandbox.json(`check ${file}`);
     expect(code).toBe(1);
     expect(result).toEqual({
+      notes: ['The file has no times, so those above show only an order.'],
       ...judged,
       valid: false,
       operations: 2,
@@ -117,7 +118,6 @@ describe('harness check', () => {
     expect(code).toBe(0);
     expect(result).toEqual({
       ...judged,
-      notes: ['The file has no times, so those above show only an order.'],
       assumed: undefined,
       source: run.result.run,
       operations: run.result.operations,
