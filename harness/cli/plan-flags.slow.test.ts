@@ -14,7 +14,9 @@ import { changedSettings, settingsOf } from '../settings.ts';
 import { expectRefusal, Sandbox } from './cli.support.ts';
 import { commands } from './main.ts';
 
+// `check` takes no settings, and gives a checker's option the name of the setting that means the same.
 const flagsOfOthers = commands
+  .filter(({ name }) => name !== 'check')
   .flatMap(({ flags }) => Object.entries(flags))
   .filter(([, { group }]) => group !== 'Target settings:');
 const taken = new Set(['help', 'version', ...flagsOfOthers.map(([flag]) => flag)]);

@@ -58,8 +58,8 @@ test('s3rver is valid if clients seldom use the same object, and returns unfinis
   expect([seldom.valid, seldom.checkers]).toEqual([true, expect.anything()]);
   const often = { nodes: 1, nemesis: 'none', keyCount: 1, rate: 400, concurrency: '20', timeLimitSeconds: 3 };
   const { checkers } = await recordTwice(file, often);
-  // A write empties the file first, and an empty text is the number 0.
-  expect(checkers.linearizable).toMatchObject({ valid: false, because: expect.stringMatching(/ read 0 from key/) });
+  // A write empties the file first, and a read can get a part of the new number.
+  expect(checkers.linearizable).toMatchObject({ valid: false, because: expect.stringMatching(/ read \d+ from key/) });
 });
 
 /** Packages that are too large for every developer of the harness: 85 MB. */
