@@ -155,3 +155,22 @@ test.each(cases)('%s: %s', async (_name, valid, because, events) => {
   expect(verdict.valid).toBe(valid);
   if (verdict.valid !== true) expect(verdict.because).toContain(because);
 });
+
+test('the timeout of a client of the load is no refusal, although later clients wait longer', async () => {
+  const events: EventLine[] = [
+    [500, 1, 'invoke', 'read'],
+    [510, 1, 'ok', 'read'],
+    healed,
+    ...attempt(0, 'ok'),
+    [1_600, 1, 'invoke', 'read'],
+    [1_700, 1, 'fail', 'read', null, 'late'],
+    [1_900, 6, 'invoke', 'read'],
+    [2_900, 6, 'fail', 'read', null, 'late'],
+    over,
+  ];
+  const verdict = await liveness({ concurrency: CONCURRENCY, opTimeoutSeconds: 0.1 }).check(
+    historyFrom(events),
+    signal,
+  );
+  expect(verdict).toMatchObject({ valid: false, because: expect.stringContaining('client 1 (read) never succeeded') });
+});

@@ -43,7 +43,10 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions)
       return { valid: 'unknown', because: 'The run has no final phase: nothing records that all faults were healed.' };
     }
     const timeoutSeconds = recoveryTimeoutSeconds(opTimeoutSeconds);
-    const attempts = attemptsAfter(history.slice(healed + 1), concurrency, secondsToNs(timeoutSeconds));
+    // The clients of the load keep their timeout until they are replaced.
+    const ofLoad = new Set(history.slice(0, healed).map(({ process }) => process));
+    const timeoutNsOf = (process: number) => secondsToNs(ofLoad.has(process) ? opTimeoutSeconds : timeoutSeconds);
+    const attempts = attemptsAfter(history.slice(healed + 1), concurrency, timeoutNsOf);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     const verdict = verdictOf(attempts, nsToSeconds(spanNs), {
       isOver: isRecoveryOver(history),
@@ -176,7 +179,11 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
 }
 
 /** Counts operations that were invoked after healing. */
-function attemptsAfter(events: readonly Op[], concurrency: number, timeoutNs: number): readonly Attempts[] {
+function attemptsAfter(
+  events: readonly Op[],
+  concurrency: number,
+  timeoutNsOf: (process: number) => number,
+): readonly Attempts[] {
   const found = new Map<string, Attempts>();
   const open = new Map<Op['process'], { readonly attempts: Attempts; readonly sinceNs: number }>();
   for (const op of events) {
@@ -202,7 +209,7 @@ function attemptsAfter(events: readonly Op[], concurrency: number, timeoutNs: nu
     if (type !== 'fail') continue;
     attempts.failed++;
     // A read without an answer has failed, too, because it changes nothing.
-    if (time - sinceNs < timeoutNs) attempts.refused++;
+    if (time - sinceNs < timeoutNsOf(process)) attempts.refused++;
   }
   return [...found.values()];
 }

@@ -431,10 +431,10 @@ async function runGeneratedPhases(context: RunContext): Promise<void> {
 
 /** Runs the end of the workload, and reads the keys that the last faults may have damaged. */
 async function recover(context: RunContext): Promise<void> {
-  const { plan, workload, interpreter, recorder, recovery, readBack } = context;
-  recovery.begin();
+  const { plan, workload, clock, interpreter, recorder, recovery, readBack } = context;
+  recovery.begin(clock.now());
   const ofWorkload = workload.finalGenerator({ ...plan, history: recorder.history });
-  const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.reads);
+  const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.finalReads());
   const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
   await interpreter.run(timeLimit(limitNs, final), { atHome: true });
   if (context.isInterrupted() || context.hasFailed()) return;
@@ -537,9 +537,9 @@ function waitUntil({ clock }: RunContext, timeNs: number): Promise<void> {
   });
 }
 
-async function stopAndHeal({ nemeses, recovery, isInterrupted }: RunContext): Promise<void> {
+async function stopAndHeal({ clock, nemeses, recovery, isInterrupted }: RunContext): Promise<void> {
   nemeses.stop();
-  recovery.begin();
+  recovery.begin(clock.now());
   await nemeses.heal(isInterrupted);
 }
 

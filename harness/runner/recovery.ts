@@ -1,7 +1,8 @@
 /**
  * Decides how clients ask after all faults are healed, so that only a cluster that does not serve them is blamed.
  *
- * - They wait at least a second for an answer. With a timeout of 1 ms, no cluster would seem to recover.
+ * - They wait at least a second for an answer. With a timeout of 1 ms, no cluster would seem to recover. After a timeout
+ *   they wait twice as long, because clients that give up and ask again can keep a slow cluster overloaded for ever.
  * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
  *   the others refuse. If the run has shown that for a function, a client that is refused tries the next node.
  */
@@ -20,6 +21,9 @@ interface RecoveryOptions {
   isPrimary(node: NodeId): boolean;
 }
 
+/** Timeouts stop growing here, so that several attempts fit into the time for recovery. */
+const LONGEST_TIMEOUT_SECONDS = 4;
+
 export class Recovery {
   /** The timeout of clients that are opened now. */
   timeoutSeconds: number;
@@ -28,8 +32,9 @@ export class Recovery {
   readonly #invokedAt = new Map<number, number>();
   /** The threads that have left their node, with their new one. */
   readonly #moved = new Map<number, NodeId>();
-  /** The processes whose clients have a longer timeout than those of the load. */
-  readonly #patient = new Set<number>();
+  /** The timeouts of the processes whose clients wait longer than those of the load. */
+  readonly #patient = new Map<number, number>();
+  #begunAtNs = Number.POSITIVE_INFINITY;
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
@@ -37,14 +42,15 @@ export class Recovery {
   }
 
   /** Call this when all faults are healed. */
-  begin(): void {
+  begin(nowNs: number): void {
+    this.#begunAtNs = nowNs;
     this.timeoutSeconds = recoveryTimeoutSeconds(this.#options.opTimeoutSeconds);
   }
 
   /** Call this for each new client. Returns its timeout, and its node if that is not the one of the plan. */
   open(process: number): { readonly timeoutSeconds: number; readonly movedTo: NodeId | undefined } {
     const { timeoutSeconds } = this;
-    if (this.#isExtended) this.#patient.add(process);
+    if (timeoutSeconds > this.#options.opTimeoutSeconds) this.#patient.set(process, timeoutSeconds);
     return { timeoutSeconds, movedTo: this.movedTo(this.#threadOf(process)) };
   }
 
@@ -54,24 +60,31 @@ export class Recovery {
 
   /** Call this for each event of the history. */
   record({ process, type, f, time }: Op): void {
-    if (this.#options.contacts.length < 2) return;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
     } else if (type === 'invoke') this.#invokedAt.set(process, time);
     else {
+      const invokedAtNs = this.#invokedAt.get(process) ?? time;
+      this.#invokedAt.delete(process);
+      if (type !== 'ok' && invokedAtNs >= this.#begunAtNs) this.#backOff(time - invokedAtNs);
+      if (this.#options.contacts.length < 2) return;
       const servers = this.#servers.get(f) ?? new Servers();
       this.#servers.set(f, servers);
-      if (type === 'ok') servers.served(this.#contactOf(process), this.#invokedAt.get(process) ?? time, time);
+      if (type === 'ok') servers.served(this.#contactOf(process), invokedAtNs, time);
       else servers.refused(this.#contactOf(process));
-      this.#invokedAt.delete(process);
     }
+  }
+
+  #backOff(waitedNs: number): void {
+    if (waitedNs < secondsToNs(this.timeoutSeconds) || this.timeoutSeconds >= LONGEST_TIMEOUT_SECONDS) return;
+    this.timeoutSeconds = Math.min(2 * this.timeoutSeconds, LONGEST_TIMEOUT_SECONDS);
   }
 
   /** Call this if an operation of the recovery did not succeed. Returns whether its thread needs a new client. */
   replacesClient(process: number, f: string, elapsedNs: number): boolean {
-    const { contacts, isPrimary } = this.#options;
+    const { contacts, isPrimary, opTimeoutSeconds } = this.#options;
     const thread = this.#threadOf(process);
-    if (this.#isExtended && !this.#patient.has(process)) return true;
+    if ((this.#patient.get(process) ?? opTimeoutSeconds) < this.timeoutSeconds) return true;
     const contact = this.#contactOf(process);
     // A node that does not answer at all has not recovered, whatever its role.
     const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;
@@ -80,10 +93,6 @@ export class Recovery {
     const others = [...contacts.slice(at + 1), ...contacts.slice(0, at)];
     this.#moved.set(thread, others.find(isPrimary) ?? others[0] ?? contact);
     return true;
-  }
-
-  get #isExtended(): boolean {
-    return this.timeoutSeconds > this.#options.opTimeoutSeconds;
   }
 
   #threadOf(process: number): number {

@@ -20,6 +20,35 @@ test.each<[string, Partial<PlanOptions>]>([
     },
   ],
   [
+    'a slow cluster needs more than a second to serve all its clients',
+    {
+      target: 'multi-paxos',
+      workload: 'rw-register',
+      settings: { 'phase-one': 'always' },
+      nodes: 3,
+      zones: '1-1-1',
+      rttMs: '20',
+      concurrency: '16',
+      rate: 309,
+      opTimeoutSeconds: 0.1,
+    },
+  ],
+  [
+    'a key that one client failed to read back is read by another one',
+    {
+      target: 'paxos',
+      nemesis: 'compound@0.13,packet:duel@0.17,slow:network',
+      nodes: 2,
+      concurrency: '35',
+      rate: 168,
+      keyCount: 100,
+      opsPerKey: 400,
+      opTimeoutSeconds: 0.1,
+      readBack: true,
+      seed: 2061220144,
+    },
+  ],
+  [
     '25 nodes ask for a lease after they have restarted together',
     {
       target: 'elections',
