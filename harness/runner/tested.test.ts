@@ -73,6 +73,12 @@ test.each<readonly [string, readonly Outcome[], string, string]>([
     'kill, clock, packet, disk',
   ],
   [
+    'crash:kill+send',
+    [['start-crash', 1]],
+    'crash:kill+send once (1 node hit)',
+    'partition, pause, clock, packet, disk',
+  ],
+  [
     'clock:clients',
     [['start-clock', 2]],
     'clock:clients once (2 clocks disturbed)',

@@ -126,12 +126,22 @@ function numbersIn(value: Json | undefined): { readonly [name: string]: number |
 
 const POWER_FAILURE = 'disk:lose-unsynced';
 
+/** The families whose faults this nemesis has certainly made. */
+function familiesOf(name: string, { powerFailures }: InjectedFaults): readonly string[] {
+  const [family = '', ...words] = name.split(/[:+]/);
+  if (family === 'compound') return ['partition', 'pause'];
+  if (family !== 'crash') return [family];
+  if (powerFailures > 0) return ['disk'];
+  const named = words.filter((word) => word === 'kill' || word === 'pause');
+  return named.length === 1 ? named : [];
+}
+
 /** The families of `all` of which no fault hit a node. A disk that was only slow has not lost power. */
 function notTried({ target }: Test, faults: Tested['faults']): readonly string[] {
   const tried = new Set(
     Object.entries(faults)
       .filter(([name, one]) => hasEffect(one) && !/^(?:clock|pause):(?:\w+-)?clients$/.test(name))
-      .flatMap(([name]) => (name === 'compound' ? ['partition', 'pause'] : name.split(':', 1))),
+      .flatMap(([name, one]) => familiesOf(name, one)),
   );
   const hasLostPower = Object.values(faults).some(({ powerFailures }) => powerFailures > 0);
   return Object.entries(nemesesOf(target)).flatMap(([name, { isCombination, mustBeNamed }]) => {
