@@ -10,6 +10,7 @@ import { isService, type Target } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
 import { didYouMean } from './core/input.ts';
 import { findTarget } from './definitions/loaded.ts';
+import { ENVIRONMENT_OPTIONS } from './environments/options.ts';
 import type { Cause } from './explain/cause/steps.ts';
 import { planLine, storyOf } from './explain/story.ts';
 import { isBuiltIn } from './names.ts';
@@ -127,14 +128,13 @@ export function refuseUnlessCounts(counts: { readonly [name: string]: number | u
 
 /** An object, so that the compiler finds a missing option. */
 export const OPTIONS = Object.keys({
-  addresses: true,
+  ...ENVIRONMENT_OPTIONS,
   bug: true,
   concurrency: true,
   env: true,
   fabric: true,
   failFast: true,
   failoverSeconds: true,
-  image: true,
   jobs: true,
   keyCount: true,
   latencyMs: true,
@@ -159,7 +159,7 @@ export const OPTIONS = Object.keys({
   upgradeTo: true,
   workload: true,
   zones: true,
-} satisfies Record<keyof TestOptions, true>);
+} satisfies Record<keyof TestOptions, unknown>);
 
 /** Flags of the command line whose options have another word. */
 export const RENAMED: ReadonlyMap<string, string> = new Map([

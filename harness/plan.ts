@@ -15,8 +15,16 @@ import { isService, type Limits, type PlantedBug, type Target, type TargetFile }
 import { UserError } from './core/errors.ts';
 import { shellWord } from './core/wording.ts';
 import { ANY_FABRIC, type Environment } from './environments/environment.ts';
-import { parseAddress } from './environments/existing/cluster.ts';
 import { type EnvironmentName, environments } from './environments/index.ts';
+import {
+  type EnvironmentOptions,
+  type GivenOptions,
+  listedNodes,
+  optionFlags,
+  optionsIn,
+  refuseForeignOptions,
+  withoutOptions,
+} from './environments/options.ts';
 import {
   environmentNamed,
   isBuiltIn,
@@ -36,7 +44,7 @@ import { linksBetweenZones, nodesInZones, zonesOf, zonesText } from './zones.ts'
 export const FAULTS_VERSION = 2;
 
 /** Identical plans give identical histories in the simulation. Names of fields contain their units. */
-export interface TestPlan {
+export interface TestPlan extends EnvironmentOptions {
   readonly version: number;
   readonly target: string;
   /** The file of a user's own target. */
@@ -51,10 +59,6 @@ export interface TestPlan {
   readonly env: string;
   /** The network between real processes, for environments that have several: a name, or `auto` until one is chosen. */
   readonly fabric?: string;
-  /** Addresses of the nodes of an existing cluster, as `host:port`. */
-  readonly addresses?: readonly string[];
-  /** The container image of a service, if it is not the one that the target names. */
-  readonly image?: string;
   /** The program, or the container image, that the nemesis `upgrade` installs. */
   readonly upgradeTo?: string;
   /** A comma-separated list of nemeses, or `none`. */
@@ -116,9 +120,8 @@ export type PlanOptions = Omit<
   | 'concurrency'
   | 'bug'
   | 'fabric'
-  | 'image'
   | 'upgradeTo'
-  | 'addresses'
+  | keyof EnvironmentOptions
   | 'limits'
   | 'latencyMs'
   | 'level'
@@ -127,7 +130,11 @@ export type PlanOptions = Omit<
   | 'zones'
   | 'rttMs'
   | 'faultsVersion'
-> & {
+> &
+  GivenOptions &
+  ShortOptions;
+
+interface ShortOptions {
   /** 1 for a stored plan without this field. Default: the newest one. */
   readonly faultsVersion?: number | undefined;
   /** As in the plan, or only the number of zones. */
@@ -148,13 +155,11 @@ export type PlanOptions = Omit<
   readonly settings?: Settings | undefined;
   /** Default: the best one that works on this machine. */
   readonly fabric?: string | undefined;
-  readonly image?: string | undefined;
   readonly upgradeTo?: string | undefined;
-  readonly addresses?: readonly string[] | undefined;
   /** A number, or a multiple of the number of nodes, such as `2n`. */
   readonly concurrency: string;
   readonly bug?: readonly string[] | undefined;
-};
+}
 
 export const DEFAULTS = {
   target: 'raft',
@@ -175,14 +180,14 @@ export const DEFAULTS = {
 
 /**
  * The defaults for a target. A target that supports fewer than five nodes, such as a single server, gets its maximum.
- * Zones such as `3-2-2` determine the number of nodes.
+ * Addresses, and zones such as `3-2-2`, determine the number of nodes.
  */
 export const defaultsFor = (
   { maximumNodes }: Pick<Target, 'maximumNodes'>,
-  { zones }: { readonly zones?: string | undefined } = {},
+  options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
-  nodes: nodesInZones(zones) ?? Math.min(DEFAULTS.nodes, maximumNodes),
+  nodes: listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, maximumNodes),
 });
 
 /** Checks the options and returns the plan. Throws UserError. */
@@ -192,9 +197,7 @@ export function planOf(options: PlanOptions): TestPlan {
     bug: bugs = [],
     concurrency,
     fabric,
-    image,
     upgradeTo,
-    addresses,
     limits = {},
     latencyMs,
     level,
@@ -204,7 +207,7 @@ export function planOf(options: PlanOptions): TestPlan {
     rttMs,
     faultsVersion = FAULTS_VERSION,
     ...rest
-  } = options;
+  } = withoutOptions(options);
   const target = typeof requested === 'string' ? targetNamed(requested) : requested;
   const workload = workloadOf(target, options.workload).name;
   checkWholeNumber('--nodes', options.nodes, target.minimumNodes, target.maximumNodes);
@@ -295,12 +298,12 @@ export function planOf(options: PlanOptions): TestPlan {
     workload,
     settings,
     ...fabricOf(environment, fabric),
-    ...imageOf(target, environment, image),
+    ...imageOf(target, environment, options.image),
     // The nodes run in directories of their own.
     ...(upgradeTo && {
       upgradeTo: upgradeTo.includes('/') && environment.name === 'local' ? resolve(upgradeTo) : upgradeTo,
     }),
-    ...addressesOf(environment, options.nodes, addresses),
+    ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
     concurrency: threadsOf(concurrency, options.nodes),
@@ -419,26 +422,14 @@ function imageOf(target: Target, { name }: Environment, image: string | undefine
   throw new UserError(`--image ${image} is only for services in containers, and ${reason}`);
 }
 
-/** Returns the plan's field `addresses`: one address for each node of an existing cluster. Throws UserError. */
-function addressesOf(
-  { name }: Environment,
-  nodes: number,
-  addresses: readonly string[] = [],
-): { addresses?: readonly string[] } {
-  if (name !== EXISTING) {
-    if (addresses.length === 0) return {};
-    throw new UserError(`--addresses is for an existing cluster: add --env ${EXISTING}`);
-  }
-  for (const address of addresses) parseAddress(address);
-  if (addresses.length === nodes) return { addresses };
-  throw new UserError(
-    addresses.length === 0
-      ? `--env ${EXISTING} needs --addresses: where each node listens, such as 10.0.0.1:8080,10.0.0.2:8080`
-      : `--addresses names ${addresses.length} nodes, and --nodes says ${nodes}: leave --nodes out`,
-  );
+/** Returns the plan's fields for its environment, such as `addresses`. Throws UserError. */
+function checkedOptions(environment: Environment, all: PlanOptions): EnvironmentOptions {
+  const options = optionsIn(all);
+  refuseForeignOptions(options, [environment.name]);
+  environment.checkOptions?.(options, all.nodes);
+  return options;
 }
 
-const EXISTING = 'existing';
 const NOT_A_SERVICE = 'programs of the harness run in an image of its own';
 
 /** Returns the plan with the fabric that was chosen for it. */
@@ -503,13 +494,12 @@ export function replayLine(plan: TestPlan): string {
   for (const [name, value] of chosenSettings(plan)) parts.push(`--${name} ${shellWord(String(value))}`);
   add('--env', plan.env, DEFAULTS.env);
   if (plan.fabric !== undefined) add('--fabric', plan.fabric, ANY_FABRIC);
-  if (plan.image !== undefined) parts.push(`--image ${shellWord(plan.image)}`);
+  parts.push(...optionFlags(plan));
   if (plan.upgradeTo !== undefined) parts.push(`--upgrade-to ${shellWord(plan.upgradeTo)}`);
-  if (plan.addresses !== undefined) parts.push(`--addresses ${plan.addresses.join(',')}`);
   add('--nemesis', plan.nemesis, DEFAULTS.nemesis);
   add('--nemesis-interval', plan.nemesisIntervalSeconds, DEFAULTS.nemesisIntervalSeconds);
   if (plan.bug !== null) parts.push(`--bug ${plan.bug}`);
-  if (plan.addresses === undefined) add('--nodes', plan.nodes, DEFAULTS.nodes);
+  if (listedNodes(plan) === undefined) add('--nodes', plan.nodes, DEFAULTS.nodes);
   if (plan.zones !== undefined) parts.push(`--zones ${plan.zones}`);
   if (plan.rttMs !== undefined) parts.push(`--rtt ${plan.rttMs}`);
   add('--concurrency', plan.concurrency, threadsOf(DEFAULTS.concurrency, plan.nodes));

@@ -8,6 +8,7 @@ import { UserError } from '../core/errors.ts';
 import { parseDecimal } from '../core/input.ts';
 import { randomOf } from '../core/random.ts';
 import type { Environment } from '../environments/environment.ts';
+import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
 import { environmentNamed, lookupName, nemesesOf, targetNamed, targets, workloadNames, workloadOf } from '../names.ts';
 import { bugOf, DEFAULTS, defaultEnvironment, fabricOf, refuseUnknownNodes } from '../plan.ts';
 import { settingsOf } from '../settings.ts';
@@ -23,6 +24,7 @@ import {
   SWARM,
   variantsOf,
 } from './entry.ts';
+import { isExisting, onExistingCluster } from './existing.ts';
 import type { EntryRequest, LocationOf } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import { FIRST_WAY } from './ways.ts';
@@ -35,9 +37,11 @@ export function entriesOf(request: EntryRequest, locationOf: LocationOf): readon
   const inField = <T>(field: keyof EntryRequest | undefined, make: () => T): T => withLocation(locationOf(field), make);
   const environments = inField('env', () => request.env?.map(environmentNamed));
   const named = inField('target', () => targetsOf(request.target, environments));
+  inField(undefined, () => refuseForeignOptions(request.options ?? {}, request.env ?? []));
   const entries = named.flatMap((target) =>
     (environments ?? [environmentNamed(defaultEnvironment(target))]).map((environment) => {
-      const entry = entryOf({ target, environment, request }, inField);
+      const own = inField(undefined, () => requestIn({ target, environment, request }));
+      const entry = entryOf({ target, environment, request: own }, inField);
       assertDrawable(entry, locationOf(undefined));
       return entry;
     }),
@@ -79,6 +83,14 @@ interface EntryParts {
   readonly request: EntryRequest;
 }
 
+/** The request with the options of this environment only, and with what follows from them. */
+function requestIn({ target, environment, request }: EntryParts): EntryRequest {
+  const options = readOptions(({ env }, name) => (env === environment.name ? request.options?.[name] : undefined));
+  const nodes = request.nodes ?? listedNodes(options)?.toString();
+  const own = { ...request, options, ...(nodes !== undefined && { nodes }) };
+  return isExisting(environment.name) ? onExistingCluster(target, own) : own;
+}
+
 function entryOf(
   { target, environment, request }: EntryParts,
   inField: <T>(field: keyof EntryRequest, make: () => T) => T,
@@ -104,6 +116,7 @@ function entryOf(
     target: lookupName(target),
     env: environment.name,
     fabric: inField('fabric', () => fabricOf(environment, request.fabric)).fabric ?? null,
+    ...(request.options && Object.keys(request.options).length > 0 && { options: request.options }),
     workloads: inField('workload', () => workloadsOf(target, request.workload)),
     settings: inField('settings', () => chosenSettings(target, request.settings)),
     nemeses,

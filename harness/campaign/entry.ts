@@ -11,6 +11,7 @@ import { UserError } from '../core/errors.ts';
 import { parseDecimal } from '../core/input.ts';
 import type { Random } from '../core/random.ts';
 import type { Environment } from '../environments/environment.ts';
+import type { EnvironmentOptions } from '../environments/options.ts';
 import { workloadNames } from '../names.ts';
 import { DEFAULTS } from '../plan.ts';
 
@@ -33,6 +34,8 @@ export interface Entry extends Amounts {
   readonly target: string;
   readonly env: string;
   readonly fabric: string | null;
+  /** The options of its environment, if it has any. */
+  readonly options?: EnvironmentOptions;
   readonly workloads: readonly string[];
   /** Values to draw from; null uses the variants of the target. */
   readonly settings: { readonly [name: string]: readonly (string | number)[] } | null;

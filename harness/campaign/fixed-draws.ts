@@ -3,6 +3,7 @@ import { parseNemeses } from '../../nemesis/index.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
+import { listedNodes, optionsIn } from '../environments/options.ts';
 import { lookupName, nemesesOf, withTarget } from '../names.ts';
 import { defaultEnvironment, type PlanOptions, planOf, type TestPlan } from '../plan.ts';
 import { carrying } from '../test.ts';
@@ -29,7 +30,7 @@ export class FixedDraws {
 
   /** Throws UserError. */
   constructor(target: Target, options: FixedOptions) {
-    const nodes = options.nodes ?? nodesInZones(options.zones) ?? options.addresses?.length;
+    const nodes = options.nodes ?? nodesInZones(options.zones) ?? listedNodes(options);
     const fixed = Object.entries({ ...options, nodes }).filter(([, value]) => value !== undefined);
     this.#fixed = Object.fromEntries(fixed);
     this.#target = { ...target, variants: target.variants.filter((one) => fits(one, target, this.#fixed)) };
@@ -97,12 +98,10 @@ function fits(variant: Variant, target: Target, { workload, nodes, nemesis = 'no
 /** The options on which other draws depend. The rest is set after the draw. */
 function requestOf(target: Target, fixed: FixedOptions): EntryRequest {
   const { env = defaultEnvironment(target), fabric, workload, settings, nodes, rate, timeLimitSeconds } = fixed;
-  if (fixed.addresses !== undefined) {
-    throw new UserError('a search starts its own clusters: use run() with seeds for one that exists already');
-  }
   return {
     target: [lookupName(target)],
     env: [env],
+    options: optionsIn(fixed),
     ...(fabric !== undefined && { fabric }),
     ...(workload !== undefined && { workload: [workload] }),
     ...(settings && { settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, [value]])) }),

@@ -254,6 +254,7 @@ const entry = object({
   target: text,
   env: text,
   fabric: orNull(text),
+  options: optional(valuesOf(anyOf(text, listOf(text), (value) => value === true))),
   workloads: nonEmptyList(text),
   settings: orNull(valuesOf(nonEmptyList(anyOf(text, number)))),
   nemeses: listOf(text),

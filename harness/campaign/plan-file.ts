@@ -4,6 +4,7 @@ import { UserError } from '../core/errors.ts';
 import { strictFields } from '../core/strict-fields.ts';
 import { dataFile } from '../definitions/data-file.ts';
 import type { FieldPath } from '../definitions/problems.ts';
+import { ENVIRONMENT_OPTIONS, type EnvironmentOptions, readOptions } from '../environments/options.ts';
 
 const whole = (low: number, what: string) => z.int(`expected ${what}`).min(low, `expected ${what}`);
 const positive = (what: string) => z.number(`expected ${what}`).positive(`expected ${what}`);
@@ -22,7 +23,14 @@ const value = z.union([z.string(), z.number()], { error: 'expected text or a num
 const values = z
   .union([value, z.array(value).min(1)], { error: 'expected a value of the setting, or a list of them' })
   .transform((given) => (Array.isArray(given) ? given : [given]));
-const entry = strictFields({
+const text = z.string('expected text').min(1, 'expected text that is not empty');
+const OPTION_KINDS = { text, file: text, list: words, nodes: words, switch: z.boolean('expected true or false') };
+/** By their flags. The type knows them only after they have moved to the field `options`. */
+const optionFields: object = Object.fromEntries(
+  Object.values(ENVIRONMENT_OPTIONS).map(({ flag, kind }) => [flag, OPTION_KINDS[kind].optional()]),
+);
+const entryFields = strictFields({
+  ...optionFields,
   target: words.optional(),
   workload: words.optional(),
   settings: z.record(z.string(), values, 'expected settings by name').optional(),
@@ -41,6 +49,11 @@ const entry = strictFields({
   share: positive('a number above 0').optional(),
   runs: whole(1, 'a whole number above 0').optional(),
 });
+const entry = entryFields.transform((fields): EntryRequest => {
+  const byFlag = new Map(Object.entries(fields));
+  const options = readOptions(({ flag }) => byFlag.get(flag));
+  return Object.keys(options).length === 0 ? fields : { ...fields, options };
+});
 
 const requestSchema = strictFields({
   name: z
@@ -54,7 +67,7 @@ const requestSchema = strictFields({
 });
 
 export type CampaignRequest = z.infer<typeof requestSchema>;
-export type EntryRequest = CampaignRequest['entries'][number];
+export type EntryRequest = z.infer<typeof entryFields> & { readonly options?: EnvironmentOptions };
 
 /** Returns the location of a field for error messages, such as `campaign.yaml:7: `; an empty text for flags. */
 export type LocationOf = (field: keyof EntryRequest | undefined) => string;

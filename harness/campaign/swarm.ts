@@ -86,6 +86,7 @@ function attemptPlan(entry: Entry, way: Way, random: Random): TestPlan {
     target: entry.target,
     env: entry.env,
     fabric: entry.fabric ?? undefined,
+    ...entry.options,
     workload,
     settings: chosenSettings,
     bug,

@@ -5,17 +5,21 @@ import { readInputText } from '../../histories/runs/input-file.ts';
 import { CAMPAIGN_VERSION, type Campaign, type Shard } from '../campaign/campaign.ts';
 import { entriesOf, withAllMinutes } from '../campaign/entries.ts';
 import { type Entry, isRealTime } from '../campaign/entry.ts';
+import { refuseSharedSetup } from '../campaign/existing.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
 import { UserError } from '../core/errors.ts';
 import { harnessVersions } from '../core/versions.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { environments } from '../environments/index.ts';
-import { targets } from '../names.ts';
+import { readOptions } from '../environments/options.ts';
+import { isBuiltIn, targetNamed, targets } from '../names.ts';
 import { workloads } from '../workloads/index.ts';
-import type { Flag, Flags, Input } from './command.ts';
+import { OUTCOME_FLAGS } from './campaign-outcome.ts';
+import { CONFIG_FLAGS, type Flag, type Flags, type Input, OUTPUT_FLAGS, STORE_FLAG } from './command.ts';
 import type { Values } from './config.ts';
-import { defaultSeed } from './shared-flags.ts';
+import { environmentFlags, environmentOptionsFrom, pathFrom } from './environment-flags.ts';
+import { defaultSeed, JOBS_FLAG } from './shared-flags.ts';
 
 const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => {
   return { group, describe, isConfigurable: false, ...more };
@@ -44,8 +48,9 @@ const ENTRY_FLAGS = {
     fallback: 'sim',
     values: () => Object.keys(environments),
   }),
+  ...environmentFlags({ group: WHAT, isConfigurable: false }),
   nemesis: of(WHAT, 'Nemeses to choose from, such as partition,kill:primaries', {
-    fallback: 'all, and in the simulation crash, slow and late',
+    fallback: 'all, and in the simulation crash, slow and late; on an existing cluster none',
   }),
   bug: of(WHAT, 'Bugs to plant, one in each run; random chooses any bug of the target', { fallback: 'none' }),
   nodes: amount('Number of nodes', 'mostly 3 and 5'),
@@ -56,7 +61,7 @@ const ENTRY_FLAGS = {
   'key-count': amount('Number of keys in use at the same time', '1..100, mostly few'),
   'ops-per-key': amount('Operations on a key before a new key replaces it', '3..400'),
   'op-timeout': amount('Seconds that a client waits for a response', '0.1..5'),
-  'real-runs': of(WHAT, 'Runs of each target outside the simulation (--env local or docker)', {
+  'real-runs': of(WHAT, 'Runs of each target outside the simulation (any --env but sim)', {
     fallback: 'as many as fit into --minutes, or 3',
   }),
 } as const satisfies Flags;
@@ -80,6 +85,9 @@ export const CAMPAIGN_FLAGS = {
   ...ENTRY_FLAGS,
 } as const satisfies Flags;
 
+/** The flags of the command that do not belong to the definition of a campaign. */
+export const SESSION_FLAGS = { ...OUTCOME_FLAGS, ...JOBS_FLAG, ...CONFIG_FLAGS, ...STORE_FLAG, ...OUTPUT_FLAGS };
+
 const MAX_MINUTES = 525_600;
 
 export async function campaignFrom({ positional, values }: Input, cwd: string, name: string): Promise<Campaign> {
@@ -99,6 +107,7 @@ export async function campaignFrom({ positional, values }: Input, cwd: string, n
   if (seed === undefined && shard.of > 1) {
     throw new UserError(`--shard ${shard.index}/${shard.of} needs --seed: the same number for all shards`);
   }
+  refuseSharedSetup(entries, shard);
   return {
     version: CAMPAIGN_VERSION,
     madeWith: harnessVersions(),
@@ -150,7 +159,7 @@ async function fromFlags(values: Values, cwd: string): Promise<Source> {
   const entry: EntryRequest = {
     ...list('target'),
     ...list('workload'),
-    ...settingsIn(values),
+    options: environmentOptionsFrom(values),
     ...list('env'),
     ...list('nemesis'),
     ...list('bug'),
@@ -159,13 +168,22 @@ async function fromFlags(values: Values, cwd: string): Promise<Source> {
     ),
     ...(runs === undefined ? {} : { runs }),
   };
-  const entries = entriesOf(withPlantedBugs(await withTargetFiles(entry, cwd, cwd), values), () => '');
+  const loaded = await withTargetFiles(entry, cwd, cwd);
+  const entries = entriesOf(withPlantedBugs({ ...loaded, ...settingsIn(values, loaded) }, values), () => '');
   return { request: {}, entries: values.number('minutes') === undefined ? entries : withAllMinutes(entries, entry) };
 }
 
-/** Reads each `--setting name=value`. A value is text here, until `entriesOf` knows the kind of its setting. */
-function settingsIn(values: Values): Pick<EntryRequest, 'settings'> {
+/**
+ * Reads each `--name value` and `--setting name=value`. A value is text here, until `entriesOf` knows the kind of its
+ * setting.
+ */
+function settingsIn(values: Values, { target = [] }: EntryRequest): Pick<EntryRequest, 'settings'> {
   const settings = new Map<string, string[]>();
+  const named = target.filter((name) => isTargetFile(name) || isBuiltIn(name));
+  for (const name of named.flatMap((one) => Object.keys(targetNamed(one).settings))) {
+    const isSetting = !(name in CAMPAIGN_FLAGS || name in SESSION_FLAGS);
+    if (isSetting && values.has(name)) settings.set(name, [...values.list(name)]);
+  }
   for (const text of values.list('setting')) {
     const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
     if (name === undefined || value === undefined) {
@@ -177,7 +195,7 @@ function settingsIn(values: Values): Pick<EntryRequest, 'settings'> {
 }
 
 async function fromFile(file: string, values: Values, cwd: string): Promise<Source> {
-  const extra = Object.keys(ENTRY_FLAGS).find((flag) => values.list(flag).length > 0);
+  const extra = Object.keys(ENTRY_FLAGS).find((flag) => values.has(flag));
   if (extra !== undefined) throw new UserError(`--${extra} cannot be combined with ${file}: set it in the file`);
   const { parsePlanFile } = await import('../campaign/plan-file.ts');
   const text = await readInputText({ file, path: resolve(cwd, file), kind: 'campaign file' });
@@ -185,8 +203,13 @@ async function fromFile(file: string, values: Values, cwd: string): Promise<Sour
   const hasMinutes = (values.number('minutes') ?? request.minutes) !== undefined;
   const entries: Entry[] = [];
   for (const [i, entry] of request.entries.entries()) {
-    const loaded = await withTargetFiles(entry, dirname(resolve(cwd, file)), cwd);
-    const made = entriesOf(withPlantedBugs(loaded, values), locationOf(i));
+    const folder = dirname(resolve(cwd, file));
+    const loaded = await withTargetFiles(entry, folder, cwd);
+    const options = readOptions(({ kind }, name) => {
+      const value = entry.options?.[name];
+      return kind === 'file' && typeof value === 'string' ? pathFrom(folder, value, cwd) : value;
+    });
+    const made = entriesOf(withPlantedBugs({ ...loaded, options }, values), locationOf(i));
     entries.push(...(hasMinutes ? withAllMinutes(made, entry) : made));
   }
   return { request, entries };

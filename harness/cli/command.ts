@@ -17,8 +17,11 @@ export interface Command {
   readonly positional?: Positional;
   readonly subcommands?: readonly Command[];
   readonly flags: Flags;
-  /** Adds a flag for each setting of the target file that `--target` names. */
-  readonly takesSettings?: true;
+  /**
+   * Adds a flag for each setting of the target file that `--target` names. With `if free` it may name several, and a
+   * setting that has the name of another flag is left out.
+   */
+  readonly takesSettings?: true | 'if free';
   /** Examples for --help. `line` is the command line without `harness <name>`. */
   readonly examples: readonly (readonly [line: string, purpose: string])[];
   run(input: Input, session: Session): Promise<number>;

@@ -156,6 +156,10 @@ export class Values {
     return this.#typed[flag] === undefined && this.#config?.values.has(flag) ? this.#config : undefined;
   }
 
+  has(flag: string): boolean {
+    return this.#given(flag) !== undefined;
+  }
+
   text(flag: string): string | undefined {
     const given = this.#given(flag);
     return given === undefined ? undefined : textOf(given);

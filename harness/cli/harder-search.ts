@@ -3,6 +3,7 @@ import { entriesOf } from '../campaign/entries.ts';
 import { variantsOf } from '../campaign/entry.ts';
 import { UserError } from '../core/errors.ts';
 import { shellWord } from '../core/wording.ts';
+import { optionFlags, optionsIn } from '../environments/options.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../plan.ts';
 import type { TestResult } from '../runner/result.ts';
 import { changedSettings } from '../settings.ts';
@@ -22,17 +23,18 @@ export function harderSearch({ valid, interrupted, plan, replay }: TestResult): 
 }
 
 function campaignFlags(plan: TestPlan): readonly string[] | undefined {
-  const { workload, env, nodes, addresses, image, upgradeTo, level, limits } = plan;
+  const { workload, env, nodes, upgradeTo, level, limits } = plan;
   const [name, target] = [targetNameIn(plan), targetIn(plan)];
   // A campaign has no flags for these, and reads a comma as the end of a name.
-  if ([addresses, image, upgradeTo, level, limits].some(Boolean) || name.includes(',')) return undefined;
+  if ([upgradeTo, level, limits].some(Boolean) || name.includes(',')) return undefined;
   const settings = changedSettings(target, plan.settings);
   // A system may be right only with the size that the user chose, such as a single server.
-  const isSized = nodes !== defaultsFor(target).nodes;
+  const isSized = nodes !== defaultsFor(target, optionsIn(plan)).nodes;
   const request = {
     target: [name],
     workload: [workload],
     env: [env],
+    options: optionsIn(plan),
     ...(isSized && { nodes: String(nodes) }),
     ...(settings.length > 0 && { settings: Object.fromEntries(settings.map(([key, value]) => [key, [value]])) }),
   };
@@ -49,6 +51,7 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
     `--workload ${shellWord(workload)}`,
     ...settings.map(([key, value]) => `--setting ${shellWord(`${key}=${value}`)}`),
     ...(env === DEFAULTS.env ? [] : [`--env ${env}`]),
+    ...optionFlags(plan),
     ...(isSized ? [`--nodes ${nodes}`] : []),
   ];
 }

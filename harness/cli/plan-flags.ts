@@ -21,6 +21,7 @@ import { kinds, settingText } from './catalogue.ts';
 import type { Command, Flag, Flags } from './command.ts';
 import { BUILT_IN_FLAGS } from './command.ts';
 import type { Values } from './config.ts';
+import { environmentFlags, environmentOptionsFrom } from './environment-flags.ts';
 import { defaultSeed } from './shared-flags.ts';
 
 /** One flag for each name of a setting, even if several targets have a setting of that name. */
@@ -96,14 +97,7 @@ export const PLAN_FLAGS: Flags = {
     Object.keys(environments),
   ),
   fabric: what('Network between real processes (--env local)', ANY_FABRIC, fabricNames),
-  image: {
-    group: 'What to test:',
-    describe: 'Container image to use instead of the one that the target names (--env docker)',
-  },
-  addresses: {
-    group: 'What to test:',
-    describe: 'Nodes of an existing cluster, as host:port,host:port (--env existing)',
-  },
+  ...environmentFlags({ group: 'What to test:' }),
   nodes: number('What to test:', 'Number of nodes in the cluster', DEFAULTS.nodes),
   zones: {
     group: 'What to test:',
@@ -205,7 +199,7 @@ function nemesisWords(): readonly string[] {
 
 /** `own` is the loaded target if `--target` names a file; `workload` is the default. */
 export function planFrom(values: Values, own?: Target, workload?: string): TestPlan {
-  const addresses = values.commaList('addresses');
+  const ofEnvironment = environmentOptionsFrom(values);
   const zones = values.text('zones');
   const optionsOf = (target: Target): PlanOptions => ({
     target,
@@ -213,13 +207,12 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
     settings: settingsFrom(values, target),
     env: values.text('env') ?? DEFAULTS.env,
     fabric: values.text('fabric'),
-    image: values.text('image'),
     upgradeTo: values.text('upgrade-to'),
     nemesis: values.text('nemesis') ?? DEFAULTS.nemesis,
     nemesisIntervalSeconds: values.number('nemesis-interval') ?? DEFAULTS.nemesisIntervalSeconds,
     bug: values.list('bug'),
-    nodes: values.number('nodes') ?? (addresses.length || defaultsFor(target, { zones }).nodes),
-    addresses,
+    nodes: values.number('nodes') ?? defaultsFor(target, { ...ofEnvironment, zones }).nodes,
+    ...ofEnvironment,
     zones,
     rttMs: values.text('rtt'),
     concurrency: values.text('concurrency') ?? DEFAULTS.concurrency,
@@ -283,10 +276,14 @@ export async function withOwnSettings(
   cwd: string,
 ): Promise<readonly Command[]> {
   const [name] = words;
-  const command = commands.find((one) => one.name === name && one.takesSettings === true);
-  const target = targetIn(words);
-  if (command === undefined || target === undefined || !(isTargetFile(target) || isBuiltIn(target))) return commands;
-  const extended = withSettingsOf(await findTarget(target, cwd), command);
+  const command = commands.find((one) => one.name === name && one.takesSettings !== undefined);
+  if (command === undefined) return commands;
+  const isOptional = command.takesSettings === 'if free';
+  let extended = command;
+  for (const target of (isOptional ? targetIn(words)?.split(',') : [targetIn(words)]) ?? []) {
+    if (target === undefined || !(isTargetFile(target) || isBuiltIn(target))) continue;
+    extended = (isOptional ? withFreeSettingsOf : withSettingsOf)(await findTarget(target.trim(), cwd), extended);
+  }
   return commands.map((one) => (one === command ? extended : one));
 }
 
@@ -294,6 +291,13 @@ function targetIn(words: readonly string[]): string | undefined {
   const at = words.findIndex((word) => word === '--target' || word.startsWith('--target='));
   const word = words[at];
   return word === '--target' ? words[at + 1] : word?.slice('--target='.length);
+}
+
+function withFreeSettingsOf(target: Target, command: Command): Command {
+  const free = Object.entries(settingFlags(target))
+    .filter(([name]) => !BUILT_IN_FLAGS.includes(name) && !(name in command.flags))
+    .map(([name, flag]) => [name, { ...flag, isConfigurable: false }]);
+  return { ...command, flags: { ...command.flags, ...Object.fromEntries(free) } };
 }
 
 export function withSettingsOf(target: Target, command: Command): Command {

@@ -21,6 +21,7 @@ import type {
 } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
+import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
 export interface Environment {
@@ -31,6 +32,8 @@ export interface Environment {
   readonly runsServices?: boolean;
   /** Names of the network fabrics that `--fabric` accepts, best first. Left out if there is only one network. */
   readonly fabrics?: readonly string[];
+  /** Throws UserError if its options are wrong or missing. Must not need this machine: stored plans are checked, too. */
+  checkOptions?(options: EnvironmentOptions, nodes: number): void;
   /** Checks whether the environment works on this machine. `reason` says why not, and what to install. */
   probe(): Promise<{ readonly ok: true; readonly detail: string } | { readonly ok: false; readonly reason: string }>;
   deploy(request: DeployRequest): Promise<Cluster>;
@@ -41,7 +44,7 @@ export const ANY_FABRIC = 'auto';
 
 export type RunStep = <T>(title: string, work: () => Promise<T>) => Promise<T>;
 
-export interface DeployRequest {
+export interface DeployRequest extends GivenOptions {
   readonly program: Program | Service;
   /** Lets a node process load the program again. Required everywhere except in the simulation. */
   readonly origin?: ProgramOrigin;
@@ -60,10 +63,6 @@ export interface DeployRequest {
   readonly observer?: ClusterObserver | undefined;
   /** Folder to which log files of a service are copied when the run ends. They are not kept if it is left out. */
   readonly logFolder?: string | undefined;
-  /** Addresses of an existing cluster: one `host:port` per node. */
-  readonly addresses?: readonly string[] | undefined;
-  /** Container image that replaces the one named by the service. */
-  readonly image?: string | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */

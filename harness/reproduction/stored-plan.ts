@@ -12,6 +12,7 @@ import type { Json } from '../core/json.ts';
 import { changesSince, harnessVersions, type MadeWith } from '../core/versions.ts';
 import { shellWord } from '../core/wording.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
+import { readOptions } from '../environments/options.ts';
 import { DEFAULTS, type PlanOptions, planOf, type TestPlan } from '../plan.ts';
 import { parseReproduction } from './read.ts';
 
@@ -49,9 +50,8 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     settings,
     env: text('env'),
     ...(plan.fabric === undefined ? {} : { fabric: text('fabric') }),
-    ...(plan.image === undefined ? {} : { image: text('image') }),
     ...(plan.upgradeTo === undefined ? {} : { upgradeTo: text('upgradeTo') }),
-    ...(plan.addresses === undefined ? {} : { addresses: addressesIn(plan.addresses, file) }),
+    ...readOptions((_, option) => plan[option], `${file}: `),
     nemesis: text('nemesis'),
     nemesisIntervalSeconds: number('nemesisIntervalSeconds'),
     faultsVersion: plan.faultsVersion === undefined ? 1 : number('faultsVersion'),
@@ -102,11 +102,6 @@ export function targetFileIn({ targetFile: stored }: JsonObject, file: string): 
     if (typeof where === 'string' && typeof sha256 === 'string') return { path: where, sha256 };
   }
   throw new UserError(`${file}: expected targetFile to have a path and a sha256, got ${excerptOf(stored)}`);
-}
-
-function addressesIn(stored: Json | undefined, file: string): readonly string[] {
-  if (Array.isArray(stored) && stored.every((one) => typeof one === 'string')) return stored;
-  throw new UserError(`${file}: expected addresses to be a list of texts, got ${excerptOf(stored)}`);
 }
 
 function limitsIn(stored: Json | undefined, file: string): Limits {

@@ -15,6 +15,7 @@ import { randomOf } from '../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { Coverage } from '../coverage.ts';
 import type { Cluster, ClusterReport, MessageOverrides, RunClock } from '../environments/environment.ts';
+import { optionsIn } from '../environments/options.ts';
 import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
@@ -115,9 +116,8 @@ export class LiveRun {
       neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
       killLosesWrites: plan.faultsVersion === undefined,
       beforeStart: (cluster) => supportedFaults(cluster, test),
-      addresses: plan.addresses,
+      ...optionsIn(plan),
       logFolder: logs.folder,
-      image: plan.image,
       step: steps.step,
       onServer: (name, version) => writer.addServer(name, version),
       log(node, line) {

@@ -133,7 +133,7 @@ async function invokeIsolated(
   return { ...fieldsOf(output), ...keys };
 }
 
-const keysIn = (value: Json): { readonly [name: string]: Json } =>
+export const keysIn = (value: Json): { readonly [name: string]: Json } =>
   Object.fromEntries(Object.entries(fieldsOf(value)).filter(([name]) => KEY_FIELDS.includes(name)));
 
 const fieldsOf = (value: Json): { readonly [name: string]: Json } =>

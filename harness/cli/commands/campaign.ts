@@ -18,12 +18,12 @@ import { environmentNamed } from '../../names.ts';
 import { CampaignProgress } from '../../report/campaign/progress.ts';
 import { addReport } from '../../report/reported-run.ts';
 import { runPool } from '../../search/run-pool.ts';
-import { CAMPAIGN_FLAGS, campaignFrom } from '../campaign-flags.ts';
+import { CAMPAIGN_FLAGS, campaignFrom, SESSION_FLAGS } from '../campaign-flags.ts';
 import { type FinishOptions, finishCampaign, limitsOf, OUTCOME_FLAGS } from '../campaign-outcome.ts';
 import { CONFIG_FLAGS, type Command, type Input, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableDirectory, writableStoreOf } from '../output-file.ts';
-import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
+import { jobsOf } from '../shared-flags.ts';
 
 const campaignMerge: Command = {
   name: 'campaign merge',
@@ -89,14 +89,8 @@ export const campaign: Command = {
     describe: 'File that describes the runs to choose from, such as campaign.yaml; default: the flags',
   },
   subcommands: [campaignMerge],
-  flags: {
-    ...CAMPAIGN_FLAGS,
-    ...OUTCOME_FLAGS,
-    ...JOBS_FLAG,
-    ...CONFIG_FLAGS,
-    ...STORE_FLAG,
-    ...OUTPUT_FLAGS,
-  },
+  takesSettings: 'if free',
+  flags: { ...CAMPAIGN_FLAGS, ...SESSION_FLAGS },
   examples: [
     ['--minutes 10', 'Test all simulated targets with all nemeses'],
     ['--minutes 10 --target raft --nodes 5', 'Test only Raft, always with five nodes'],
@@ -146,7 +140,7 @@ const defaultName = (startedAt: Date): string =>
 /** Continues a campaign. Its journal contains the settings, so flags that would change them are refused. */
 async function resumeJournal({ positional, values }: Input, cwd: string): Promise<Journal> {
   const directory = values.text('resume') ?? '';
-  const given = Object.keys(CAMPAIGN_FLAGS).find((flag) => flag !== 'resume' && values.list(flag).length > 0);
+  const given = Object.keys(CAMPAIGN_FLAGS).find((flag) => flag !== 'resume' && values.has(flag));
   if (positional === undefined && given === undefined) {
     for (const file of targetFilesIn(resolve(directory))) await loadTargetFile(file, cwd);
     return Journal.open(resolve(directory));

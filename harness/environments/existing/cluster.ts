@@ -2,17 +2,19 @@
  * Connects to an existing cluster: waits until it is ready, lets the target set it up, and polls which nodes are
  * primaries.
  */
+import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { Endpoint, Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
 import type { Inquiry, NodeStatus, Service } from '../../../targets/target.ts';
-import { StartFailure, UserError } from '../../core/errors.ts';
+import { StartFailure } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Isolation } from '../environment.ts';
 import { startTimeoutMessage } from '../executables.ts';
 import { ProcessClock } from '../real/node/clock.ts';
 import { NodeCounters } from '../real/node/messages.ts';
 import { RealClock } from '../real/run-clock.ts';
+import { parseAddress } from './addresses.ts';
 
 const START_TIMEOUT_S = 30;
 const POLL_MS = 100;
@@ -59,7 +61,9 @@ class ExistingCluster implements Cluster {
 
   constructor(service: Service, inquiry: Inquiry, { random, onStatus }: Pick<DeployRequest, 'random' | 'onStatus'>) {
     this.nodes = inquiry.nodes;
-    this.isolation = { keyPrefix: `${Date.now().toString(36)}-`, hasSetup: service.setup !== undefined };
+    // Shards on other machines may begin a run in the same millisecond.
+    const keyPrefix = `${Date.now().toString(36)}${randomInt(2 ** 32).toString(36)}-`;
+    this.isolation = { keyPrefix, hasSetup: service.setup !== undefined };
     this.#inquiry = inquiry;
     this.#random = random;
     if (service.status !== undefined) for (const node of this.nodes) void this.#watch(service, node, onStatus);
@@ -119,15 +123,4 @@ class ExistingCluster implements Cluster {
       await sleep(POLL_MS, undefined, { ref: false });
     }
   }
-}
-
-const ADDRESS = /^(?<host>[\w.-]+|\[[\da-fA-F:.]+\]):(?<port>\d{1,5})$/;
-
-/** Parses an address of `--addresses`, such as `10.0.0.1:8080`. */
-export function parseAddress(text: string): Endpoint {
-  const { host, port } = ADDRESS.exec(text)?.groups ?? {};
-  if (host !== undefined && Number(port) >= 1 && Number(port) <= 65_535) {
-    return { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) };
-  }
-  throw new UserError(`--addresses: expected host:port for each node, such as 10.0.0.1:8080, got ${text || 'nothing'}`);
 }

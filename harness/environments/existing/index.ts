@@ -3,12 +3,14 @@
  * stop nodes. So only nemeses of the target itself are available.
  */
 import type { Environment } from '../environment.ts';
+import { checkOptions } from './addresses.ts';
 
 export const existing: Environment = {
   name: 'existing',
   summary: 'an existing cluster at --addresses, which the harness does not start or stop',
   offers: new Set(['access'] as const),
   runsServices: true,
+  checkOptions,
   probe: async () => ({ ok: true, detail: 'needs --addresses' }),
   deploy: async (request) => (await import('./cluster.ts')).connect(request),
 };
