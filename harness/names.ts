@@ -13,6 +13,7 @@ import { targetOf } from './definitions/target.ts';
 import { isTargetFile } from './definitions/target-files.ts';
 import type { Environment } from './environments/environment.ts';
 import { environments } from './environments/index.ts';
+import { speaksMaelstrom } from './environments/maelstrom/protocol.ts';
 import { workloads } from './workloads/index.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 
@@ -62,6 +63,18 @@ export const isBuiltIn = (name: string): boolean => Object.hasOwn(targets, name)
 
 export const workloadNamed = (name: string): AnyWorkload => lookUp<AnyWorkload>('workload', workloads, name);
 export const environmentNamed = (name: string): Environment => lookUp('environment', environments, name);
+
+/** The same for a target, which may have its own form of the environment. */
+export function environmentOf(target: Target, name: string): Environment {
+  const environment = environmentNamed(name);
+  if (!speaksMaelstrom(target)) return environment;
+  const own = target.environments[name];
+  if (own !== undefined) return own;
+  const flags = Object.keys(target.environments).map((other) => `--env ${other}`);
+  throw new UserError(
+    `environment ${name} cannot run nodes that speak Maelstrom's protocol: choose ${flags.join(' or ')}`,
+  );
+}
 
 export function lookUp<T>(kind: string, known: Readonly<Record<string, T>>, name: string): T {
   if (Object.hasOwn(known, name)) return known[name] as T;

@@ -16,6 +16,7 @@ import { UserError } from './core/errors.ts';
 import { shellWord } from './core/wording.ts';
 import { ANY_FABRIC, type Environment } from './environments/environment.ts';
 import { type EnvironmentName, environments } from './environments/index.ts';
+import { type Protocol, protocolOf, speaksMaelstrom } from './environments/maelstrom/protocol.ts';
 import {
   type EnvironmentOptions,
   type GivenOptions,
@@ -26,7 +27,7 @@ import {
   withoutOptions,
 } from './environments/options.ts';
 import {
-  environmentNamed,
+  environmentOf,
   isBuiltIn,
   lookUp,
   lookupName,
@@ -44,7 +45,7 @@ import { linksBetweenZones, nodesInZones, zonesOf, zonesText } from './zones.ts'
 export const FAULTS_VERSION = 2;
 
 /** Identical plans give identical histories in the simulation. Names of fields contain their units. */
-export interface TestPlan extends EnvironmentOptions {
+export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly version: number;
   readonly target: string;
   /** The file of a user's own target. */
@@ -102,7 +103,7 @@ export interface TestPlan extends EnvironmentOptions {
   readonly limits?: Limits;
   /** The isolation level that transactions must have. Left out: the one that the target promises. */
   readonly level?: LevelName;
-  /** In the simulation: every message takes exactly this time, and syncs take none. Left out: times are random. */
+  /** In the simulation: every message takes exactly this time, and syncs take none. Left out: times are random. With `protocol`, the mean latency between servers. */
   readonly latencyMs?: number;
   readonly seed: number;
   /** Recorded operations and faults, which replace those that the seed would draw. */
@@ -122,6 +123,7 @@ export type PlanOptions = Omit<
   | 'fabric'
   | 'upgradeTo'
   | keyof EnvironmentOptions
+  | keyof Protocol
   | 'limits'
   | 'latencyMs'
   | 'level'
@@ -211,7 +213,8 @@ export function planOf(options: PlanOptions): TestPlan {
   const target = typeof requested === 'string' ? targetNamed(requested) : requested;
   const workload = workloadOf(target, options.workload).name;
   checkWholeNumber('--nodes', options.nodes, target.minimumNodes, target.maximumNodes);
-  checkQuantity('--rate', options.rate);
+  // Maelstrom's tutorial watches elections without any load.
+  if (options.rate !== 0 || !speaksMaelstrom(target)) checkQuantity('--rate', options.rate);
   checkQuantity('--time-limit', options.timeLimitSeconds);
   refuseTooManyOperations(options);
   checkQuantity('--nemesis-interval', options.nemesisIntervalSeconds);
@@ -241,7 +244,7 @@ export function planOf(options: PlanOptions): TestPlan {
     zones: zonesOf(zones, nodeNames(options)),
   });
   if (objection !== undefined) throw new UserError(objection);
-  const environment = environmentNamed(options.env);
+  const environment = environmentOf(target, options.env);
   if (rttMs !== undefined && !environment.offers.has('network')) {
     throw new UserError(`--rtt delays messages, which environment ${environment.name} cannot do: leave it out`);
   }
@@ -256,7 +259,7 @@ export function planOf(options: PlanOptions): TestPlan {
     );
   }
   for (const nemesis of nemeses) {
-    refuseUnknownNodes(nemesis.name, options.nodes);
+    refuseUnknownNodes(nemesis.name, options.nodes, protocolOf(target));
     if (needsZones(nemesis.name) && zones.zones === undefined) {
       throw new UserError(`nemesis ${nemesis.name} needs zones: say how many there are, such as --zones 3`);
     }
@@ -295,6 +298,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...(target.file === undefined ? {} : { targetFile: target.file }),
     ...(target.file === undefined && !isBuiltIn(target.name) ? { inProgram: true as const } : {}),
     ...rest,
+    ...protocolOf(target),
     workload,
     settings,
     ...fabricOf(environment, fabric),
@@ -309,7 +313,7 @@ export function planOf(options: PlanOptions): TestPlan {
     concurrency: threadsOf(concurrency, options.nodes),
     bug,
     ...(Object.keys(limits).length === 0 ? {} : { limits }),
-    ...latencyOf(environment, latencyMs),
+    ...latencyOf(target, environment, latencyMs),
     ...levelOf(workloadOf(target, workload), level),
     ...failoverOf(environment, failoverSeconds),
     ...((readBack ?? readsBackByDefault(target.file !== undefined || !isBuiltIn(target.name), environment.name)) && {
@@ -357,20 +361,21 @@ function unknownAttempts(nemesis: string, { name }: Target): UserError {
 }
 
 /** Refuses nemeses that name a node outside of the cluster, such as `kill:n1+n9` with five nodes. */
-export function refuseUnknownNodes(nemesis: string, nodes: number): void {
+export function refuseUnknownNodes(nemesis: string, nodes: number, protocol: Protocol = {}): void {
+  const names = nodeNames({ ...protocol, nodes });
   const [, ...named] = nemesis.split(nemesis.startsWith('partition:') ? /[:+-]/ : /[:+]/);
-  const unknown = named.find(
-    (name) => /^n\d+$/.test(name) && !(Number(name.slice(1)) >= 1 && Number(name.slice(1)) <= nodes),
-  );
+  const unknown = named.find((name) => /^n\d+$/.test(name) && !names.includes(name));
   if (unknown === undefined) return;
   throw new UserError(
-    `nemesis ${nemesis}: there is no node ${unknown}, because a cluster of ${nodes} has n1 to n${nodes}`,
+    `nemesis ${nemesis}: there is no node ${unknown}, because a cluster of ${nodes} has ${names[0]} to ${names.at(-1)}`,
   );
 }
 
 function refuseServiceInSimulation(target: Target, { name, runsServices = false }: Environment): void {
   if (!isService(target) || runsServices || target.isNodeService) return;
-  const suitable = Object.values<Environment>(environments).filter((other) => other.runsServices === true);
+  const suitable = Object.values<Environment>(speaksMaelstrom(target) ? target.environments : environments).filter(
+    (other) => other.runsServices === true,
+  );
   throw new UserError(
     (target.simulationObstacle === undefined
       ? `the nodes of ${target.name} do not run Node.js programs, so environment ${name} cannot run them: `
@@ -391,11 +396,11 @@ export function fabricOf({ name, fabrics }: Environment, requested: string | und
   return { fabric };
 }
 
-/** Returns the plan's field `latencyMs`. Throws UserError outside of the simulation. */
-function latencyOf({ name }: Environment, latencyMs: number | undefined): { latencyMs?: number } {
-  if (latencyMs === undefined) return {};
+/** Returns the plan's field `latencyMs`. Throws UserError if the harness does not carry the messages. */
+function latencyOf(target: Target, { name }: Environment, latencyMs: number | undefined): { latencyMs?: number } {
+  if (latencyMs === undefined || (latencyMs === 0 && speaksMaelstrom(target))) return {};
   checkQuantity('--latency', latencyMs);
-  if (name === DEFAULTS.env) return { latencyMs };
+  if (name === DEFAULTS.env || speaksMaelstrom(target)) return { latencyMs };
   throw new UserError(`--latency is for the simulation: in environment ${name}, choose --nemesis packet:delay`);
 }
 
@@ -442,8 +447,10 @@ export const defaultEnvironment = (target: Target): EnvironmentName =>
   isService(target) && !target.isNodeService ? 'local' : DEFAULTS.env;
 
 /** The names of the nodes, such as n1 to n5. A reproduction may have lost some of them, and then has n1 and n3. */
-export function nodeNames({ nodes, reproduction }: Pick<TestPlan, 'nodes' | 'reproduction'>): readonly string[] {
-  return reproduction?.nodes ?? Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
+export function nodeNames(plan: Pick<TestPlan, 'nodes' | 'reproduction' | keyof Protocol>): readonly string[] {
+  const { nodes, reproduction, nodeNames: names, protocol } = plan;
+  const first = protocol === undefined ? 1 : 0;
+  return reproduction?.nodes ?? Array.from({ length: nodes }, (_, index) => names?.[index] ?? `n${index + first}`);
 }
 
 /** Returns a planted bug of a target by its name. Throws UserError. */

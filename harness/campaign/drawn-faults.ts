@@ -5,7 +5,7 @@
 import { nemeses as builtIn, type NemesisFamilies } from '../../nemesis/index.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
-import { environmentNamed, nemesesOf } from '../names.ts';
+import { environmentOf, nemesesOf } from '../names.ts';
 import { type Amount, drawAmount, drawableShapes, type Entry, isFixed, isRealTime } from './entry.ts';
 import type { Way } from './ways.ts';
 
@@ -89,12 +89,14 @@ export function survives({ faults }: Variant, name: string): boolean {
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {
   const { entry, variant, way } = draw;
   if (way.sharpFaults === undefined || isFixed(entry, 'nemeses')) return [];
-  const { offers } = environmentNamed(entry.env);
+  const { offers } = environmentOf(draw.target, entry.env);
   return Object.entries(SHARP).flatMap(([family, equals]) => {
     const isOffered = families[family]?.needs.every((kind) => offers.has(kind));
     const isListed = faultsOf(entry, variant).some((name) => familyOf(name) === family);
     const all = Object.keys(equals);
-    const allowed = all.filter((word) => survives(variant, `${family}:${word}`));
+    const allowed = Object.entries(equals)
+      .filter(([word, fault]) => survives(variant, `${family}:${word}`) && !families[familyOf(fault)]?.mustBeNamed)
+      .map(([word]) => word);
     if (!random.chance(way.sharpFaults ?? 0) || !isOffered || isListed || allowed.length === 0) return [];
     const words = random.chance(0.3) ? [random.pick(allowed)] : allowed.length < all.length ? allowed : [];
     if (family !== 'crash') return [shapeOf(family, words)];

@@ -8,8 +8,18 @@ import { UserError } from '../core/errors.ts';
 import { parseDecimal } from '../core/input.ts';
 import { randomOf } from '../core/random.ts';
 import type { Environment } from '../environments/environment.ts';
+import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
-import { environmentNamed, lookupName, nemesesOf, targetNamed, targets, workloadNames, workloadOf } from '../names.ts';
+import {
+  environmentNamed,
+  environmentOf,
+  lookupName,
+  nemesesOf,
+  targetNamed,
+  targets,
+  workloadNames,
+  workloadOf,
+} from '../names.ts';
 import { bugOf, DEFAULTS, defaultEnvironment, fabricOf, refuseUnknownNodes } from '../plan.ts';
 import { settingsOf } from '../settings.ts';
 import {
@@ -39,7 +49,8 @@ export function entriesOf(request: EntryRequest, locationOf: LocationOf): readon
   const named = inField('target', () => targetsOf(request.target, environments));
   inField(undefined, () => refuseForeignOptions(request.options ?? {}, request.env ?? []));
   const entries = named.flatMap((target) =>
-    (environments ?? [environmentNamed(defaultEnvironment(target))]).map((environment) => {
+    (request.env ?? [defaultEnvironment(target)]).map((name) => {
+      const environment = inField('env', () => environmentOf(target, name));
       const own = inField(undefined, () => requestIn({ target, environment, request }));
       const entry = entryOf({ target, environment, request: own }, inField);
       assertDrawable(entry, locationOf(undefined));
@@ -110,7 +121,7 @@ function entryOf(
   });
   const nemeses = inField('nemesis', () => nemesesIn(target, environment, request.nemesis));
   inField('nemesis', () => {
-    for (const name of nemeses) refuseUnknownNodes(name, maxNodes);
+    for (const name of nemeses) refuseUnknownNodes(name, maxNodes, protocolOf(target));
   });
   return {
     target: lookupName(target),

@@ -34,6 +34,8 @@ interface Positional {
   readonly ifMissing?: string;
   /** Accepts several values. */
   readonly isList?: boolean;
+  /** The words after `--` belong to the list, too. */
+  readonly takesRest?: boolean;
   /** Suggestions for shell completion. */
   values?(): readonly string[];
 }

@@ -18,7 +18,7 @@ export function harderSearch({ valid, interrupted, plan, replay }: TestResult): 
   if (valid !== true || interrupted || plan.bug !== null) return undefined;
   const lane = plan.env === DEFAULTS.env ? 'simulated' : 'real';
   const flags = campaignFlags(plan);
-  if (flags === undefined) return `${replay} --test-count ${SEEDS[lane]}`;
+  if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[lane]}`);
   return `npx harness campaign ${flags.join(' ')} --minutes ${MINUTES[lane]}`;
 }
 
@@ -26,7 +26,7 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
   const { workload, env, nodes, upgradeTo, level, limits } = plan;
   const [name, target] = [targetNameIn(plan), targetIn(plan)];
   // A campaign has no flags for these, and reads a comma as the end of a name.
-  if ([upgradeTo, level, limits].some(Boolean) || name.includes(',')) return undefined;
+  if ([upgradeTo, level, limits, plan.protocol && plan.latencyMs].some(Boolean) || name.includes(',')) return undefined;
   const settings = changedSettings(target, plan.settings);
   // A system may be right only with the size that the user chose, such as a single server.
   const isSized = nodes !== defaultsFor(target, optionsIn(plan)).nodes;

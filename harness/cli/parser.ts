@@ -73,7 +73,7 @@ async function inputOf(
 ): Promise<Input> {
   const { name, positional } = given;
   const surplus = argv._.slice(name.split(' ').length).map(String);
-  if (surplus.length > 0) {
+  if (surplus.length > 0 && !positional?.takesRest) {
     const words = surplus.map((word) => (isBlank(word) ? `"${word}"` : word)).join(' ');
     throw new UserError(`harness ${name}: unexpected argument ${words}; run harness ${name} --help for its usage`);
   }
@@ -89,7 +89,7 @@ async function inputOf(
   const typed = Object.fromEntries(known.map((flag) => [flag, argv[flag]]));
   // Reports a missing or repeated value now, because commands read some flags only after they have started to work.
   for (const flag of known) if (flags[flag]?.isSwitch !== true) new Values(typed).list(flag);
-  const positionals = positionalsOf(command, argv);
+  const positionals = [...positionalsOf(command, argv), ...surplus];
   return { positional: positionals[0], positionals, values: new Values(typed, config) };
 }
 

@@ -30,7 +30,7 @@ const SETTING_FLAGS: Flags = Object.fromEntries(
 );
 
 /** The flags for the settings of one target. */
-const settingFlags = (target: Target): Flags =>
+export const settingFlags = (target: Pick<Target, 'name' | 'settings'>): Flags =>
   Object.fromEntries(
     Object.entries(target.settings).map(([name, setting]) => [name, flagOf([{ target: target.name, setting }])]),
   );
@@ -39,7 +39,7 @@ const settingFlags = (target: Target): Flags =>
  * Reads each value as the chosen target declares it. Settings of other targets are passed on as text, so that the plan
  * can refuse them and name the target that has them.
  */
-function settingsFrom(values: Values, target: Target): Settings {
+export function settingsFrom(values: Values, target: Target): Settings {
   const settings: { [name: string]: string | number } = {};
   for (const name of new Set([...Object.keys(target.settings), ...knownSettings().keys()])) {
     const value = target.settings[name]?.kind === 'whole' ? values.number(name) : values.text(name);

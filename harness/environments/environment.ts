@@ -50,6 +50,9 @@ export interface DeployRequest extends GivenOptions {
   readonly origin?: ProgramOrigin;
   readonly nodes: readonly NodeId[];
   readonly random: Random;
+  /** The name of the workload. Nodes that speak Maelstrom's protocol are set up for it. */
+  readonly workload?: string | undefined;
+  readonly console?: ConsoleLog | undefined;
   /** A name from `Environment.fabrics`, or `auto`. */
   readonly fabric?: string | undefined;
   /** The fault kinds that the nemeses of the run need. Faults that cost something are prepared only if they are here. */
@@ -81,6 +84,13 @@ export interface DeployRequest extends GivenOptions {
   readonly overrides?: MessageOverrides | undefined;
   /** @deprecated Use `overrides`. */
   readonly direction?: MessageOverrides | undefined;
+}
+
+/** Receives logs and messages while they happen. Only clusters that speak Maelstrom's protocol report them. */
+export interface ConsoleLog {
+  stderr?(node: NodeId, line: string): void;
+  sent?(message: { readonly src: NodeId; readonly dest: NodeId; readonly body: string }): void;
+  received?(message: { readonly src: NodeId; readonly dest: NodeId; readonly body: string }): void;
 }
 
 /** Where a run stops under the inspector of Node.js: at the next event of the node, or of any node, from this time on. */

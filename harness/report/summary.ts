@@ -8,6 +8,7 @@ import { heldLevels } from '../../checkers/consistency/levels.ts';
 import { DEFAULT_STORE } from '../../histories/store.ts';
 import type { Json } from '../core/json.ts';
 import { count, counter, duration, milliseconds, number, shellWord, speed } from '../core/wording.ts';
+import { NetCounts } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan.ts';
 import { sizeOf } from '../reproduction/reproduction.ts';
 import type { TestResult } from '../runner/result.ts';
@@ -52,6 +53,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     operationTable(result, canvas),
     latencyTable(availability, canvas),
     zoneTable(availability, canvas),
+    netTable(result, canvas),
     lines(
       levelLine(consistency, canvas),
       ...rowLines(result.tested === undefined ? [] : testedRows(result.tested, canvas.style.yellow), canvas),
@@ -170,6 +172,16 @@ function zoneTable(availability: Verdict | undefined, canvas: Canvas): string | 
   return rows.length === 0 ? undefined : numbers(['Zone p50 (ms)', ...names], rows, canvas);
 }
 
+function netTable({ net }: TestResult, canvas: Canvas): string | undefined {
+  const rows = Object.entries(net ?? {}).map(([part, figures]) => [
+    part,
+    number(figures['send-count']),
+    number(figures['recv-count']),
+    figures['msgs-per-op']?.toFixed(2) ?? '-',
+  ]);
+  return net && numbers(['Messages', 'sent', 'received', 'per op'], rows, canvas);
+}
+
 /** How partitions with clients served both kinds of sides. */
 function sidesLine(availability: Verdict | undefined, canvas: Canvas): string | undefined {
   const texts = [
@@ -241,14 +253,16 @@ const HIDDEN: ReadonlySet<string> = new Set([
   'messagesDelivered',
   'syncs',
   'starts',
+  ...Object.keys(new NetCounts()),
 ]);
 
-function clusterLine({ counts: all }: TestResult, canvas: Canvas): string | undefined {
+function clusterLine({ counts: all, net }: TestResult, canvas: Canvas): string | undefined {
   // The stored number of kills includes the power failures.
   const counts: TestResult['counts'] = { ...all, ...(all.kills && { kills: all.kills - (all.powerFailures ?? 0) }) };
   const names = [...FIRST, ...Object.keys(counts).filter((name) => !FIRST.includes(name) && !HIDDEN.has(name))];
   const texts = names.flatMap((name) => {
     const n = counts[name];
+    if (net !== undefined && name === 'messagesSent') return [];
     return n === undefined || (n === 0 && !FIRST.includes(name)) ? [] : [counter(name, n)];
   });
   return texts.length === 0 ? undefined : labelled('Cluster', texts.join(', '), canvas);

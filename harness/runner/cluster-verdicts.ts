@@ -5,6 +5,7 @@ import { kindNamed } from '../../histories/finding.ts';
 import type { Json } from '../core/json.ts';
 import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
+import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import type { Verdicts } from './result.ts';
 
 export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterReport): Verdicts {
@@ -14,6 +15,10 @@ export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterRe
     ...logs,
   };
 }
+
+/** Under Maelstrom's protocol a node that has failed ends the run. What clients saw from then on would only distract. */
+export const hasLostNode = ({ protocol }: Protocol, { crashes }: ClusterReport): boolean =>
+  protocol !== undefined && crashes.length > 0;
 
 /** The kind is that of the first one, because others often follow from it. */
 export function brokenInvariants(violations: ClusterReport['violations']): Violation | undefined {

@@ -18,7 +18,7 @@ import type { ClusterReport } from '../environments/environment.ts';
 import { nodeNames } from '../plan.ts';
 import type { Test } from '../test.ts';
 import { zoneOf, zonesOf } from '../zones.ts';
-import { clusterVerdicts } from './cluster-verdicts.ts';
+import { clusterVerdicts, failedNodes, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
 import { judgeLimits } from './limits.ts';
 import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
@@ -52,6 +52,7 @@ export async function judgeRun(
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
   const ops = Object.fromEntries(countsToJudge(history));
+  const lost = report && hasLostNode(plan, report) ? failedNodes(report.crashes) : undefined;
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
     ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
@@ -72,7 +73,7 @@ export async function judgeRun(
   const isStopped = plan.failFast && valid === false && !isRecoveryOver(history);
   return {
     valid,
-    checkers: isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
+    checkers: lost ? { nodes: lost } : isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
     ops,
     nemesis: Object.fromEntries(nemeses.map(({ name, bites }) => [name, nemesisCounts(history, name, bites)])),
     operations: history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length,

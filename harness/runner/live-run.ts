@@ -27,6 +27,7 @@ import { nodeNames, type TestPlan } from '../plan.ts';
 import type { Test } from '../test.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { zonesOf } from '../zones.ts';
+import { hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, contactsOf } from './contacts.ts';
 import { FailFast } from './fail-fast.ts';
 import { Failover } from './failover.ts';
@@ -112,6 +113,8 @@ export class LiveRun {
       origin: programOrigin(target, { bug, settings, ...(zones && { zones }) }),
       nodes: nodeNames(plan),
       random: randomOf(plan.seed).fork('cluster'),
+      workload: plan.workload,
+      console: options.console,
       fabric,
       neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
       killLosesWrites: plan.faultsVersion === undefined,
@@ -339,7 +342,7 @@ export class LiveRun {
       readBack: this.#readBack,
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
-      hasFailed: () => this.#failFast?.hasFailed() === true,
+      hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
       enter: (phase) => {
         this.#latenessNs = 0;
@@ -351,6 +354,13 @@ export class LiveRun {
 
   get #isInterrupted(): boolean {
     return this.#options.signal?.aborted === true || this.#failure !== undefined || this.#isOutOfMemory;
+  }
+
+  #hasFailed(): boolean {
+    const { plan } = this.#test;
+    // Other runs do not ask, because the report of some clusters takes long.
+    if (plan.protocol !== undefined && hasLostNode(plan, this.#cluster.report())) return true;
+    return this.#failFast?.hasFailed() === true;
   }
 
   #interrupt(): void {
@@ -372,7 +382,7 @@ export class LiveRun {
       this.#failure ??= { error };
     }
     this.#isOutOfMemory ||= this.#memory.isShort();
-    if (this.#failure !== undefined || this.#isOutOfMemory || this.#failFast?.hasFailed()) this.#interrupt();
+    if (this.#failure !== undefined || this.#isOutOfMemory || this.#hasFailed()) this.#interrupt();
     if (this.#failFast?.isDue(this.history)) this.#onJudgementDue();
     const { clock } = this.#cluster;
     const nextNs = clock.now() + TICK_NS;
@@ -397,7 +407,7 @@ interface RunContext {
   isInterrupted(): boolean;
   /** Resolves when the user interrupts the run. */
   readonly interrupted: Promise<void>;
-  /** A violation was found, and the run has --fail-fast. */
+  /** A violation was found, and the run has --fail-fast; or a node has failed that must not. */
   hasFailed(): boolean;
   enter(phase: RunProgress['phase']): void;
   /** The longest delay of a timer since this phase began; 0 in the simulation. */
@@ -456,10 +466,18 @@ async function injectFaults({ nemeses, interpreter }: RunContext): Promise<void>
   }
 }
 
-async function applyLoad({ plan, workload, interpreter, nemeses, readBack, isInterrupted }: RunContext): Promise<void> {
+async function applyLoad(context: RunContext): Promise<void> {
+  const { plan, workload, interpreter, nemeses, readBack, isInterrupted } = context;
   const { rate, timeLimitSeconds } = plan;
   try {
     if (isInterrupted()) return;
+    if (rate === 0) {
+      await Promise.race([
+        waitUntil(context, context.clock.now() + secondsToNs(timeLimitSeconds)),
+        context.interrupted,
+      ]);
+      return;
+    }
     const drawn = workload.generator(plan);
     const load = stagger(secondsToNs(1 / rate), readBack?.guard(drawn) ?? drawn);
     const operations = clients(readBack?.addReads(load) ?? load);

@@ -3,6 +3,7 @@
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { MadeWith } from '../core/versions.ts';
 import type { Situations } from '../coverage.ts';
+import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan.ts';
 import type { Failure, Mismatch } from '../reproduction/reproduction.ts';
 import type { DeploymentStep } from './run-options.ts';
@@ -46,6 +47,8 @@ export interface TestResult {
   readonly tested?: Tested;
   /** Counts of the environment and of the target's monitor, such as messages sent and elections won. */
   readonly counts: { readonly [name: string]: number };
+  /** Maelstrom's statistics of the network, if the nodes speak its protocol. */
+  readonly net?: Net;
   /** Situations that the run reached. Only the simulation reports them. */
   readonly situations?: Situations;
   /** Number of faults that were started or changed. */

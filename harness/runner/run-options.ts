@@ -17,6 +17,7 @@ export interface RunOptions {
   readonly replay?: string;
   /** Replaces the observer that writes messages and node states to the store. */
   readonly observer?: ClusterObserver;
+  readonly console?: DeployRequest['console'];
   /** Stops the run in the code of a node, until a debugger lets it go on. */
   readonly breakpoint?: Breakpoint;
   /**

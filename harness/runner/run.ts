@@ -8,6 +8,7 @@ import { setImmediate as afterEvents } from 'node:timers/promises';
 import { mergeValidity } from '../../checkers/checker.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
 import { ensureLoaded } from '../definitions/loaded.ts';
+import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../made-with.ts';
 import { replayLine, type TestPlan } from '../plan.ts';
 import { resolve, type Test } from '../test.ts';
@@ -94,6 +95,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
     );
     options.abandon?.throwIfAborted();
     const judged = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
+    const net = netOf(report.counts, judged.operations);
     const result: TestResult = {
       version: plan.version,
       valid: judged.valid,
@@ -105,6 +107,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       nemesis: judged.nemesis,
       tested: testedBy(test, history, judged.checkers, { ...report, leaderChanges }),
       counts: report.counts,
+      ...(net && { net }),
       ...coverage,
       operations: judged.operations,
       virtualMs: elapsedMs,

@@ -8,6 +8,7 @@ import { causeText } from '../../report/cause.ts';
 import { CauseFinder } from '../../report/cause-finder.ts';
 import { runAndReport } from '../../report/reported-run.ts';
 import { detailsText, verdictText } from '../../report/summary.ts';
+import type { RunOptions } from '../../runner/run-options.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
@@ -52,12 +53,7 @@ export const test: Command = {
     const requested = planFrom(values, own);
     const testCount = values.wholeNumber('test-count', { low: 1 }) ?? 1;
     const jobs = jobsOf(values);
-    // Compares without adding, because a sum above MAX_SAFE_INTEGER would be rounded.
-    if (requested.seed > Number.MAX_SAFE_INTEGER - (testCount - 1)) {
-      throw new UserError(
-        `--seed ${requested.seed} is too large for ${testCount} consecutive seeds: choose a smaller one`,
-      );
-    }
+    refuseLargeSeed(requested.seed, testCount);
     const store = writableStoreOf(values);
     const prepared = await prepareFabric(requested.fabric);
     if ('code' in prepared) return prepared.code;
@@ -75,7 +71,13 @@ export const test: Command = {
   },
 };
 
-interface OneRun {
+export function refuseLargeSeed(seed: number, testCount: number): void {
+  // Compares without adding, because a sum above MAX_SAFE_INTEGER would be rounded.
+  if (seed <= Number.MAX_SAFE_INTEGER - (testCount - 1)) return;
+  throw new UserError(`--seed ${seed} is too large for ${testCount} consecutive seeds: choose a smaller one`);
+}
+
+interface OneRun extends Pick<RunOptions, 'console'> {
   readonly plan: TestPlan;
   readonly store: string;
   readonly replay: string;
@@ -83,13 +85,14 @@ interface OneRun {
   readonly causes: CauseFinder;
 }
 
-async function runOne(run: OneRun, session: Session): Promise<number> {
+export async function runOne(run: OneRun, session: Session): Promise<number> {
   const { plan, store, replay } = run;
   const progress = new Progress(session);
   const result = await guardedRun(run, () =>
     runAndReport(plan, {
       store,
       replay,
+      console: run.console,
       signal: session.io.interrupted,
       warn: (text) => session.warn(text),
       onStep: stepList(session),

@@ -13,7 +13,7 @@ import type { HostClock } from './clock.ts';
 import { ClientHost, type Host, type HostedNode, Incarnation, rescheduleTimers, type SimContext } from './host.ts';
 import { messageKindOf } from './message-kind.ts';
 import { MessageTiming } from './message-timing.ts';
-import { SimNetwork } from './network.ts';
+import { type NetworkHooks, SimNetwork } from './network.ts';
 import { type Crash, Invariants, NodeHost, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
@@ -23,6 +23,11 @@ import { timingFaults } from './timing-faults.ts';
 
 /** The index of the observer, which no node or client has. */
 const HIDDEN_INDEX = 1_000_000;
+
+/** Parts that a cluster with other times brings itself. */
+interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
+  readonly scheduler?: Scheduler | undefined;
+}
 
 export class SimCluster implements Cluster {
   readonly nodes: readonly NodeId[];
@@ -37,9 +42,12 @@ export class SimCluster implements Cluster {
   readonly #hidden = new Set<NodeId>();
 
   /** `start` starts the processes of a node. It is required for services. */
-  constructor(request: DeployRequest, start = startOf(request.program)) {
+  constructor(
+    request: DeployRequest,
+    start = startOf(request.program),
+    { scheduler = new Scheduler(), latencyOf }: Replacements = {},
+  ) {
     const { program, random } = request;
-    const scheduler = new Scheduler();
     const counts = new Counts();
     const { observer, onStatus, overrides = request.direction } = request;
     const attemptOf = program.kind === 'program' ? program.attemptOf : undefined;
@@ -53,7 +61,14 @@ export class SimCluster implements Cluster {
       repeatsRequests: program.toleratesDuplicates === true,
       observer,
     });
-    const network = new SimNetwork(scheduler, counts, random, { attemptOf, observer, overrides, causes, timing });
+    const network = new SimNetwork(scheduler, counts, random, {
+      attemptOf,
+      observer,
+      overrides,
+      causes,
+      timing,
+      latencyOf,
+    });
     const monitor = program.kind === 'program' ? program.monitor?.() : undefined;
     this.nodes = request.nodes;
     const states = observer && new StateReporter(observer, scheduler);

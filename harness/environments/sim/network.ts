@@ -46,7 +46,9 @@ export interface NetworkHost {
 }
 
 /** Optional observer, overrides for single messages, and what the program says about its messages. */
-interface NetworkHooks {
+export interface NetworkHooks {
+  /** Replaces the latencies of the simulation. */
+  readonly latencyOf?: ((from: NetworkHost, to: NetworkHost) => number) | undefined;
   readonly attemptOf?: Program['attemptOf'] | undefined;
   readonly observer?: ClusterObserver | undefined;
   readonly overrides?: MessageOverrides | undefined;
@@ -64,6 +66,7 @@ export class SimNetwork {
   readonly #overrides: MessageOverrides | undefined;
   readonly #attemptOf: Program['attemptOf'] | undefined;
   readonly #timing: MessageTiming | undefined;
+  readonly #latencyOf: NetworkHooks['latencyOf'];
   readonly #duel = new Duel<Delivery>();
   readonly #hosts = new Map<NodeId, NetworkHost>();
   /** Nodes that run twice, and the peers that talk to the second copy. */
@@ -73,7 +76,7 @@ export class SimNetwork {
     scheduler: Scheduler,
     counts: Counts,
     random: Random,
-    { attemptOf, observer, overrides, causes, timing }: NetworkHooks = {},
+    { attemptOf, observer, overrides, causes, timing, latencyOf }: NetworkHooks = {},
   ) {
     this.#scheduler = scheduler;
     this.#counts = counts;
@@ -83,6 +86,7 @@ export class SimNetwork {
     this.#overrides = overrides;
     this.#attemptOf = attemptOf;
     this.#timing = timing;
+    this.#latencyOf = latencyOf;
   }
 
   attach(host: NetworkHost): void {
@@ -239,7 +243,7 @@ export class SimNetwork {
 
   /** Returns when the message arrives. */
   #dispatch(from: NetworkHost, to: NetworkHost, message: Uint8Array, number: number, delayNs: number): number {
-    const latencyNs = this.#overrides?.latencyNs ?? this.#drawLatency(from, to);
+    const latencyNs = this.#latencyOf?.(from, to) ?? this.#overrides?.latencyNs ?? this.#drawLatency(from, to);
     const arrivalNs = this.#scheduler.now + latencyNs + delayNs;
     this.#scheduler.push(arrivalNs, to.createDelivery(from, message, number));
     return arrivalNs;

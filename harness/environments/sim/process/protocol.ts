@@ -70,6 +70,8 @@ export type ProcessEvent =
   | readonly ['signal', name: string]
   /** Other processes of the host have changed files. Comes before all events that could tell the process about it. */
   | readonly ['files', changes: readonly TimedFileChange[]]
+  /** Text on standard input. Only with the option `hasInput`. */
+  | readonly ['input', text: string]
   /** A sync has ended. `code` is the error, such as EIO. */
   | readonly ['synced', request: number, code?: string | undefined]
   /** The answer to the effect `work`. */
@@ -95,8 +97,8 @@ export type ProcessEffect =
   | readonly ['sync', request: number, inode: number]
   /** Asks for the event `worked` after the time that such work takes in the thread pool of Node.js. */
   | readonly ['work', request: number, kind: WorkKind, client: string]
-  /** Text that the process printed. */
-  | readonly ['print', text: string]
+  /** Text that the process printed. `isOutput`: on standard output. */
+  | readonly ['print', text: string, isOutput?: boolean]
   | readonly ['result', request: number, result: CallResult]
   /** An error in a client that belongs to none of its operations. */
   | readonly [
@@ -201,6 +203,8 @@ export interface StartOptions {
   readonly directory: string;
   /** The process records its requests and their lines of code, because the run is explained. */
   readonly isRecorded?: boolean;
+  /** Standard input stays open. Otherwise it is empty. */
+  readonly hasInput?: boolean;
   /** For the thread of the clients: where it finds the target. */
   readonly target?: TargetReference;
 }

@@ -62,6 +62,8 @@ export interface ProcessEnvironment {
   /** The run says nothing about the real system from now on, for this reason. */
   undecided(reason: string): void;
   record?(record: ProcessRecord): void;
+  /** Receives what the process prints, in place of the log of its node. */
+  print?(text: string, isOutput: boolean): void;
   /** Passes a signal to a process of the node. */
   signal?(processId: number, name: string): void;
   /** The process has ended by itself. May throw, to report the end as a crash of the node. */
@@ -289,7 +291,8 @@ export class SimulatedProcess implements FileObserver {
         this.#work(effect[1], effect[2], effect[3]);
         return;
       case 'print':
-        for (const line of effect[1].trimEnd().split('\n')) this.#main.runtime.log(line);
+        if (this.#environment.print !== undefined) this.#environment.print(effect[1], effect[2] === true);
+        else for (const line of effect[1].trimEnd().split('\n')) this.#main.runtime.log(line);
         return;
       case 'result':
         this.#environment.result?.(effect[1], effect[2]);

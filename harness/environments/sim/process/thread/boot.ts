@@ -23,6 +23,7 @@ import { replace } from './replace.ts';
 import { prepareReuse } from './reuse.ts';
 import { simulateSignals } from './signals.ts';
 import { recordSockets } from './socket-records.ts';
+import { simulateStandardInput, simulateStandardOutput } from './standard-streams.ts';
 import { installTimers } from './timers.ts';
 import { refuseUnsupported } from './unsupported.ts';
 
@@ -49,7 +50,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
   refuseUnsupported(kernel);
-  printToLog(kernel);
+  simulateStandardOutput(kernel);
   endWithProcess(kernel);
   syncBuiltinESMExports();
   let restartFiles: ((options: FilesOptions) => void) | undefined;
@@ -64,11 +65,19 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');
     const sharedBy = { index: processIds.indexOf(processId), count: processIds.length };
-    const filesOptions = { real, image: files, sharedBy, directory, umask: actAsMainThread() };
+    const filesOptions = {
+      real,
+      image: files,
+      sharedBy,
+      directory,
+      umask: actAsMainThread(),
+      hasInput: options.hasInput,
+    };
     if (restartFiles === undefined) {
       restartFiles = installFiles(kernel, filesOptions);
       if (isReusable) prepareReuse({ kernel, network, fetchClock });
     } else restartFiles(filesOptions);
+    if (options.hasInput === true) simulateStandardInput(kernel);
     setSeed(seed);
     kernel.pending.restart(seed, environment.UV_THREADPOOL_SIZE);
     syncBuiltinESMExports();
@@ -76,20 +85,6 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
       recordSockets(kernel, resolve(options.workingDirectory ?? '', options.program ?? ''));
     void start(options);
   });
-}
-
-function printToLog(kernel: ProcessKernel): void {
-  for (const [index, stream] of [process.stdout, process.stderr].entries()) {
-    replace(stream, {
-      fd: index + 1,
-      write(chunk: string | Uint8Array, ...rest: unknown[]): boolean {
-        kernel.emit('print', typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString());
-        const done = rest.at(-1);
-        if (typeof done === 'function') process.nextTick(done);
-        return true;
-      },
-    });
-  }
 }
 
 /** What `process` cannot do in a worker thread, or would do to the real process. Returns a getter of the umask. */

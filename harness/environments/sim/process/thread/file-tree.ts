@@ -31,6 +31,8 @@ export interface SharedBy {
 }
 
 export interface FilesOptions {
+  /** Standard input is not empty, but only `process.stdin` can read it. */
+  readonly hasInput?: boolean | undefined;
   /** A copy of the original functions of `node:fs`. */
   readonly real: typeof fs;
   readonly image: FileImage;

@@ -248,17 +248,21 @@ class Files {
       return (fd, ...rest) => (isStandard(fd) ? result : this.#callReal(name, [fd, ...rest]));
     };
     onOpenFile('closeSync', unlessStandard('closeSync'));
-    onOpenFile('readSync', unlessStandard('readSync', 0));
-    onOpenFile('readvSync', unlessStandard('readvSync', 0));
+    for (const name of ['readSync', 'readvSync']) {
+      const read = unlessStandard(name, 0);
+      onOpenFile(name, (fd, ...rest) =>
+        fd === 0 && this.#options.hasInput ? this.#refuse('fs.read on standard input') : read(fd, ...rest),
+      );
+    }
     onOpenFile('writevSync', (fd, buffers, position) => {
       if (!isStandard(fd)) return this.#callReal('writevSync', [fd, buffers, position]);
-      return this.#print(Buffer.concat((buffers as ArrayBufferView[]).map((buffer) => bytesOf(buffer))));
+      return this.#print(fd, Buffer.concat((buffers as ArrayBufferView[]).map((buffer) => bytesOf(buffer))));
     });
     onOpenFile('writeSync', (fd, data, offset, length, position) => {
       if (!isStandard(fd)) return this.#callReal('writeSync', [fd, data, offset, length, position]);
-      if (!ArrayBuffer.isView(data)) return this.#print(Buffer.from(String(data)));
+      if (!ArrayBuffer.isView(data)) return this.#print(fd, Buffer.from(String(data)));
       const start = typeof offset === 'number' ? offset : 0;
-      return this.#print(bytesOf(data).subarray(start, typeof length === 'number' ? start + length : undefined));
+      return this.#print(fd, bytesOf(data).subarray(start, typeof length === 'number' ? start + length : undefined));
     });
   }
 
@@ -397,8 +401,8 @@ class Files {
     }
   }
 
-  #print(bytes: Uint8Array): number {
-    this.#kernel.emit('print', Buffer.from(bytes).toString());
+  #print(fd: unknown, bytes: Uint8Array): number {
+    this.#kernel.emit('print', Buffer.from(bytes).toString(), fd === 1);
     return bytes.length;
   }
 
