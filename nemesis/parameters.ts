@@ -59,7 +59,11 @@ export function parseShape<Word extends string, Name extends string>(
 
 /** Whether `kind=PUT` selects a kind such as `PUT /kv/#`: it is the whole kind, or one of its words. */
 export const selectsKind = (word: string | undefined, kind: string): boolean =>
-  word === undefined || word === kind || kind.split(' ').includes(word);
+  word === undefined || isKind(word, kind) || kind.split(' ').includes(word);
+
+/** `DATA` also means the messages of databases, because stored plans and reproductions have no other name for them. */
+export const isKind = (wanted: string | undefined, kind: string | undefined): boolean =>
+  wanted === kind || (wanted === 'DATA' && /^(?:sql|redis) /.test(kind ?? ''));
 
 /** The words of a group that a shape names, or the whole group if it names none. */
 export function namedOrAll<Word extends string>(words: readonly string[], group: readonly Word[]): readonly Word[] {

@@ -3,9 +3,11 @@
  * schedule for the nemesis loop, and the fates of messages for the simulated network. After the run it lists the events
  * that could not be applied.
  */
+
 import type { Invocation, Op } from '../../histories/op.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
+import { isKind } from '../../nemesis/parameters.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Json } from '../core/json.ts';
 import { NS_PER_US, nsToSeconds } from '../core/time.ts';
@@ -232,7 +234,9 @@ class ScriptedMessages implements MessageOverrides {
     const pending = this.#pending.get(linkOf(from, to));
     if (pending?.[0] === undefined || nsOf(pending[0].afterMs) > timeNs) return undefined;
     const names = [undefined, this.#names.nameOf(bytes), this.#names.kindOf?.(bytes)];
-    const index = pending.findIndex((event) => nsOf(event.afterMs) <= timeNs && names.includes(event.name));
+    const index = pending.findIndex(
+      (event) => nsOf(event.afterMs) <= timeNs && names.some((name) => isKind(event.name, name)),
+    );
     const event = pending[index];
     if (event === undefined) return undefined;
     pending.splice(index, 1);

@@ -41,7 +41,8 @@ test.each([
   [segment(3, 'PUT /kv/3f2a-77b1/cas?x=1 HTTP/1.1\r\n'), 'PUT /kv/#/cas'],
   [segment(3, 'HTTP/1.1 204 No Content\r\n'), '204'],
   [segment(3, '{"type":"append"}\n'), 'append'],
-  [segment(3, '*1\r\n$4\r\nPING\r\n'), 'DATA'],
+  [segment(3, '*1\r\n$4\r\nPING\r\n'), 'redis PING'],
+  [segment(3, 'PING\r\n'), 'DATA'],
   [segment(2), undefined],
   [Buffer.concat([Buffer.of(64, 0, 1, 0, 2, 0), text('["gossip"]')]), 'gossip'],
 ])('message %# of a service', (bytes, kind) => {

@@ -1,6 +1,6 @@
 /**
  * Sorts messages and files into a few kinds, so that a fault can aim at one of them. A kind depends only on the bytes,
- * so it is the same in a shrunk run. Nothing here knows a protocol.
+ * so it is the same in a shrunk run. Protocols are read in `segmentName`.
  */
 import { messageType } from '../../../targets/message-type.ts';
 import type { Program, Service } from '../../../targets/target.ts';

@@ -3,7 +3,7 @@
  * has happened. It does nothing until the first fault waits.
  */
 import type { EventFaults, EventFilter, EventKind, NodeAction, NodeEvent } from '../../../nemesis/faults.ts';
-import { selectsKind } from '../../../nemesis/parameters.ts';
+import { isKind, selectsKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';
@@ -101,7 +101,7 @@ export class NodeEvents implements EventFaults {
       const { filter } = waiter;
       if (!filter.actions.includes(action) || (filter.node ?? node) !== node) continue;
       const isNamed = (filter.kind ?? filter.word) !== undefined;
-      const matches = isNamed ? (filter.kind ?? kind) === kind && selectsKind(filter.word, kind) : isNew;
+      const matches = isNamed ? isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind) : isNew;
       if (!matches || waiter.toSkip-- > 0) continue;
       waiter.hasHappened = true;
       this.#waiters.delete(waiter);

@@ -2,6 +2,7 @@
  * Lists the events of a reproduction: operations, faults, and messages that are lost or late. Each comes with the change
  * to the reproduction that prevents it, and is told at the time at which it happened in the run.
  */
+import { isKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { count, duration } from '../../core/wording.ts';
 import {
@@ -149,7 +150,7 @@ function messages({ traced, words }: Telling): readonly Event[] {
 }
 
 const isMeant = (event: MessageEvent, { from, to, name, sentNs }: TracedMessage): boolean =>
-  from === event.from && to === event.to && (event.name ?? name) === name && sentNs >= nsOf(event.afterMs);
+  from === event.from && to === event.to && isKind(event.name ?? name, name) && sentNs >= nsOf(event.afterMs);
 
 function fateText({ fate, delayMs = 0 }: MessageEvent): string {
   if (fate === 'drop') return 'is lost';

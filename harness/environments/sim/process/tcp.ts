@@ -11,6 +11,7 @@ import { msToNs, secondsToNs } from '../../../core/time.ts';
 import { type Scheduler, scheduleAt } from '../scheduler.ts';
 import { type Binding, Bindings, decodeRoute, EPHEMERAL_PORTS, encodeRoute, type Route } from './bindings.ts';
 import type { KeepAlive, Origin } from './protocol.ts';
+import { SqlCodes, statementName } from './statement-names.ts';
 
 /** The bytes that a receiver stores for a process that does not read them, and that a sender keeps for sending. */
 const BUFFER_SIZE = 262_144;
@@ -42,13 +43,15 @@ interface Segment {
   readonly acknowledged: number;
   /** Free space in the sender's receive buffer, in bytes. */
   readonly window: number;
+  /** Which kind of statement for PostgreSQL ends in this segment, or 0. It has the highest byte of the window. */
+  readonly sqlCode?: number | undefined;
   /** The data, or the route of a SYN. */
   readonly payload: Uint8Array;
 }
 
 const EMPTY: Uint8Array = new Uint8Array(0);
 
-function encode({ type, fromPort, toPort, sequence, acknowledged, window, payload }: Segment): Uint8Array {
+function encode({ type, fromPort, toPort, sequence, acknowledged, window, sqlCode = 0, payload }: Segment): Uint8Array {
   const bytes = new Uint8Array(HEADER_SIZE + payload.length);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, TYPES.indexOf(type));
@@ -57,11 +60,12 @@ function encode({ type, fromPort, toPort, sequence, acknowledged, window, payloa
   view.setUint32(5, sequence);
   view.setUint32(9, acknowledged);
   view.setUint32(13, window);
+  view.setUint8(13, sqlCode);
   bytes.set(payload, HEADER_SIZE);
   return bytes;
 }
 
-export function decodeSegment(bytes: Uint8Array): Segment {
+export function decodeSegment(bytes: Uint8Array): Segment & { readonly sqlCode: number } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return {
     type: TYPES[view.getUint8(0)] ?? 'RST',
@@ -69,7 +73,8 @@ export function decodeSegment(bytes: Uint8Array): Segment {
     toPort: view.getUint16(3),
     sequence: view.getUint32(5),
     acknowledged: view.getUint32(9),
-    window: view.getUint32(13),
+    window: view.getUint32(13) & 0xff_ffff,
+    sqlCode: view.getUint8(13),
     payload: bytes.subarray(HEADER_SIZE),
   };
 }
@@ -80,15 +85,16 @@ const RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
 const MAX_FIRST_LINE = 200;
 
 /**
- * The name of a segment for diagrams: `GET /kv/#`, `200`, or the type of the segment. Numbers are left out, because a
- * diagram has one colour for each name.
+ * The name of a segment for diagrams: `GET /kv/#`, `200`, `sql COMMIT`, or the type of the segment. Numbers are left
+ * out, because a diagram has one colour for each name.
  */
 export function segmentName(bytes: Uint8Array): string | undefined {
   const type = TYPES[bytes[0] ?? -1];
   if (type !== 'DATA') return type;
   const segment = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const start = segment.toString('latin1', HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE);
-  return REQUEST.exec(start)?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1] ?? type;
+  const http = REQUEST.exec(start)?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1];
+  return http ?? statementName(decodeSegment(bytes), start) ?? type;
 }
 
 /** The data of a segment. Undefined if it has none. */
@@ -233,6 +239,7 @@ interface QueuedSegment {
   readonly type: SegmentType;
   readonly sequence: number;
   readonly payload: Uint8Array;
+  readonly sqlCode?: number;
 }
 
 class Connection implements TcpConnection {
@@ -255,6 +262,7 @@ class Connection implements TcpConnection {
   /** Segments that were sent and not acknowledged, and those that wait for space in the window of the peer. */
   readonly #inFlight: QueuedSegment[] = [];
   readonly #waiting: QueuedSegment[] = [];
+  readonly #sqlCodes = new SqlCodes();
   #nextSequence = 0;
   #bytesInFlight = 0;
   #bytesWaiting = 0;
@@ -292,11 +300,12 @@ class Connection implements TcpConnection {
   send(bytes: Uint8Array): void {
     if (this.#isOver) return;
     const { random } = this.#options;
+    const sqlCode = this.#sqlCodes.codeOf(bytes);
     for (let start = 0; start < bytes.length; start += MAX_SEGMENT_SIZE) {
       const part = bytes.subarray(start, start + MAX_SEGMENT_SIZE);
       const cut = part.length > 1 && random.chance(TEAR_PROBABILITY) ? random.between(1, part.length - 1) : 0;
       if (cut > 0) this.enqueue('DATA', part.subarray(0, cut));
-      this.enqueue('DATA', part.subarray(cut));
+      this.enqueue('DATA', part.subarray(cut), start + part.length === bytes.length ? sqlCode : 0);
     }
   }
 
@@ -362,8 +371,8 @@ class Connection implements TcpConnection {
     this.#forget();
   }
 
-  enqueue(type: SegmentType, payload: Uint8Array = EMPTY): void {
-    this.#waiting.push({ type, sequence: this.#nextSequence++, payload });
+  enqueue(type: SegmentType, payload: Uint8Array = EMPTY, sqlCode = 0): void {
+    this.#waiting.push({ type, sequence: this.#nextSequence++, payload, sqlCode });
     this.#bytesWaiting += payload.length;
     this.#sendWaiting();
   }
@@ -482,7 +491,7 @@ class Connection implements TcpConnection {
     }
   }
 
-  #transmit({ type, sequence, payload }: QueuedSegment): void {
+  #transmit({ type, sequence, payload, sqlCode }: QueuedSegment): void {
     this.#delayedAck?.cancel();
     this.#delayedAck = undefined;
     this.#options.transmit({
@@ -492,6 +501,7 @@ class Connection implements TcpConnection {
       sequence,
       acknowledged: this.#expected,
       window: Math.max(0, BUFFER_SIZE - this.#unreadBytes),
+      sqlCode,
       payload,
     });
   }
