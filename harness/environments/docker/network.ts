@@ -1,7 +1,6 @@
 /**
  * The network of a cluster of containers: a bridge of the engine, and an nft table in the holder of each node for link
- * faults. Rules drop packets at the receiver. The runner has no rules, so packets to the runner are dropped at the
- * sender. `tc` delays packets if the kernel has netem.
+ * faults (real/node-rules.ts). `tc` delays packets if the kernel has netem.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,46 +8,31 @@ import type Docker from 'dockerode';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Endpoint } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
-import { type ClusterNetwork, type LinkEffect, LinkLayers, RUNNER } from '../real/fabric.ts';
-import {
-  collectSlowLinks,
-  nftCommands,
-  parseCounters,
-  type RulePlacement,
-  type SlowLinks,
-  tcCommands,
-} from '../real/packet-rules.ts';
+import { type ClusterNetwork, type LinkEffect, RUNNER } from '../real/fabric.ts';
+import { NodeRules, type RuleSite } from '../real/node-rules.ts';
+import { tcCommands } from '../real/packet-rules.ts';
 import { type ContainerSpec, ContainerStdio, startContainer } from './containers.ts';
 import type { Engine, EngineRun } from './engine.ts';
 
-export const NODE_RULES: RulePlacement = {
-  table: 'inet harness',
-  hooks: ['input', 'output'],
-  priority: 0,
-  firstRules: [],
-};
 /** The full path, because the `tc` that is built into the shell lacks some features. */
 const TC = '/sbin/tc';
-
-type LayersOfLinks = Parameters<typeof nftCommands>[0];
 
 class ContainerNetwork implements ClusterNetwork {
   readonly name = 'docker';
   readonly effects: Set<LinkEffect> = new Set<LinkEffect>(['cut', 'one-way', 'loss']);
   readonly #holders: ReadonlyMap<NodeId, Holder>;
-  readonly #gateway: string;
-  readonly #layers = new LinkLayers(this);
-  readonly #chains = new Map<NodeId, readonly string[]>();
-  readonly #counted = new Map<string, number>();
-  #slowed: ReadonlySet<NodeId> = new Set();
-  /** Changes run one after the other, because each replaces the rules of the previous one. */
-  #last: Promise<unknown> = Promise.resolve();
-  #isClosed = false;
+  readonly #rules: NodeRules;
 
   /** `gateway` is the address from which packets of the runner arrive, through the published ports. */
   constructor(holders: ReadonlyMap<NodeId, Holder>, gateway: string) {
     this.#holders = holders;
-    this.#gateway = gateway;
+    const siteOf = (holder: Holder): RuleSite => ({
+      address: holder.address,
+      runnerAddress: gateway,
+      filter: (script) => holder.run(script),
+      slowDown: (receivers) => holder.run(`${TC} -batch - <<'END'\n${tcCommands('eth0', receivers)}END`),
+    });
+    this.#rules = new NodeRules(this, new Map([...holders].map(([node, holder]) => [node, siteOf(holder)])));
   }
 
   async open(): Promise<void> {
@@ -73,67 +57,11 @@ class ContainerNetwork implements ClusterNetwork {
   }
 
   setLinks(layer: string, links: Parameters<ClusterNetwork['setLinks']>[1]): Promise<{ readonly touched: number }> {
-    const change = this.#last.then(async () => {
-      if (this.#isClosed) return { touched: 0 };
-      this.#layers.set(layer, links);
-      const nodes = [...this.#holders.keys()];
-      const counts = await Promise.all(nodes.map((node) => this.#write(node)));
-      await this.#slowDown();
-      const count = counts.reduce((sum, of) => sum + (of.get(layer) ?? 0), 0);
-      const touched = count - (this.#counted.get(layer) ?? 0);
-      this.#counted.set(layer, count);
-      return { touched };
-    });
-    this.#last = change.catch(() => undefined);
-    return change;
+    return this.#rules.setLinks(layer, links);
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#last;
-  }
-
-  /**
-   * Replaces the rules of a node. Resolves with the packets affected by each layer so far, read after the change so
-   * that none is missed.
-   */
-  async #write(node: NodeId): Promise<ReadonlyMap<string, number>> {
-    const { all } = this.#layers;
-    const concerned = linksEnforcedAt(node, all, (id) => this.#holders.has(id));
-    const { text, chains } = nftCommands(
-      concerned,
-      this.#chains.get(node) ?? [],
-      (id) => this.#addressOf(id),
-      NODE_RULES,
-    );
-    const script = `nft -f - <<'END' && nft list counters table ${NODE_RULES.table}\n${text}END`;
-    const listing = await this.#holder(node).run(script);
-    this.#chains.set(node, chains);
-    return parseCounters(listing, [...all.keys()]);
-  }
-
-  /**
-   * What slows down packets from the runner to a node is applied to the answers of the node, because the runner's side has no rules.
-   */
-  async #slowDown(): Promise<void> {
-    const links = [...this.#layers.all.values()].flat();
-    const turned = links.map((link) =>
-      this.#holders.has(link.from) ? link : { ...link, from: link.to, to: link.from },
-    );
-    const slow: SlowLinks = collectSlowLinks(turned, (id) => this.#addressOf(id));
-    const slowed = new Set([...this.#holders].flatMap(([id, { address }]) => (slow.has(address) ? [id] : [])));
-    await Promise.all(
-      [...new Set([...this.#slowed, ...slowed])].map((node) => {
-        const holder = this.#holder(node);
-        const lines = tcCommands('eth0', slow.get(holder.address) ?? new Map());
-        return holder.run(`${TC} -batch - <<'END'\n${lines}END`);
-      }),
-    );
-    this.#slowed = slowed;
-  }
-
-  #addressOf(id: string): string {
-    return this.#holders.get(id)?.address ?? this.#gateway;
+  close(): Promise<void> {
+    return this.#rules.close();
   }
 
   #holder(node: NodeId): Holder {
@@ -141,15 +69,6 @@ class ContainerNetwork implements ClusterNetwork {
     if (holder === undefined) throw new Error(`no node ${node} in this network: it has ${[...this.#holders.keys()]}`);
     return holder;
   }
-}
-
-/**
- * The links whose rules are at this node. A layer without links stays in the map, because its counter is still needed.
- */
-export function linksEnforcedAt(node: NodeId, layers: LayersOfLinks, isNode: (id: string) => boolean): LayersOfLinks {
-  const isEnforcedHere = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
-    to === node || (from === node && !isNode(to));
-  return new Map([...layers].map(([layer, links]) => [layer, links.filter(isEnforcedHere)]));
 }
 
 type HolderOptions = Pick<ContainerSpec, 'image' | 'labels' | 'name' | 'network' | 'ports' | 'sysctls' | 'volume'>;

@@ -108,11 +108,13 @@ export class LinkLayers {
 
 export const NO_NETEM = 'the kernel has no netem, or tc is not installed';
 export const NO_HTB = 'the kernel has no htb, or tc is not installed';
+const OWN_QUEUE = ', or the network device of a host has a queue that is not the default';
 
 const MISSING_EFFECTS: { readonly [name: string]: { readonly [effect: string]: string } } = {
   docker: { delay: NO_NETEM, jitter: NO_NETEM, bandwidth: NO_HTB },
   netns: { delay: NO_NETEM, jitter: NO_NETEM, bandwidth: NO_HTB },
   rootless: { delay: NO_NETEM, jitter: NO_NETEM, bandwidth: NO_HTB },
+  ssh: { delay: NO_NETEM + OWN_QUEUE, jitter: NO_NETEM + OWN_QUEUE, bandwidth: NO_HTB + OWN_QUEUE },
   proxy: { loss: 'it sees streams of bytes, not packets' },
 };
 

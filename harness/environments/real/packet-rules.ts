@@ -122,7 +122,7 @@ function lossChains(links: readonly Link[], counter: string, addressOf: Addresse
 }
 
 /** What slows down the packets of one link. */
-interface Slowness {
+export interface Slowness {
   readonly delayMs: number;
   readonly jitterMs: number;
   /** Undefined without a limit. */
@@ -160,12 +160,22 @@ const MIN_QUEUED_BYTES = 6_000;
 
 /**
  * Input of `tc -batch` that replaces all delays and bandwidth limits on one network device. Each destination gets its
- * own class with a queue; other traffic is not affected. Packets that are queued during a change are lost.
+ * own class with a queue; other traffic is not affected. Packets that are queued during a change are lost. TCP from and
+ * to `sparedPorts` is never slowed down.
  */
-export function tcCommands(device: string, receivers: ReadonlyMap<string, Slowness>): string {
+export function tcCommands(
+  device: string,
+  receivers: ReadonlyMap<string, Slowness>,
+  sparedPorts: readonly number[] = [],
+): string {
   // Replaces the present queue, because `tc` fails if it should delete a queue that does not exist.
   const lines = [`qdisc replace dev ${device} root pfifo`];
   if (receivers.size > 0) lines.push(`qdisc replace dev ${device} root handle 1: htb`);
+  for (const end of sparedPorts.flatMap((port) => (receivers.size > 0 ? [`sport ${port}`, `dport ${port}`] : []))) {
+    // The first filter that matches counts, and the class 1:0 has no queue.
+    const match = `match ip protocol 6 0xff match ip ${end} 0xffff`;
+    lines.push(`filter add dev ${device} parent 1: protocol ip prio 1 u32 ${match} flowid 1:0`);
+  }
   let number = 10;
   for (const [address, { delayMs, jitterMs, kbitPerSecond }] of receivers) {
     const id = `1:${number++}`;

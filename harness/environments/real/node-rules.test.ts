@@ -1,8 +1,8 @@
 /** Tests which nft rules each node gets. The conformance suite tests their effect. */
 import { expect, test } from 'vitest';
 import type { Link } from '../../../nemesis/faults.ts';
-import { nftCommands } from '../real/packet-rules.ts';
-import { linksEnforcedAt, NODE_RULES } from './network.ts';
+import { linksEnforcedAt, NODE_RULES } from './node-rules.ts';
+import { nftCommands } from './packet-rules.ts';
 
 const ADDRESSES: { readonly [id: string]: string } = { n1: '10.0.0.1', n2: '10.0.0.2' };
 const isNode = (id: string): boolean => Object.hasOwn(ADDRESSES, id);
