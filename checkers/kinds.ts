@@ -22,6 +22,8 @@ const OF_CHECKERS = {
   'out-of-order': 'Elements must come out in the order in which they were put in.',
   'counted-twice': 'An increment may count only once.',
   'wrong-count': 'A counter must end with the sum of the adds that took effect.',
+  'final-reads-differ':
+    'When all faults are healed and nothing changes any more, all nodes must come to the same value.',
   'duplicate-id': 'An id may be handed out only once.',
   'two-decisions': 'A decision never changes, so all clients must get the same value.',
   'lost-decision': 'Once a client has got a decision, all later clients must find it.',
@@ -29,6 +31,9 @@ const OF_CHECKERS = {
   // Logs and banks
   'offset-reused': 'An offset holds one record for ever.',
   'skipped-offset': 'A poll must return the records from its offset on, without a gap.',
+  'uncommitted-offset':
+    'A new consumer begins at the committed offset, so that offset must not be past a record that nobody has committed.',
+  'lost-commit': 'A log must remember the offsets that its consumers have committed.',
   'total-changed': 'Transfers move money, so every read of all accounts must find the same total.',
   overdrawn: 'A transfer must be refused if the account does not cover it.',
   'wrong-accounts': 'A read of all accounts must return each account once.',
@@ -70,6 +75,7 @@ const OF_CHECKERS = {
   'late-change': 'This watcher must have a change when the client that made it gets its answer.',
   'wrong-compaction': 'A store may forget only the revisions that a client has compacted.',
   // The cluster
+  unavailable: 'This share of all requests must succeed, also during faults.',
   'no-recovery': RECOVERY,
   'clients-not-served': RECOVERY,
   'node-failed': 'No fault may make the code of a node fail. This is a bug, even if clients noticed nothing.',

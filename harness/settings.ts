@@ -6,7 +6,7 @@
 import type { Setting, Settings } from '../targets/settings.ts';
 import type { Target } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
-import { didYouMean } from './core/input.ts';
+import { didYouMean, parseDecimal } from './core/input.ts';
 import { targetNamed, targets } from './names.ts';
 
 export interface OwnedSetting {
@@ -65,6 +65,11 @@ function checkedValue(name: string, setting: Setting, value: string | number): s
     throw new UserError(`--${name} must be one of ${setting.values.join(', ')}, got ${value}${nearest}`);
   }
   const { low, high } = setting;
+  if (setting.kind === 'share') {
+    const share = value === 'total' ? high : parseDecimal(String(value));
+    if (share !== undefined && share >= low && share <= high) return share;
+    throw new UserError(`--${name} must be total or a share from 0 to 1, such as 0.99, got ${value}`);
+  }
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= low && value <= high) return value;
   throw new UserError(`--${name} must be a whole number from ${low} to ${high}, got ${value}`);
 }

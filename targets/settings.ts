@@ -3,7 +3,7 @@
  * the same name.
  */
 
-export type Setting = ChoiceSetting | WholeSetting;
+export type Setting = ChoiceSetting | WholeSetting | ShareSetting;
 
 /** A setting with a fixed list of text values. */
 export interface ChoiceSetting {
@@ -20,6 +20,15 @@ interface WholeSetting {
   readonly describe: string;
   readonly low: number;
   readonly high: number;
+  readonly fallback: number;
+}
+
+/** A setting that is a number from 0 to 1. The word `total` means 1. */
+interface ShareSetting {
+  readonly kind: 'share';
+  readonly describe: string;
+  readonly low: 0;
+  readonly high: 1;
   readonly fallback: number;
 }
 

@@ -54,6 +54,21 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
   return { verdict: undecided === undefined ? undefined : unknown(undecided), counts };
 }
 
+/** The values that `sum` and some of the deltas can make, as ascending ranges with both ends included. */
+export function possibleSums(sum: number, deltas: readonly number[]): readonly (readonly [number, number])[] {
+  let ranges: [low: number, high: number][] = [[sum, sum]];
+  for (const delta of deltas) {
+    const all = [...ranges, ...ranges.map(([low, high]) => [low + delta, high + delta] as const)];
+    ranges = [];
+    for (const [low, high] of all.sort(([a], [b]) => a - b)) {
+      const last = ranges.at(-1);
+      if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
+      else ranges.push([low, high]);
+    }
+  }
+  return ranges;
+}
+
 /** Bounds the search, because the number of sums can double with each add. */
 const MOST_STEPS = 5_000_000;
 

@@ -10,6 +10,7 @@ import { precedes } from '../../histories/operations.ts';
 import type { Element, Key, LogOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { countWhile, greatestBefore } from '../greatest-before.ts';
+import { exactSum } from '../models/counter.ts';
 import { describeElements, describeOperation, scalarText } from '../models/texts.ts';
 import { returned, withAdvice } from '../violation.ts';
 import {
@@ -34,9 +35,17 @@ interface LogOffsetsOptions {
   readonly unread?: boolean | undefined;
 }
 
+/** What `judgePartition` takes in addition. */
+interface PartitionRules extends LogOffsetsOptions {
+  /** Whether offsets must follow only the order of each client, and not real time. */
+  readonly perClient?: boolean;
+  /** The polls that must find the end of the log. Default: all after the last acknowledged append. */
+  isFinal?(poll: Poll): boolean;
+}
+
 type Append = Extract<Operation<LogOps>, { f: 'append' }>;
 type Appended = Extract<Append, { outcome: 'ok' }>;
-type Poll = Extract<Operation<LogOps>, { f: 'poll'; outcome: 'ok' }>;
+export type Poll = Extract<Operation<LogOps>, { f: 'poll'; outcome: 'ok' }>;
 type Wrong = Violation | Undecided | undefined;
 
 export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOptions = {}): Checker<LogOps> => ({
@@ -45,7 +54,7 @@ export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOpt
   async check(history) {
     const hasFailed = failedValues(history, (op) => (op.f === 'append' ? op.value : undefined));
     const verdict = judgeKeys<LogOps>(history, (operations, key) =>
-      judge(
+      judgePartition(
         partitionOf(operations, key, (value) => hasFailed(key, value)),
         { duplicates, unread },
       ),
@@ -73,7 +82,7 @@ interface KnownRecord {
   readonly by: Appended | Poll;
 }
 
-function partitionOf(
+export function partitionOf(
   operations: readonly Operation<LogOps>[],
   key: Key | undefined,
   hasFailed: (value: Element) => boolean,
@@ -93,7 +102,8 @@ function partitionOf(
   return { of: ofKey('partition', key), appends, acknowledged, polls, hasFailed };
 }
 
-function judge(partition: Partition, { duplicates = false, unread = false }: LogOffsetsOptions): Judgement {
+export function judgePartition(partition: Partition, rules: PartitionRules): Judgement {
+  const { duplicates = false, unread = false, perClient = false } = rules;
   const { acknowledged, polls, of } = partition;
   const counts = {
     acknowledged: acknowledged.length,
@@ -101,23 +111,30 @@ function judge(partition: Partition, { duplicates = false, unread = false }: Log
     polled: polls.reduce((sum, { output }) => sum + output.records.length, 0),
   };
   const known = new Map<number, KnownRecord>();
-  const knownBefore = greatestBefore(
-    lastRecords(partition),
-    ({ by }) => by,
-    ({ offset }) => offset,
-  );
+  const last = lastRecords(partition);
+  const knownBefore = greatestBefore(last, ({ by }) => by, offsetOf);
+  // An operation that never returns precedes only those of its own client.
+  const ahead = perClient
+    ? greatestBefore(last, ({ by }) => ({ ...by, return: Number.MAX_SAFE_INTEGER }), offsetOf)
+    : knownBefore;
+  const final = polls.filter(rules.isFinal ?? afterAll<LogOps>(acknowledged));
   const verdict =
     untypedOffset(partition) ??
     misplacedRecord(partition, known, duplicates) ??
-    unorderedOffsets(partition, knownBefore) ??
-    recordWithoutAppend(partition, known, knownBefore, duplicates) ??
-    lostRecord(partition, known, knownBefore, unread) ??
+    unorderedOffsets(partition, ahead) ??
+    recordWithoutAppend(partition, known, ahead, duplicates) ??
+    lostRecord(partition, known, knownBefore, unread ? undefined : final) ??
     (acknowledged.length === 0 ? unknown(`No append${of} was acknowledged, so no record can be lost.`) : undefined);
   return { verdict, counts };
 }
 
 /** The record with the greatest offset that a client had received when an operation began. */
 type KnownBefore = (operation: Append | Poll) => KnownRecord | undefined;
+
+const offsetOf = ({ offset }: KnownRecord): number => offset;
+
+/** A log can have both numbers and bigints as offsets, and those cannot be subtracted. */
+export const compareOffsets = (a: number, b: number): number => Number(a > b) - Number(a < b);
 
 /** The last record of each answer. */
 const lastRecords = ({ acknowledged, polls }: Partition): readonly KnownRecord[] => [
@@ -162,7 +179,7 @@ function misplacedRecord(partition: Partition, known: Map<number, KnownRecord>, 
       if (wrong !== undefined) return wrong;
       continue;
     }
-    let previous = by.input.from - 1;
+    let previous = exactSum(by.input.from, -1);
     for (const [offset, value] of by.output.records) {
       const wrong =
         disorderIn(partition, by, previous, offset) ?? inventedBy(partition, by, value) ?? add({ offset, value, by });
@@ -281,14 +298,14 @@ function recordWithoutAppend(
 }
 
 const byOffset = (known: ReadonlyMap<number, KnownRecord>): readonly KnownRecord[] =>
-  [...known.values()].sort((a, b) => Number(a.offset - b.offset));
+  [...known.values()].sort((a, b) => compareOffsets(a.offset, b.offset));
 
-/** Finds a record that a poll skipped, or that is missing at the end of the log. */
+/** Finds a record that a poll skipped, or that the `final` polls miss at the end of the log. */
 function lostRecord(
   partition: Partition,
   known: ReadonlyMap<number, KnownRecord>,
   knownBefore: KnownBefore,
-  mayBeUnread: boolean,
+  final: readonly Poll[] | undefined,
 ): Wrong {
   const { polls, of } = partition;
   const records = byOffset(known);
@@ -298,25 +315,25 @@ function lostRecord(
     const because = `Client ${poll.process}'s poll from offset ${poll.input.from}${of} skipped offset ${skipped.offset} at ${returned(poll)}: ${holds(skipped)}.`;
     return violation('skipped-offset', because, describeLogOperation, skipped.by, poll);
   }
-  return mayBeUnread ? undefined : truncatedRecord(partition, records, knownBefore);
+  return final && truncatedRecord(partition, records, knownBefore, final);
 }
 
 /** Finds a record at or after the end of the log, as polls found it after the last acknowledged append. */
 function truncatedRecord(
-  { polls, acknowledged, of }: Partition,
+  { polls, of }: Partition,
   records: readonly KnownRecord[],
   knownBefore: KnownBefore,
+  final: readonly Poll[],
 ): Wrong {
   const offsetsIn = (some: readonly Poll[]): Set<number> =>
     new Set(some.flatMap(({ output }) => output.records.map(([offset]) => offset)));
-  const final = polls.filter(afterAll<LogOps>(acknowledged));
   const [polled, seen] = [offsetsIn(polls), offsetsIn(final)];
   let last = Number.NEGATIVE_INFINITY;
   for (const offset of seen) if (offset > last) last = offset;
   // An empty answer before the last record is not the end: some systems return nothing when they are slow.
   const ends = final
     .filter(({ input, output }) => output.records.length === 0 && input.from > last)
-    .sort((a, b) => a.input.from - b.input.from || b.call - a.call);
+    .sort((a, b) => compareOffsets(a.input.from, b.input.from) || b.call - a.call);
   for (const end of ends) {
     const greatest = knownBefore(end);
     if (greatest === undefined || greatest.offset < end.input.from) continue;

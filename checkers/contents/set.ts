@@ -31,8 +31,14 @@ import {
 type Add = Extract<Operation<GrowOnlySetOps>, { f: 'add' }>;
 type Read = Extract<Operation<GrowOnlySetOps>, { f: 'read'; outcome: 'ok' }>;
 
-/** `finalEvents` has the indices of reads that the test has marked as final. No later read excuses what they lack. */
-export const setElementsWith = (finalEvents: ReadonlySet<number> = new Set()): Checker<GrowOnlySetOps> => ({
+/**
+ * `finalEvents` has the indices of reads that the test has marked as final. No later read excuses what they lack. With
+ * `onlyMarked`, all other reads may be stale.
+ */
+export const setElementsWith = (
+  finalEvents: ReadonlySet<number> = new Set(),
+  { onlyMarked = false } = {},
+): Checker<GrowOnlySetOps> => ({
   name: 'set',
   summary: 'At the end a set has every element that was acknowledged or seen before, and none that nobody added.',
   async check(history) {
@@ -53,7 +59,9 @@ export const setElementsWith = (finalEvents: ReadonlySet<number> = new Set()): C
         } else if (operation.outcome === 'ok') reads.push(operation);
       }
       const of = ofKey('set', key);
-      return judge({ of, adds, acknowledged, reads, finalEvents, hasFailed: (value) => hasFailed(key, value) });
+      const isMarked = ({ id, completion = id }: Read) => finalEvents.has(id) || finalEvents.has(completion);
+      const set = { of, adds, acknowledged, reads, isMarked, hasFailed: (value: Element) => hasFailed(key, value) };
+      return judge(set, onlyMarked);
     });
   },
 });
@@ -67,14 +75,14 @@ interface ReadSet {
   readonly adds: ReadonlyMap<Element, readonly Add[]>;
   readonly acknowledged: readonly Add[];
   readonly reads: readonly Read[];
-  readonly finalEvents: ReadonlySet<number>;
+  isMarked(read: Read): boolean;
   hasFailed(element: Element): boolean;
 }
 
-function judge(set: ReadSet): Judgement {
+function judge(set: ReadSet, onlyMarked: boolean): Judgement {
   const { acknowledged } = set;
   const isAtTheEnd = afterAll<GrowOnlySetOps>(acknowledged);
-  const final = set.reads.filter(isAtTheEnd);
+  const final = set.reads.filter((read) => isAtTheEnd(read) && (!onlyMarked || set.isMarked(read)));
   const counts = {
     acknowledged: acknowledged.length,
     reads: set.reads.length,
@@ -145,7 +153,7 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
   // The latest first, because it shows how long the element was missing.
   for (const read of final.toReversed()) {
     const elements = new Set(read.output.elements);
-    const isMarked = set.finalEvents.has(read.call) || set.finalEvents.has(read.return);
+    const isMarked = set.isMarked(read);
     const isFound = (element: Element): boolean => {
       if (isMarked) return elements.has(element);
       const last = lastReadOf.get(element);
@@ -158,7 +166,7 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
       if (isFound(element)) continue;
       const lost = `Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
       const verdict = violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read);
-      return firstReadOf.has(element) || final.length === 1 ? verdict : withAdvice(verdict, LATER);
+      return isMarked || firstReadOf.has(element) || final.length === 1 ? verdict : withAdvice(verdict, LATER);
     }
     for (const [element, first] of firstReadOf) {
       if (isFound(element) || first.returnTime > read.callTime) continue;

@@ -2,7 +2,7 @@
  * Reads the flags of `harness check` that choose how a file is judged. Also understands the flags of elle-cli and the
  * names that Elle has for levels, so that a command line for that tool works here.
  */
-import { ANOMALIES, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
+import { ANOMALIES, implies, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
 import { valueNamed } from '../../checkers/models/beginnings.ts';
 import { type CheckerName, checkerNames } from '../../checkers/table.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
@@ -67,6 +67,16 @@ const ELLE_LEVELS: { readonly [name: string]: LevelName } = {
 export function levelNamed(text: string): LevelName | undefined {
   const name = text.replace(/^:/, '').toLowerCase();
   return Object.hasOwn(ELLE_LEVELS, name) ? ELLE_LEVELS[name] : levelNames.find((level) => level === name);
+}
+
+/** The one level that keeps all of Elle's models in a list. Throws UserError. */
+export function levelOfModels(names: readonly string[]): LevelName {
+  const levels = names.map((name) => levelNamed(name) ?? raise(unknownName('consistency model', name, levelNames)));
+  const strongest = levels.find((level) => levels.every((other) => implies(level, other)));
+  if (strongest !== undefined) return strongest;
+  throw new UserError(
+    `--consistency-models ${names.join(',')}: none of them implies all others, and a run judges one: run it once for each`,
+  );
 }
 
 export function choicesOf(values: Values, warn: (text: string) => void): Choices {

@@ -11,6 +11,7 @@ import { count, counter, duration, milliseconds, number, shellWord, speed } from
 import { NetCounts } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan.ts';
 import { sizeOf } from '../reproduction/reproduction.ts';
+import { figuresIn } from '../runner/limits.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { DeploymentStep } from '../runner/run-options.ts';
 import { chosenSettings } from '../settings.ts';
@@ -56,6 +57,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     netTable(result, canvas),
     lines(
       levelLine(consistency, canvas),
+      figuresLine(result, canvas),
       ...rowLines(result.tested === undefined ? [] : testedRows(result.tested, canvas.style.yellow), canvas),
       sidesLine(availability, canvas),
       closingLine(result.checkers.exceptions, canvas),
@@ -266,6 +268,12 @@ function clusterLine({ counts: all, net }: TestResult, canvas: Canvas): string |
     return n === undefined || (n === 0 && !FIRST.includes(name)) ? [] : [counter(name, n)];
   });
   return texts.length === 0 ? undefined : labelled('Cluster', texts.join(', '), canvas);
+}
+
+/** Written as `--at-most` takes them. */
+function figuresLine({ checkers }: TestResult, canvas: Canvas): string | undefined {
+  const texts = Object.entries(figuresIn(checkers)).map(([name, n]) => `${name}=${Number(n.toFixed(4))}`);
+  return texts.length === 0 ? undefined : labelled('Figures', texts.join(', '), canvas);
 }
 
 /** The strongest consistency level that held, if the registers were not linearizable. */

@@ -9,7 +9,7 @@ import type { Limits } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { parseDecimal } from '../core/input.ts';
 import type { Json } from '../core/json.ts';
-import type { OpCounts } from './result.ts';
+import type { OpCounts, Verdicts } from './result.ts';
 
 interface Measured {
   readonly plan: { readonly latencyMs?: number };
@@ -17,6 +17,9 @@ interface Measured {
   readonly ops: { readonly [f: string]: OpCounts };
   /** What the checker `availability` found; undefined if it did not judge the run. */
   readonly availability: Verdict | undefined;
+  readonly checkers?: Verdicts;
+  /** The number of operations that were invoked, also after healing. */
+  readonly operations?: number;
 }
 
 const SHOWN_DIGITS = 5;
@@ -41,7 +44,8 @@ export function judgeLimits(limits: Limits, measured: Measured): Verdict {
 }
 
 /** The numbers of a run by their names. NaN: not measured. */
-export function measuresOf({ plan, counts, ops, availability }: Measured): { readonly [name: string]: number } {
+export function measuresOf(measured: Measured): { readonly [name: string]: number } {
+  const { plan, counts, ops, availability, checkers = {} } = measured;
   // Without a success there is nothing to divide by, and no outage after the first one.
   const succeeded = Object.values(ops).reduce((sum, { ok }) => sum + ok, 0) || Number.NaN;
   const evidence = availability?.evidence;
@@ -54,8 +58,23 @@ export function measuresOf({ plan, counts, ops, availability }: Measured): { rea
     ...measuresOfSides(evidence),
     ...latenciesIn(evidence?.latencyMs),
     ...delaysIn(evidence?.latencyMs, plan.latencyMs),
+    ...figuresIn(checkers),
+    ...messagesPerInvocation(measured),
     ...counts,
   };
+}
+
+/** Maelstrom's `msgs-per-op`, of the servers and of all. It divides by all operations, whatever their outcome. */
+function messagesPerInvocation({ counts, operations }: Measured): { readonly [measure: string]: number } {
+  const { serverMessages, clientMessages = 0 } = counts;
+  if (serverMessages === undefined || !operations) return {};
+  return { serverMsgsPerOp: serverMessages / operations, msgsPerOp: (serverMessages + clientMessages) / operations };
+}
+
+/** The numbers that checkers offer for limits and summaries, in the field `figures` of their evidence. */
+export function figuresIn(checkers: Verdicts): { readonly [name: string]: number } {
+  const all = Object.values(checkers).flatMap(({ evidence }) => Object.entries(Object(evidence?.figures)));
+  return Object.fromEntries(all.filter((entry): entry is [string, number] => typeof entry[1] === 'number'));
 }
 
 /** How partitions with clients served both kinds of sides. Empty if there were none. */

@@ -1,0 +1,143 @@
+/**
+ * What the workloads of Maelstrom share: their contract, the checkers of answers and availability, their ends, and the
+ * sentence for a violation that Maelstrom lets pass.
+ */
+import type { AnyChecker, Checker, Verdict } from '../../../checkers/checker.ts';
+import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
+import { mostFrequentError } from '../../../checkers/exceptions.ts';
+import { healedAt, nemesisBites } from '../../../checkers/nemesis.ts';
+import { okFraction } from '../../../checkers/ok-fraction.ts';
+import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
+import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
+import type { Settings } from '../../../targets/settings.ts';
+import type { Json } from '../../core/json.ts';
+import { msToNs, secondsToNs } from '../../core/time.ts';
+import { repeat } from '../../generators/basic.ts';
+import { sequence } from '../../generators/composition.ts';
+import type { Generator, GeneratorContext } from '../../generators/generator.ts';
+import { clients, eachThread } from '../../generators/threads.ts';
+import { delay, limit, sleep, untilOk } from '../../generators/timing.ts';
+import { RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
+import type { AnyWorkload, JudgingOptions, Workload } from '../workload.ts';
+import { type Body, isUnanswered, malformationIn, type Request } from './requests.ts';
+import { settingOf } from './settings.ts';
+
+export interface MaelstromWorkload extends AnyWorkload {
+  /** Performs an operation, as `AnyClient.invoke` does. Clients have no state, so any part of a run can be repeated. */
+  invoke(request: Request, invocation: Invocation): Promise<Json>;
+  adjust(checker: AnyChecker, options: JudgingOptions): AnyChecker;
+  /** A request that each node gets after `init`. */
+  setup?(nodes: readonly string[], settings: Settings): Body;
+  /** The default of `--op-timeout`. */
+  timeoutSeconds(latencyMs: number): number;
+}
+
+interface Parts<V extends Vocabulary>
+  extends Workload<V>,
+    Partial<Pick<MaelstromWorkload, 'setup' | 'timeoutSeconds'>> {
+  invoke(request: Request, invocation: Invocation<V>): Promise<Output<V>>;
+  /** Whether each node has to answer at the end. Otherwise it is enough that some client is served. */
+  readonly needsEveryNode?: boolean;
+}
+
+export const TIMEOUT_SECONDS = 5;
+
+export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): MaelstromWorkload {
+  const { needsEveryNode = false, ...workload } = parts;
+  return {
+    timeoutSeconds: () => TIMEOUT_SECONDS,
+    ...workload,
+    checkers: (options) => [
+      answers,
+      ...workload.checkers(options),
+      okFraction(Number(settingOf(options.settings, 'availability'))),
+    ],
+    adjust(checker, { nodes }) {
+      if (checker.name === 'liveness') return withFollowers(checker, nodes, needsEveryNode);
+      return checker.name === 'nemesis' ? withSilentNodes(checker) : checker;
+    },
+  };
+}
+
+/** Adds to a violation why the user may have seen the same program pass. `reason` is a clause about Maelstrom. */
+export const stricter = (verdict: Verdict, reason: string): Verdict =>
+  verdict.valid === false ? withMore(verdict, `This is stricter than Maelstrom, which ${reason}.`) : verdict;
+
+export const withEvidence = (verdict: Verdict, more: Verdict['evidence']): Verdict => ({
+  ...verdict,
+  evidence: { ...verdict.evidence, ...more },
+});
+
+/** Calls an operation of a checker by the name of its request, in the table below a finding. */
+export function withRequestName(verdict: Verdict, f: string, type: string): Verdict {
+  if (verdict.valid !== false || verdict.finding === undefined) return verdict;
+  const operations = verdict.finding.operations.map((one) =>
+    one.text.startsWith(`${f} `) ? { ...one, text: type + one.text.slice(f.length) } : one,
+  );
+  return { ...verdict, finding: { ...verdict.finding, operations } };
+}
+
+const answers: Checker = {
+  name: 'answers',
+  summary: 'Each answer has the fields of its request, and no others.',
+  async check(history) {
+    const first = history.find((op) => malformationIn(op) !== undefined);
+    if (first === undefined) return { valid: true };
+    const because = `Client ${first.process} got a malformed answer at ${at(first.time)} ${malformationIn(first)}.`;
+    const operations = shownWithCulprit([operationAt(history, first.index)], ({ text }) => text);
+    return stricter(invalid('malformed-answer', because, { operations }), 'fails no run for a malformed answer alone');
+  },
+};
+
+/** A follower may refuse its clients for ever, with error 11. So only silence shows that a cluster did not recover. */
+function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: boolean): AnyChecker {
+  return {
+    ...liveness,
+    async check(history, signal) {
+      const verdict = await liveness.check(history, signal);
+      const { evidence } = verdict;
+      if (verdict.valid === true || evidence === undefined) return verdict;
+      const end = history.slice(healedAt(history));
+      const isSilent = end.some(isUnanswered);
+      const isServed = Number(evidence.succeeded) > 0;
+      if (isServed && !(needsEveryNode && isSilent)) return { valid: true, evidence };
+      if (verdict.valid !== false) return verdict;
+      if (isServed || (isSilent && Number(evidence.clients) >= nodes))
+        return stricter(verdict, 'demands no success after healing');
+      const because = `No request succeeded after all faults were healed, but the nodes that were asked may be followers.${mostFrequentError(end)}`;
+      return { valid: 'unknown', because, evidence };
+    },
+  };
+}
+
+/** Nodes that make ids, or that use only services, send nothing that a fault of the network could hit. */
+function withSilentNodes(nemesis: AnyChecker): AnyChecker {
+  return {
+    ...nemesis,
+    async check(history, signal) {
+      const verdict = await nemesis.check(history, signal);
+      const counts: { readonly [name: string]: { faults: number; bites: number } } = Object(verdict.evidence?.nemeses);
+      const haveAllBegun = Object.entries(counts).every(
+        ([name, { faults, bites }]) => bites > 0 || (faults > 0 && /^(?:partition|packet|late)\b/.test(name)),
+      );
+      return verdict.valid !== true && haveAllBegun ? nemesisBites([]).check(history, signal) : verdict;
+    },
+  };
+}
+
+/** Creates a generator when its turn comes, with the time and the threads of that moment. */
+export function deferred<O>(create: (context: GeneratorContext) => Generator<O>): Generator<O> {
+  const waiting: Generator<O> = { op: (context) => create(context).op(context), update: () => waiting };
+  return waiting;
+}
+
+/** An end at which all clients try, until one of them is served. */
+export const untilOneIsServed = <O>(attempts: Generator<O>): Generator<O> =>
+  clients(untilOk(eachThread(delay(msToNs(RETRY_DELAY_MS), attempts))));
+
+/** Enough for a refused client to find the leader in a small cluster. */
+const FINAL_ATTEMPTS = 10;
+
+/** An end at which the nodes get time to agree, and then each client reads once. */
+export const readAfterQuiet = <O>(read: O): Generator<O> =>
+  clients(sequence(sleep(secondsToNs(QUIET_SECONDS)), eachThread(limit(FINAL_ATTEMPTS, retryUntilOk(repeat(read))))));
