@@ -8,6 +8,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import type { NodeState } from '../../histories/states.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
 import type { ClusterView } from '../../nemesis/nemesis.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId, Runtime, Timer, Zone } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type {
@@ -165,6 +166,8 @@ export interface Cluster {
   endpoints?(name: NodeId): Endpoints;
   /** Opens a client of a service inside the simulation, in place of `endpoints`. */
   openClient?(name: NodeId, opening: ClientOpening): AnyClient;
+  /** Reads the databases and the API inside the simulation, in place of `Service.inspector`. */
+  readonly inspector?: Inspector | undefined;
   /** Carries out the target's own faults in the simulation. */
   readonly simulatedAccess?: SimulatedAccess | undefined;
   /** Reports errors of these clients outside of operations, until the returned function is called. */

@@ -33,6 +33,8 @@ export interface Scheduled<O> {
   /** Nanoseconds since the run began. A time in the past means now. */
   readonly time: number;
   readonly op: O;
+  /** `stagger` and `delay` do not hold it back. They put its gap before the next operation, so the rate stays. */
+  readonly isImmediate?: boolean;
 }
 
 /**

@@ -64,11 +64,11 @@ class Spaced<O> implements Generator<O> {
     const next = this.generator.op(context);
     if (next === null) return null;
     if (next.scheduled === 'pending') return withRest(next, this.with(this.earliest, next.rest));
-    const { thread, op } = next.scheduled;
+    const { thread, op, isImmediate } = next.scheduled;
     const time = Math.max(next.scheduled.time, this.earliest ?? 0);
     const earliest = time + Math.floor(this.gap(context.random));
     return {
-      scheduled: { thread, time, op },
+      scheduled: isImmediate ? next.scheduled : { thread, time, op },
       rest: this.with(context.isExtra ? this.earliest : earliest, next.rest),
     };
   }

@@ -61,6 +61,11 @@ export class FailFast {
     }
   }
 
+  /** The run has recorded a violation, which needs no check. */
+  noteViolation(): void {
+    this.#isViolated = true;
+  }
+
   hasFailed(): boolean {
     if (this.#isViolated) return true;
     const { violations, crashes } = this.#cluster.report();

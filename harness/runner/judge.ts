@@ -47,7 +47,8 @@ export async function judgeRun(
   if (report?.undecided !== undefined && report.undecided.length > 0) return undecidedRun(history, report.undecided);
   const workloadCheckers = workload.checkers({ ...plan, ...levelOf(test), bounds });
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
-  const all = [...workloadCheckers, ...general].filter(({ name }) => only === undefined || name === only);
+  const adjusted = general.map((checker) => workload.adjust?.(checker) ?? checker);
+  const all = [...workloadCheckers, ...adjusted].filter(({ name }) => only === undefined || name === only);
   const { verdicts: allVerdicts } = await checkAll(all, history, signal);
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);

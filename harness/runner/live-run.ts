@@ -8,6 +8,7 @@ import { unreadKeys } from '../../checkers/liveness.ts';
 import { nemesisValue, recoveryOver } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Faults } from '../../nemesis/faults.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { type ClientError, isService, type NodeStatus } from '../../targets/target.ts';
 import { stringifyJson } from '../core/json.ts';
@@ -25,7 +26,7 @@ import { stagger, timeLimit } from '../generators/timing.ts';
 import { isBuiltIn, nemesesOf } from '../names.ts';
 import { nodeNames, type TestPlan } from '../plan.ts';
 import type { Test } from '../test.ts';
-import type { AnyWorkload } from '../workloads/workload.ts';
+import type { AnyWorkload, Companion, LoadOptions } from '../workloads/workload.ts';
 import { zonesOf } from '../zones.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, contactsOf } from './contacts.ts';
@@ -37,7 +38,7 @@ import { LeaderChanges } from './leader-changes.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import { NodeLogs } from './node-logs.ts';
-import { nodeAccess, openClient, programOrigin } from './open-client.ts';
+import { nodeAccess, openClient, openInspector, programOrigin } from './open-client.ts';
 import { ReadBack } from './read-back.ts';
 import { Recovery } from './recovery.ts';
 import type { DeploymentSteps, LiveOptions, RunOptions, RunProgress } from './run-options.ts';
@@ -72,6 +73,8 @@ export class LiveRun {
   readonly #nemeses: NemesisLoop;
   readonly #recovery: Recovery;
   readonly #readBack: ReadBack | undefined;
+  readonly #companion: Companion | undefined;
+  #inspector: Inspector | undefined;
   /** Set if the run follows a reproduction. Otherwise generators and nemeses draw operations and faults. */
   readonly #script: Script | undefined;
   readonly #coverage: Coverage;
@@ -180,6 +183,8 @@ export class LiveRun {
       this.#readBack?.record(op);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
+    const companion = this.#openCompanion();
+    this.#companion = companion;
     const failover = script === undefined ? failoverOf(test) : undefined;
     this.#interpreter = new Interpreter({
       clock,
@@ -190,7 +195,7 @@ export class LiveRun {
       recovery,
       failover,
       reads: test.workload.independent?.reads,
-      openClient: (process) => openClient({ test, cluster }, process, recovery.open(process)),
+      openClient: (process) => openClient({ test, cluster, companion }, process, recovery.open(process)),
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);
@@ -207,6 +212,26 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
+    });
+  }
+
+  #openCompanion(): Companion | undefined {
+    const { plan, workload } = this.#test;
+    if (workload.companion === undefined) return undefined;
+    this.#inspector = openInspector(this.#cluster, this.#test);
+    return workload.companion({
+      history: this.history,
+      clock: this.#cluster.clock,
+      settings: plan.settings,
+      recoverySeconds: plan.recoverySeconds,
+      inspector: this.#inspector,
+      onlyChecker: this.#options.judging?.only,
+      record: (f, value) => this.#recorder.record({ process: 'nemesis', type: 'info', f, value }),
+      onViolation: () => this.#failFast?.noteViolation(),
+      fail: (error) => {
+        this.#failure ??= { error };
+        this.#interrupt();
+      },
     });
   }
 
@@ -274,6 +299,8 @@ export class LiveRun {
       this.#options.signal?.removeEventListener('abort', interrupt);
       this.#ended = true;
       try {
+        this.#companion?.stop();
+        this.#inspector?.close();
         await this.#closeClients();
       } finally {
         this.#areClientsClosed = true;
@@ -340,6 +367,12 @@ export class LiveRun {
       nemeses: this.#nemeses,
       recovery: this.#recovery,
       readBack: this.#readBack,
+      companion: this.#companion,
+      load: {
+        ...this.#test.plan,
+        contactOf: (process) => contactOf(this.#test, process),
+        keyPrefix: this.#cluster.isolation?.keyPrefix,
+      },
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
       hasFailed: () => this.#hasFailed(),
@@ -349,6 +382,7 @@ export class LiveRun {
         this.#phase = phase;
       },
     };
+    this.#companion?.start();
     return this.#script === undefined ? runGeneratedPhases(context) : runScript(context, this.#script);
   }
 
@@ -367,6 +401,7 @@ export class LiveRun {
     this.#onInterrupted();
     this.#interpreter.stop();
     this.#nemeses.stop();
+    this.#companion?.stop();
   }
 
   /**
@@ -403,6 +438,8 @@ interface RunContext {
   readonly nemeses: NemesisLoop;
   readonly recovery: Recovery;
   readonly readBack: ReadBack | undefined;
+  readonly companion: Companion | undefined;
+  readonly load: LoadOptions;
   /** The user interrupted the run, or an error outside of the phases ends it. */
   isInterrupted(): boolean;
   /** Resolves when the user interrupts the run. */
@@ -443,7 +480,7 @@ async function runGeneratedPhases(context: RunContext): Promise<void> {
 async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery, readBack } = context;
   recovery.begin(clock.now());
-  const ofWorkload = workload.finalGenerator({ ...plan, history: recorder.history });
+  const ofWorkload = workload.finalGenerator({ ...context.load, history: recorder.history });
   const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.finalReads());
   const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
   await interpreter.run(timeLimit(limitNs, final), { atHome: true });
@@ -451,6 +488,7 @@ async function recover(context: RunContext): Promise<void> {
   const unread = readBack?.due.map(({ f, value }) => `${f} ${stringifyJson(value)}`) ?? [];
   if (unread.length > 0) recorder.record({ process: 'nemesis', type: 'info', ...unreadKeys(unread) });
   recordRecoveryOver(context);
+  if (context.companion !== undefined) await context.companion.finish();
 }
 
 /**
@@ -478,7 +516,7 @@ async function applyLoad(context: RunContext): Promise<void> {
       ]);
       return;
     }
-    const drawn = workload.generator(plan);
+    const drawn = workload.generator(context.load);
     const load = stagger(secondsToNs(1 / rate), readBack?.guard(drawn) ?? drawn);
     const operations = clients(readBack?.addReads(load) ?? load);
     await interpreter.run(timeLimit(secondsToNs(timeLimitSeconds), operations));
@@ -492,13 +530,13 @@ async function applyLoad(context: RunContext): Promise<void> {
  * is drawn.
  */
 async function runScript(context: RunContext, script: Script): Promise<void> {
-  const { interpreter, nemeses } = context;
+  const { interpreter, nemeses, companion } = context;
   const end = waitUntil(context, script.untilNs);
   const healing =
     script.healAtNs === undefined ? undefined : waitUntil(context, script.healAtNs).then(() => stopAndHeal(context));
+  const work = Promise.all([nemeses.run(), interpreter.run(script.operations(companion?.mustWait)), healing]);
   try {
     // The run lasts until its end, even if operations and faults are finished earlier. An error ends it at once.
-    const work = Promise.all([nemeses.run(), interpreter.run(script.operations()), healing]);
     await Promise.race([end, work.then(() => end), context.interrupted]);
   } finally {
     nemeses.stop();
@@ -506,6 +544,9 @@ async function runScript(context: RunContext, script: Script): Promise<void> {
     if (healing === undefined) await stopAndHeal(context);
   }
   if (healing !== undefined && !context.isInterrupted()) recordRecoveryOver(context);
+  if (companion === undefined) return;
+  await Promise.race([work, context.interrupted]);
+  await companion.finish();
 }
 
 /** The faults of the cluster, and `access`. Throws if a nemesis of the test needs others. */

@@ -1,20 +1,29 @@
 /** Opens the client of a process, and gives nemeses and node processes access to the target. */
 import type { Invocation } from '../../histories/op.ts';
 import type { AccessFaults } from '../../nemesis/faults.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
 import type { Endpoints, NodeId, Runtime } from '../../targets/runtime.ts';
-import { type AnyClient, isService, type Target } from '../../targets/target.ts';
+import {
+  type AnyClient,
+  type Inquiry,
+  isService,
+  type Program,
+  type Service,
+  type Target,
+} from '../../targets/target.ts';
 import { ClientMistake } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import type { Cluster, Isolation, ProgramOrigin } from '../environments/environment.ts';
 import { workloadNamed } from '../names.ts';
 import type { Test } from '../test.ts';
-import type { RecipeHost } from '../workloads/workload.ts';
+import type { Companion, RecipeHost } from '../workloads/workload.ts';
 import { longestRttMs, nearestFirst, zoneOf, zonesOf } from '../zones.ts';
 import { contactOf, homeOf } from './contacts.ts';
 
 interface ClientContext {
   readonly test: Test;
   readonly cluster: Cluster;
+  readonly companion?: Companion | undefined;
 }
 
 interface ClientChoice {
@@ -28,7 +37,7 @@ interface ClientChoice {
  * cluster, so nemeses no longer pause it.
  */
 export function openClient(
-  { test, cluster }: ClientContext,
+  { test, cluster, companion }: ClientContext,
   process: number,
   { timeoutSeconds, movedTo }: ClientChoice,
 ): AnyClient {
@@ -59,7 +68,7 @@ export function openClient(
     async invoke(invocation) {
       await host?.resumed?.();
       try {
-        return await invokeIsolated(cluster.isolation, client, invocation);
+        return await (companion?.invoke(client, invocation) ?? invokeIsolated(cluster.isolation, client, invocation));
       } finally {
         await host?.resumed?.();
       }
@@ -162,6 +171,21 @@ export function nodeAccess(cluster: Cluster, { plan, target }: Test): AccessFaul
     run: (node, command) =>
       cluster.run?.(node, command) ?? Promise.reject(new Error('a simulated node runs no commands')),
   };
+}
+
+const INSPECTOR_TIMEOUT_MS = 5_000;
+
+/** Reads the databases and the API of a service, from the endpoint of the nemeses. */
+export function openInspector(cluster: Cluster, { plan, target }: Test): Inspector {
+  if (cluster.inspector !== undefined) return cluster.inspector;
+  const program: (Program | Service) & { inspector?(inquiry: Inquiry): Inspector } = target.run({
+    settings: plan.settings,
+  });
+  const endpoints = cluster.endpoints?.(NEMESIS);
+  if (program.kind !== 'service' || program.inspector === undefined || endpoints === undefined) {
+    throw new Error(`${target.name} has no databases and no API that can be read`);
+  }
+  return program.inspector({ ...endpoints, timeoutMs: INSPECTOR_TIMEOUT_MS });
 }
 
 /** Tells processes where to load the target: a module of this package, or the user's file. */

@@ -50,8 +50,9 @@ export class Script {
     return [...names].flatMap((name) => (name === undefined ? [] : (resolveNemesis(name, this.#families) ?? [])));
   }
 
-  operations(): Generator<Invocation> {
-    return scriptedOperations(this.reproduction.operations);
+  /** `mustWait` holds an operation back, and the later ones of its client, until another one has ended. */
+  operations(mustWait?: MustWait): Generator<Invocation> {
+    return scriptedOperations(this.reproduction.operations, mustWait);
   }
 
   mismatches(history: readonly Op[]): readonly Mismatch[] {
@@ -59,14 +60,21 @@ export class Script {
   }
 }
 
-function scriptedOperations(operations: readonly ScriptedOperation[]): Generator<Invocation> {
+type MustWait = (invocation: Invocation) => boolean;
+
+function scriptedOperations(operations: readonly ScriptedOperation[], mustWait?: MustWait): Generator<Invocation> {
   const ofClients = new Map<Thread, Queued[]>();
   for (const [place, operation] of operations.toSorted((a, b) => a.atMs - b.atMs).entries()) {
     const own = ofClients.get(operation.client);
     if (own === undefined) ofClients.set(operation.client, [{ operation, place }]);
     else own.push({ operation, place });
   }
-  return new ScriptedOperations(ofClients, new Map(), operations.length);
+  return new ScriptedOperations({ ofClients, mustWait }, new Map(), operations.length);
+}
+
+interface Queues {
+  readonly ofClients: ReadonlyMap<Thread, readonly Queued[]>;
+  readonly mustWait: MustWait | undefined;
 }
 
 interface Queued {
@@ -77,23 +85,25 @@ interface Queued {
 
 /** Generates the recorded operations. Each begins at its recorded time, or as soon as its client is free. */
 class ScriptedOperations implements Generator<Invocation> {
-  private readonly ofClients: ReadonlyMap<Thread, readonly Queued[]>;
+  private readonly queues: Queues;
   /** For each client, the number of its operations that were invoked. */
   private readonly invoked: ReadonlyMap<Thread, number>;
   private readonly left: number;
 
-  constructor(ofClients: ReadonlyMap<Thread, readonly Queued[]>, invoked: ReadonlyMap<Thread, number>, left: number) {
-    this.ofClients = ofClients;
+  constructor(queues: Queues, invoked: ReadonlyMap<Thread, number>, left: number) {
+    this.queues = queues;
     this.invoked = invoked;
     this.left = left;
   }
 
   /** Looks at one operation of each free client: a script can have many thousands. */
   op({ free, time }: GeneratorContext): Next<Invocation> {
+    const { ofClients, mustWait } = this.queues;
     let next: Queued | undefined;
     for (const client of free) {
-      const own = this.ofClients.get(client)?.[this.invoked.get(client) ?? 0];
-      if (own !== undefined && (next === undefined || own.place < next.place)) next = own;
+      const own = ofClients.get(client)?.[this.invoked.get(client) ?? 0];
+      if (own === undefined || mustWait?.(own.operation)) continue;
+      if (next === undefined || own.place < next.place) next = own;
     }
     if (next === undefined)
       return this.left === 0 ? null : { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest: this };
@@ -101,7 +111,7 @@ class ScriptedOperations implements Generator<Invocation> {
     const invoked = new Map(this.invoked).set(client, (this.invoked.get(client) ?? 0) + 1);
     return {
       scheduled: { thread: client, time: Math.max(nsOf(atMs), time), op: { f, value } },
-      rest: new ScriptedOperations(this.ofClients, invoked, this.left - 1),
+      rest: new ScriptedOperations(this.queues, invoked, this.left - 1),
     };
   }
 

@@ -26,6 +26,7 @@ import { failureOf } from '../runner/failure.ts';
 import { tryRun } from '../runner/run.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { targetIn } from '../test.ts';
+import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { scriptLateMessages } from './passes/late-messages.ts';
 import {
   removeFaults,
@@ -39,6 +40,7 @@ import {
   renumberNodes,
   weakenFaults,
 } from './passes/parts.ts';
+import { mergeReferences, renumberRequests } from './passes/references.ts';
 import {
   endAtFailure,
   endSoonAfterFailure,
@@ -92,6 +94,7 @@ const ROUND_PASSES: readonly Pass[] = [
   ['random latency', useConstantLatency],
   ['operations', removeOperations],
   ['revisions', removeRevisions],
+  ['earlier requests', mergeReferences],
   ['random latency', replaceDrawnLatency],
   ['messages', removeMessages],
   ['nodes', removeNodes],
@@ -109,6 +112,7 @@ const FINAL_PASSES: readonly Pass[] = [
   ['faults', removeFaults],
   ['operations', removeOperations],
   ['messages', removeMessages],
+  ['gaps in request numbers', renumberRequests],
   ['decimals', roundTimes],
 ];
 const MAX_ROUNDS = 6;
@@ -221,7 +225,7 @@ export function toReproductionPlan(plan: TestPlan, history: readonly Op[], failu
     messages: [],
     original: originalOf(plan),
     ...healing,
-    untilMs: msOf(history.at(-1)?.time ?? 0) + MARGIN_MS,
+    untilMs: msOf(history.findLast((op) => !isRuleEvent(op))?.time ?? 0) + MARGIN_MS,
   };
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
 }

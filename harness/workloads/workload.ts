@@ -6,10 +6,12 @@ import type { AnyChecker, Checker } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
 import type { AnyClient } from '../../targets/client.ts';
-import type { Runtime } from '../../targets/runtime.ts';
+import type { Runtime, Timer } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { UserError } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
 import type { Generator } from '../generators/generator.ts';
 
 export interface WorkloadOptions {
@@ -23,8 +25,16 @@ export interface WorkloadOptions {
   readonly nodes: number;
 }
 
+/** What the load of a run knows in addition. */
+export interface LoadOptions extends WorkloadOptions {
+  /** The node that the client of this process contacts. */
+  contactOf?(process: number): string;
+  /** Set if the cluster has data of earlier runs. It differs in each run. */
+  readonly keyPrefix?: string | undefined;
+}
+
 /** What the end of a run knows in addition. */
-export interface FinalOptions extends WorkloadOptions {
+export interface FinalOptions extends LoadOptions {
   /** The history so far. It grows while the generator runs. */
   readonly history?: readonly Op[];
 }
@@ -59,6 +69,41 @@ export interface Recipe {
   open(client: AnyClient, host: RecipeHost): AnyClient;
 }
 
+/**
+ * The part of a workload that lives beside its clients for one run. It may fill in values of earlier answers, and look at
+ * the system. It keeps the runs on an existing cluster apart itself, with `keyPrefix`.
+ */
+export interface Companion {
+  /** Sends an operation through a client of the target. */
+  invoke(client: AnyClient, invocation: Invocation): Promise<Json>;
+  /** Whether an operation of a reproduction needs the answer to one that is in progress. */
+  mustWait(invocation: Invocation): boolean;
+  /** The load begins. */
+  start(): void;
+  /** All faults are healed, and all operations have ended. The run lasts until the promise resolves. */
+  finish(): Promise<void>;
+  /** The run ends now, even if `finish` has not resolved. */
+  stop(): void;
+}
+
+export interface CompanionHost {
+  /** It grows during the run. */
+  readonly history: readonly Op[];
+  /** In nanoseconds since the run began. No fault changes it. */
+  readonly clock: { now(): number; at(timeNs: number, fire: () => void): Timer };
+  readonly settings: Settings;
+  readonly recoverySeconds: number;
+  readonly inspector: Inspector;
+  /** Set if only this checker will judge the run. */
+  readonly onlyChecker: string | undefined;
+  /** Adds an event that belongs to no client. */
+  record(f: string, value: Json): void;
+  /** What was recorded makes the run invalid, so `--fail-fast` can end it. */
+  onViolation(): void;
+  /** Ends the run with this error. */
+  fail(error: unknown): void;
+}
+
 /** A workload without the types of its operations, for lists of different workloads. */
 export interface AnyWorkload {
   /** The value of `--workload`. */
@@ -84,11 +129,14 @@ export interface AnyWorkload {
   readonly hasLevels?: true;
   /** Set if the clients of targets do not have the operations of this workload themselves. */
   readonly recipe?: Recipe;
+  companion?(host: CompanionHost): Companion;
+  /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
+  adjust?(checker: AnyChecker): AnyChecker;
   /**
    * The load: operations for client threads, without an end and without delays. The runner adds the rate, the time
    * limit and the nemesis.
    */
-  generator(options: WorkloadOptions): Generator<Invocation>;
+  generator(options: LoadOptions): Generator<Invocation>;
   /**
    * The end of the run, after all faults are healed: every client thread retries until its operations succeed. The
    * runner adds a time limit. If that ends the generator, the cluster did not recover.
@@ -100,7 +148,7 @@ export interface AnyWorkload {
 
 /** A workload with the types of its operations. `V` maps each operation to the types of its input and output. */
 export interface Workload<V extends Vocabulary> extends AnyWorkload {
-  generator(options: WorkloadOptions): Generator<Invocation<V>>;
+  generator(options: LoadOptions): Generator<Invocation<V>>;
   finalGenerator(options: FinalOptions): Generator<Invocation<V>>;
   checkers(options: JudgingOptions): readonly Checker<V>[];
 }

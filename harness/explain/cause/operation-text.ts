@@ -1,6 +1,14 @@
 /** Puts into words what a client sent, and what the answer was. */
 
 import { valueText } from '../../../checkers/models/texts.ts';
+import {
+  answerText,
+  isRequestInput,
+  type RequestAnswer,
+  type RequestInput,
+  requestDetails,
+  requestLabel,
+} from '../../../histories/api-requests.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 import type { Attempt, MicroOp } from '../attempts.ts';
 import { descriptionFor } from '../objects/index.ts';
@@ -11,6 +19,7 @@ import { onKey, type Phrase, phraseFor, plainPhrase } from './phrases.ts';
 /** Puts an operation into words. `all` are the operations of the run, from which the kind of the object is known. */
 export function phraseOf(attempt: Attempt, all: readonly Attempt[]): Phrase {
   const { f, input, output } = attempt;
+  if (isRequestInput(input)) return requestPhrase(f, input, output);
   const own = phraseFor(attempt);
   if (own !== undefined) return own;
   if (attempt.steps !== undefined) return transactionPhrase(attempt.steps);
@@ -21,6 +30,13 @@ export function phraseOf(attempt: Attempt, all: readonly Attempt[]): Phrase {
   }
   const { request, answer } = description.parts(attempt);
   return plainPhrase(request, onKey(input), answer === '' ? 'ok' : answer);
+}
+
+/** `sends refund #15 for pay #12`, answered by `201 {"id":3}` */
+function requestPhrase(f: string, input: RequestInput, output: JsonObject | undefined): Phrase {
+  const answer = output === undefined ? 'ok' : answerText(output as RequestAnswer, valueText);
+  const phrase = plainPhrase(requestLabel(f, input.request), requestDetails(input, valueText), answer);
+  return { ...phrase, answerLabel: String(output?.status ?? answer) };
 }
 
 const changedFields = (input: JsonObject, output: JsonObject = {}): JsonObject =>

@@ -1,0 +1,154 @@
+/** Evaluates one rule once: sends its query or calls its function, and returns what it has found. */
+import { requestLabel } from '../../../histories/api-requests.ts';
+import type { AnyRule, Inspector, Question, Reply, RuleContext, SentRequest } from '../../../targets/api-definition.ts';
+import { excerptOf } from '../../core/errors.ts';
+import { type Json, stringifyJson } from '../../core/json.ts';
+import { MAX_ROWS, ruleQuery, TOTAL, tablesIn } from './rule-query.ts';
+import type { RequestShape } from './shapes.ts';
+
+export interface NamedRule extends AnyRule {
+  readonly name: string;
+  /** For messages: `payments.yaml:21`. */
+  readonly where: string;
+  /** Runs the function of the rule as code of its file. */
+  call<T>(work: () => T): T;
+  /** The file and line of an error that the function threw. */
+  whereOf(error: unknown): string;
+}
+
+export interface Found {
+  readonly count: number;
+  /** The first ones. */
+  readonly rows: readonly Json[];
+  /** The invocations of the requests that the function has put into its first row. */
+  readonly operations: readonly number[];
+}
+
+export type Problem = Extract<Reply, { problem: string }> & { readonly where?: string };
+
+export type Evaluation = (Found | Problem) & {
+  /** What the rule has read. `sent` includes requests that were not acknowledged. */
+  readonly sources: ReadonlySet<'ok' | 'sent' | 'system'>;
+};
+
+export interface Scene {
+  readonly shapes: readonly RequestShape[];
+  /** As they were before the first question to the system. */
+  readonly requests: readonly SentRequest[];
+  readonly inspector: Inspector;
+}
+
+export function evaluate(rule: NamedRule, scene: Scene): Promise<Evaluation> {
+  return typeof rule.never === 'string' ? evaluateQuery(rule, rule.never, scene) : evaluateFunction(rule, scene);
+}
+
+async function evaluateQuery({ database }: NamedRule, sql: string, scene: Scene): Promise<Evaluation> {
+  const tables = tablesIn(sql).map((table) => (table.includes('.') ? 'sent' : 'ok'));
+  const sources = new Set(['system', ...tables] as const);
+  const reply = await scene.inspector.ask({ kind: 'sql', database, ...ruleQuery(sql, scene.shapes, scene.requests) });
+  if ('problem' in reply) return { ...reply, sources };
+  const all = reply.value as readonly { readonly [column: string]: Json }[];
+  const rows = all.map(({ [TOTAL]: _total, ...row }) => plain(row, []));
+  return { count: Number(all[0]?.[TOTAL] ?? 0), rows, operations: [], sources };
+}
+
+async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }: Scene): Promise<Evaluation> {
+  const sources = new Set<'ok' | 'sent' | 'system'>();
+  const { database } = rule;
+  let outage: Problem | undefined;
+  const ask = async <T>(question: Question): Promise<T> => {
+    sources.add('system');
+    const reply = await inspector.ask(question);
+    if ('value' in reply) return reply.value as T;
+    if (reply.problem === 'outage') outage ??= reply;
+    throw new Unanswered(reply);
+  };
+  const listed = (source: 'ok' | 'sent') => {
+    sources.add(source);
+    const some = source === 'ok' ? requests.filter(({ outcome }) => outcome === 'ok') : requests;
+    return Object.fromEntries(shapes.map(({ name }) => [name, some.filter((one) => one.name === name)]));
+  };
+  const lists: { ok?: object; sent?: object } = {};
+  const seen: RuleContext = {
+    get ok() {
+      lists.ok ??= listed('ok');
+      return lists.ok as RuleContext['ok'];
+    },
+    get sent() {
+      lists.sent ??= listed('sent');
+      return lists.sent as RuleContext['sent'];
+    },
+    sql: (query, values = []) => ask({ kind: 'sql', database, query, values }),
+    redis: (...words) => ask({ kind: 'redis', database, words }),
+    get: (path, headers = {}) => ask({ kind: 'get', path, headers }),
+    groupBy,
+  };
+  try {
+    const result = await rule.call(() => (rule.never as (context: RuleContext) => unknown)(seen));
+    // A function that has caught the error has not seen the system either.
+    return { ...(outage ?? foundIn(result)), sources };
+  } catch (error) {
+    if (outage !== undefined) return { ...outage, sources };
+    if (error instanceof Unanswered) return { ...error.reply, sources };
+    return { problem: 'mistake', error: `it threw ${String(error)}`, where: rule.whereOf(error), sources };
+  }
+}
+
+class Unanswered extends Error {
+  readonly reply: Problem;
+
+  constructor(reply: Problem) {
+    super(reply.error);
+    this.reply = reply;
+  }
+}
+
+/** Only a list counts, because a function without `return` would otherwise pass every run. */
+function foundIn(result: unknown): Found | Problem {
+  if (!Array.isArray(result)) {
+    const error = `it returned ${excerptOf(result)}, and not the list of what breaks the rule, which is empty if it holds`;
+    return { problem: 'mistake', error };
+  }
+  const operations: number[] = [];
+  const rows = result.slice(0, MAX_ROWS).map((row, index) => plain(row, index === 0 ? operations : []));
+  return { count: result.length, rows, operations };
+}
+
+const MAX_DEPTH = 6;
+const MAX_ELEMENTS = 50;
+const MAX_TEXT = 1_000;
+
+/** A row as JSON of a bounded size. Requests become their labels, and are added to `operations`. */
+function plain(value: unknown, operations: number[], depth = 0): Json {
+  if (typeof value === 'string') return value.length > MAX_TEXT ? `${value.slice(0, MAX_TEXT)}...` : value;
+  if (typeof value === 'boolean' || typeof value === 'bigint') return value;
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
+  if (typeof value !== 'object' || value === null) return null;
+  if (isRequest(value)) {
+    operations.push(value.operation);
+    return requestLabel(value.name, value.request);
+  }
+  if (value instanceof Date) return value.toJSON();
+  if (depth === MAX_DEPTH) return '...';
+  const inner = (one: unknown): Json => plain(one, operations, depth + 1);
+  if (Symbol.iterator in value) return [...(value as Iterable<unknown>)].slice(0, MAX_ELEMENTS).map(inner);
+  const fields = Object.entries(value).slice(0, MAX_ELEMENTS);
+  return Object.fromEntries(fields.map(([name, field]) => [name, inner(field)]));
+}
+
+const isRequest = (value: object): value is SentRequest =>
+  'operation' in value && 'request' in value && 'earlier' in value;
+
+/** A misspelt field would put everything into one group, or hide a difference. */
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][] {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key === undefined) throw new TypeError('the key for groupBy is undefined');
+    const text = stringifyJson(key);
+    const group = groups.get(text);
+    if (group === undefined) groups.set(text, [item]);
+    else group.push(item);
+  }
+  return [...groups.values()];
+}

@@ -1,0 +1,87 @@
+/**
+ * The workload `requests` of a target file with named requests and rules. `load.ts` draws the requests, this module fills
+ * in the values of earlier answers, `rule-watch.ts` checks the rules during the run, and `verdicts.ts` judges what they
+ * have recorded.
+ */
+import { isRequestInput, type RequestAnswer, requestLabel } from '../../../histories/api-requests.ts';
+import type { Invocation } from '../../../histories/op.ts';
+import type { AcknowledgedRequest, ApiRequests } from '../../../targets/api-definition.ts';
+import { type AnyClient, ClientDefect, DidNotHappen } from '../../../targets/client.ts';
+import type { Settings } from '../../../targets/settings.ts';
+import { excerptOf, UNEXPLAINED } from '../../core/errors.ts';
+import type { Json } from '../../core/json.ts';
+import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
+import type { NamedRule } from './evaluation.ts';
+import { lastRequests } from './last-requests.ts';
+import { Ledger, placeholderValue } from './ledger.ts';
+import { requestLoad } from './load.ts';
+import { RuleWatch } from './rule-watch.ts';
+import { type RequestShape, shapesOf } from './shapes.ts';
+import { requestsChecker, ruleChecker, withRefusalsAsService } from './verdicts.ts';
+
+/** What the client of the target gets: the value of each placeholder. */
+export type FilledRequest = { readonly values: { readonly [placeholder: string]: Json }; readonly timeoutMs?: number };
+
+export const API_WORKLOAD = 'requests';
+
+export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]): AnyWorkload {
+  const shapes = shapesOf(requests);
+  return {
+    name: API_WORKLOAD,
+    summary: 'Clients send the named requests of the target file, and its rules must hold.',
+    // Without reads, a visitor takes its request from the load, so that each number stands for one request.
+    independent: { reads: [] },
+    generator: (options) => requestLoad(shapes, options),
+    finalGenerator: (options) => lastRequests(shapes, options),
+    checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
+    adjust: (checker) => (checker.name === 'liveness' ? withRefusalsAsService(checker) : checker),
+    companion: (host) => companionOf(shapes, rules, host),
+  };
+}
+
+function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[], host: CompanionHost): Companion {
+  const ledger = new Ledger(host.history);
+  const watch = new RuleWatch(rules, shapes, ledger, host);
+  return {
+    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, settings: host.settings }),
+    mustWait: ({ value }) =>
+      isRequestInput(value) && Object.values(value.uses ?? {}).some((request) => ledger.isAwaited(request)),
+    start: () => watch.start(),
+    finish: () => watch.finish(),
+    stop: () => watch.stop(),
+  };
+}
+
+interface Known {
+  readonly shapes: readonly RequestShape[];
+  readonly ledger: Ledger;
+  readonly settings: Settings;
+}
+
+async function send(client: AnyClient, { f, value }: Invocation, { shapes, ledger, settings }: Known): Promise<Json> {
+  const shape = shapes.find(({ name }) => name === f);
+  if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
+  const { inputs, uses = {}, timeoutMs } = value;
+  const [lacking] = [...shape.inputs.keys(), ...shape.uses].filter((name) => !(name in inputs || name in uses));
+  if (lacking !== undefined) throw new ClientDefect(`the request ${f} needs ${lacking}, which was not recorded`);
+  const earlier: { [name: string]: AcknowledgedRequest } = {};
+  for (const [name, request] of Object.entries(uses)) {
+    const answer = ledger.answerTo(request);
+    if (answer === undefined) throw new DidNotHappen(`not sent, because ${requestLabel(name, request)} has no answer`);
+    earlier[name] = answer;
+  }
+  const values: { [placeholder: string]: Json } = {};
+  for (const placeholder of shape.placeholders) {
+    const [head = '', name = ''] = placeholder.split('.');
+    const found = head === 'settings' ? settings[name] : placeholderValue({ inputs, earlier }, placeholder);
+    if (found === undefined) {
+      const answer = `the answer to ${head} was ${excerptOf(earlier[head]?.body)}`;
+      throw new DidNotHappen(
+        `${UNEXPLAINED} not sent, because {{${placeholder}}} has no value (${answer}): correct it`,
+      );
+    }
+    values[placeholder] = found;
+  }
+  const filled: FilledRequest = { values, ...(timeoutMs !== undefined && { timeoutMs }) };
+  return { ...value, ...((await client.invoke({ f, value: filled })) as RequestAnswer) };
+}

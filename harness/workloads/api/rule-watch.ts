@@ -1,0 +1,223 @@
+/**
+ * Decides when rules are evaluated, and records what they have seen. Rules `always` are checked under load and at the end.
+ * Rules `in the end` are tried after the last request, until they hold or make no more progress. It is no client, so no
+ * fault aims at it and no figure counts it.
+ */
+import { bitesOf } from '../../../checkers/nemesis.ts';
+import { UserError } from '../../core/errors.ts';
+import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
+import type { CompanionHost } from '../workload.ts';
+import { type Evaluation, evaluate, type Found, type NamedRule, type Problem } from './evaluation.ts';
+import type { Ledger } from './ledger.ts';
+import { checkerOfRule, RULE_EVENT, type RuleOutcome, type RuleResult } from './rule-event.ts';
+import type { RequestShape } from './shapes.ts';
+
+const INTERVAL_MS = 500;
+/** A rule that reads the requests takes longer as they grow, so it is checked less often. */
+const INTERVAL_MS_PER_REQUEST = 0.5;
+/** At the end, the pause between two tries is this share of the time so far, and at least `MIN_PAUSE_MS`. */
+const PAUSE_SHARE = 1 / 8;
+const MIN_PAUSE_MS = 200;
+/** Workers that work off a backlog get this many times the time of a rule. */
+const MAX_EXTENSION = 10;
+const EVALUATION_LIMIT_S = 60;
+
+interface Watched {
+  readonly rule: NamedRule;
+  checks: number;
+  skipped: number;
+  dueNs: number;
+  /** The fewest rows that a rule `in the end` has found, and when. */
+  best?: { readonly count: number; readonly atNs: number };
+}
+
+const isAlways = ({ when }: NamedRule): boolean => when !== 'in the end';
+
+export class RuleWatch {
+  readonly #host: CompanionHost;
+  readonly #shapes: readonly RequestShape[];
+  readonly #ledger: Ledger;
+  readonly #rules: readonly NamedRule[];
+  readonly #undecided: Set<Watched>;
+  #underLoad: Promise<void> = Promise.resolve();
+  /** When the last request had ended. */
+  #endNs: number | undefined;
+  #wakeUp = (): void => undefined;
+  #isStopped = false;
+
+  constructor(rules: readonly NamedRule[], shapes: readonly RequestShape[], ledger: Ledger, host: CompanionHost) {
+    this.#host = host;
+    this.#shapes = shapes;
+    this.#ledger = ledger;
+    this.#rules = rules;
+    this.#undecided = new Set(rules.map((rule) => ({ rule, checks: 0, skipped: 0, dueNs: 0 })));
+  }
+
+  start(): void {
+    this.#underLoad = this.#watchLoad().catch((error: unknown) => this.#host.fail(error));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#wakeUp();
+  }
+
+  async finish(): Promise<void> {
+    const { clock, onlyChecker } = this.#host;
+    const endNs = clock.now();
+    this.#endNs = endNs;
+    this.#wakeUp();
+    await this.#underLoad;
+    // A search asks for one verdict, and other rules may wait long.
+    for (const watched of this.#undecided) {
+      if (onlyChecker !== undefined && checkerOfRule(watched.rule.name) !== onlyChecker)
+        this.#undecided.delete(watched);
+    }
+    while (this.#undecided.size > 0 && !this.#isStopped) {
+      const deadlines: number[] = [];
+      for (const watched of this.#undecided) {
+        const result = await this.#evaluate(watched);
+        const next = isAlways(watched.rule)
+          ? this.#judgeAlways(watched, result, endNs)
+          : this.#judgeInTheEnd(watched, result, endNs);
+        if (typeof next === 'number') deadlines.push(next);
+        else this.#decide(watched, next);
+      }
+      const pauseNs = Math.max(msToNs(MIN_PAUSE_MS), Math.round((clock.now() - endNs) * PAUSE_SHARE));
+      if (deadlines.length > 0) await this.#sleepUntil(Math.min(clock.now() + pauseNs, ...deadlines));
+    }
+  }
+
+  async #watchLoad(): Promise<void> {
+    const { clock } = this.#host;
+    await this.#refuseMistakes();
+    while (!this.#isStopped && this.#endNs === undefined) {
+      const always = [...this.#undecided].filter(({ rule }) => isAlways(rule));
+      if (always.length === 0) return;
+      for (const watched of always) {
+        if (watched.dueNs <= clock.now() && !this.#isStopped) await this.#checkUnderLoad(watched);
+      }
+      if (this.#endNs === undefined) await this.#sleepUntil(Math.min(...always.map(({ dueNs }) => dueNs)));
+    }
+  }
+
+  /** A wrong query ends the run at its start. A table may still be created later. */
+  async #refuseMistakes(): Promise<void> {
+    for (const { rule } of this.#undecided) {
+      if (typeof rule.never !== 'string') continue;
+      const result = await evaluate(rule, { shapes: this.#shapes, requests: [], inspector: this.#host.inspector });
+      if (!('problem' in result) || result.problem !== 'mistake') continue;
+      throw new UserError(`${rule.where}: rule "${rule.name}": ${result.error}: correct its query`);
+    }
+  }
+
+  async #checkUnderLoad(watched: Watched): Promise<void> {
+    const { length } = this.#ledger.requests;
+    const result = await this.#evaluate(watched);
+    const { sources } = result;
+    const readsRequests = sources.has('ok') || sources.has('sent');
+    const intervalMs = Math.max(INTERVAL_MS, readsRequests ? length * INTERVAL_MS_PER_REQUEST : 0);
+    watched.dueNs = this.#host.clock.now() + msToNs(intervalMs);
+    if ('problem' in result) {
+      if (result.problem === 'mistake') this.#decide(watched, problemOf(watched.rule, result));
+      return;
+    }
+    // A request that began meanwhile can be in the database, and not in the list of those that were sent.
+    const isTorn = sources.has('sent') && sources.has('system') && this.#ledger.requests.length > length;
+    if (result.count > 0 && !isTorn) this.#decide(watched, rowsOf('broken', result));
+  }
+
+  /** Returns the outcome, or the time until which the rule is tried again. */
+  #judgeAlways({ rule }: Watched, result: Evaluation, endNs: number): RuleOutcome | number {
+    const watchedUntilNs = endNs + secondsToNs(rule.within ?? this.#backgroundSeconds());
+    const nowNs = this.#host.clock.now();
+    if ('problem' in result) {
+      const deadlineNs = Math.max(watchedUntilNs, endNs + secondsToNs(this.#host.recoverySeconds));
+      return result.problem === 'outage' && nowNs < deadlineNs ? deadlineNs : problemOf(rule, result);
+    }
+    if (result.count > 0) return rowsOf('broken', result);
+    if (nowNs < watchedUntilNs) return watchedUntilNs;
+    const isWorking = rule.within === undefined && [...this.#undecided].some((other) => !isAlways(other.rule));
+    return isWorking ? Number.POSITIVE_INFINITY : { outcome: 'held' };
+  }
+
+  /**
+   * Rules `in the end` show that the system works in the background. After a fault it may repeat work long after all is
+   * done, such as the job of a killed worker when its lock has expired.
+   */
+  #backgroundSeconds(): number {
+    const { history, recoverySeconds } = this.#host;
+    const times = this.#rules.filter((rule) => !isAlways(rule)).map(({ within = recoverySeconds }) => within);
+    return times.length > 0 && bitesOf(history).some(({ begins }) => begins) ? Math.max(...times) : 0;
+  }
+
+  #judgeInTheEnd(watched: Watched, result: Evaluation, endNs: number): RuleOutcome | number {
+    const { rule, best } = watched;
+    const nowNs = this.#host.clock.now();
+    if ('problem' in result && result.problem === 'mistake') return problemOf(rule, result);
+    if ('count' in result) {
+      if (result.count === 0) return { outcome: 'held' };
+      if (best === undefined || result.count < best.count) {
+        watched.best = { count: result.count, atNs: best === undefined ? endNs : nowNs };
+      }
+    }
+    const withinNs = secondsToNs(rule.within ?? this.#host.recoverySeconds);
+    const progressNs = watched.best?.atNs ?? endNs;
+    const deadlineNs = Math.min(progressNs + withinNs, endNs + withinNs * MAX_EXTENSION);
+    if (nowNs < deadlineNs) return deadlineNs;
+    if ('problem' in result) return problemOf(rule, result);
+    const outcome = nowNs >= progressNs + withinNs ? 'missed' : 'catching-up';
+    return { ...rowsOf(outcome, result), stalledMs: nsToMs(nowNs - progressNs) };
+  }
+
+  async #evaluate(watched: Watched): Promise<Evaluation> {
+    const { clock, inspector } = this.#host;
+    const scene = { shapes: this.#shapes, requests: [...this.#ledger.requests], inspector };
+    const result = await new Promise<Evaluation>((resolve, reject) => {
+      const error = `it did not return within ${EVALUATION_LIMIT_S} s`;
+      const timer = clock.at(clock.now() + secondsToNs(EVALUATION_LIMIT_S), () =>
+        resolve({ problem: 'outage', error, sources: new Set() }),
+      );
+      void evaluate(watched.rule, scene)
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
+    if ('problem' in result) watched.skipped++;
+    else watched.checks++;
+    return result;
+  }
+
+  #decide(watched: Watched, outcome: RuleOutcome): void {
+    this.#undecided.delete(watched);
+    if (this.#isStopped) return;
+    const { rule, checks, skipped } = watched;
+    const waited = this.#endNs === undefined ? {} : { waitedMs: nsToMs(this.#host.clock.now() - this.#endNs) };
+    const result: RuleResult = { rule: rule.name, ...outcome, checks, skipped, ...waited };
+    this.#host.record(RULE_EVENT, result);
+    if (outcome.outcome === 'broken') this.#host.onViolation();
+  }
+
+  #sleepUntil(timeNs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#host.clock.at(Math.max(timeNs, this.#host.clock.now()), resolve);
+      this.#wakeUp = () => {
+        timer.cancel();
+        resolve();
+      };
+      if (this.#isStopped) this.#wakeUp();
+    });
+  }
+}
+
+const rowsOf = <O extends string>(outcome: O, { count, rows, operations }: Found) => ({
+  outcome,
+  count,
+  rows,
+  operations,
+});
+
+const problemOf = (rule: NamedRule, { problem, error, where = rule.where }: Problem): RuleOutcome => ({
+  outcome: problem,
+  error,
+  where,
+});

@@ -1,0 +1,149 @@
+/** The checkers of named requests. They read only the history, in which each rule has recorded what it saw. */
+import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
+import { mostFrequentError } from '../../../checkers/exceptions.ts';
+import { valueText } from '../../../checkers/models/texts.ts';
+import { at, invalid, operationAt, shownAs, withAdvice } from '../../../checkers/violation.ts';
+import { answerText, type RequestOps, requestDetails, requestLabel } from '../../../histories/api-requests.ts';
+import { type FindingOperation, kindNamed } from '../../../histories/finding.ts';
+import type { Op } from '../../../histories/op.ts';
+import type { SentRequest } from '../../../targets/api-definition.ts';
+import { stringifyJson } from '../../core/json.ts';
+import { count, duration, printable } from '../../core/wording.ts';
+import { isRefusal, Ledger } from './ledger.ts';
+import { checkerOfRule, isRuleEvent, type RuleResult, resultOf } from './rule-event.ts';
+import type { RequestShape } from './shapes.ts';
+import { requestsOf } from './witness.ts';
+
+export function ruleChecker(rule: string, shapes: readonly RequestShape[]): AnyChecker {
+  return {
+    name: checkerOfRule(rule),
+    summary: `The rule "${rule}" holds.`,
+    async check(history) {
+      const found = resultOf(history, rule);
+      if (found !== undefined) return ruleVerdict(found, history, shapes);
+      const because = `Rule "${rule}" was not checked to the end: the run ended early, or did not have this rule. Run the test again.`;
+      return { valid: 'unknown', because };
+    },
+  };
+}
+
+interface Recorded {
+  readonly op: Op;
+  readonly result: RuleResult;
+}
+
+function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: readonly RequestShape[]): Verdict {
+  const { rule, checks, skipped, waitedMs } = result;
+  const evidence = { checks, skipped, ...(waitedMs !== undefined && { waitedMs }) };
+  const waited = duration(waitedMs ?? 0);
+  if (result.outcome === 'held') return { valid: true, evidence };
+  if ('error' in result) {
+    const because = `Rule "${rule}" (${result.where}) could not be evaluated${WHEN[result.outcome](waited)}: ${result.error}. ${ADVICE[result.outcome]}`;
+    return { valid: 'unknown', because: printable(because), evidence };
+  }
+  const rows = count(result.count, 'rows');
+  if (result.outcome === 'catching-up') {
+    const because = `Rule "${rule}" still found ${rows} after waiting ${waited}, but fewer and fewer: the system has a backlog.`;
+    return withAdvice(
+      { valid: 'unknown' as const, because, evidence },
+      'Lower --rate or --time-limit, or raise --recovery.',
+    );
+  }
+  const [row = null] = result.rows;
+  const { requests } = new Ledger(history);
+  const before = requests.filter(({ operation }) => operation < op.index);
+  const operations = requestsOf({ row, operations: result.operations }, before, shapes).map((one) =>
+    shown(one, history),
+  );
+  const isMissed = result.outcome === 'missed';
+  const headline = isMissed
+    ? `Rule "${rule}" did not hold in the end: after waiting ${waited}, it still found ${rows}.`
+    : `Rule "${rule}" is broken: at ${at(op.time)} it found ${rows}.`;
+  const stalled = `Their number had not fallen for ${duration(result.stalledMs ?? 0)}. If the system may take longer, give the rule more seconds with within.`;
+  const violation = invalid(kindNamed(rule), headline, {
+    details: [rowsText(result), ...(isMissed ? [stalled] : []), ...witnessText(operations, result.count)],
+    operations,
+    facts: { rule, rows: result.rows, count: result.count, ...(isMissed && { waitedMs }) },
+  });
+  // Shrinking first tries to end the run at this time.
+  const ends = operations.map(({ fromNs, toNs = fromNs }) => toNs);
+  return { ...violation, witness: { timeNs: ends.length === 0 ? op.time : Math.max(...ends) }, evidence };
+}
+
+const WHEN = {
+  outage: (waited: string) => ` at the end, also after waiting ${waited}`,
+  missing: () => ' at the end',
+  mistake: () => '',
+};
+
+const ADVICE = {
+  outage: 'Check the address of what it reads, and that this runs.',
+  missing: 'Correct the name in the rule, or create the table.',
+  mistake: 'Correct the rule.',
+};
+
+const SHOWN_ROWS = 3;
+const MAX_ROW_TEXT = 200;
+
+function rowsText({ rows, count: all }: { readonly rows: readonly unknown[]; readonly count: number }): string {
+  const texts = rows.slice(0, SHOWN_ROWS).map((row) => {
+    const text = stringifyJson(row);
+    return text.length > MAX_ROW_TEXT ? `${text.slice(0, MAX_ROW_TEXT)}...` : text;
+  });
+  const more = all > texts.length ? `; and ${all - texts.length} more` : '';
+  return printable(`${all === 1 ? 'Row' : 'Rows'}: ${texts.join('; ')}${more}.`);
+}
+
+function witnessText({ length }: readonly FindingOperation[], rows: number): readonly string[] {
+  if (length === 0) return ['No request has one of these values. Return a key or an id to see the requests of a row.'];
+  return rows === 1 ? [] : ['The operations are those of the first row.'];
+}
+
+/** None is the culprit, because a row does not say which of its requests was wrong. */
+function shown({ operation }: SentRequest, history: readonly Op[]): FindingOperation {
+  const timed = operationAt(history, operation);
+  const call = history[operation] as Op<RequestOps> | undefined;
+  if (timed === undefined || call === undefined) throw new Error(`event ${operation} is no request`);
+  const end = history[timed.completion ?? -1] as Op<RequestOps> | undefined;
+  const answer = end?.type === 'ok' ? answerText(end.value, valueText) : end?.type === 'fail' ? end.error : '?';
+  const sent = `${requestLabel(call.f, call.value.request)}${requestDetails(call.value, valueText)}`;
+  return shownAs(timed, 'evidence', `${sent} -> ${answer}`);
+}
+
+/** A rule holds for requests that never worked, but that shows nothing. */
+export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
+  return {
+    name: 'requests',
+    summary: 'Each named request has succeeded.',
+    async check(history) {
+      const working = succeededIn(history);
+      const broken = shapes.find(({ name }) => !working.has(name));
+      if (broken === undefined) return { valid: true };
+      const own = history.filter(({ process, f }) => process !== 'nemesis' && f === broken.name);
+      const because =
+        own.length === 0
+          ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`
+          : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} Correct its path, headers and body, or its statuses under ok.`;
+      return { valid: 'unknown', because };
+    },
+  };
+}
+
+const succeededIn = (history: readonly Op[]): ReadonlySet<string> =>
+  new Set(history.filter(({ type }) => type === 'ok').map(({ f }) => f));
+
+/**
+ * An API that refuses a request, such as a refund above the payment, serves its client. A request that has never
+ * succeeded says nothing about the recovery.
+ */
+export const withRefusalsAsService = (liveness: AnyChecker): AnyChecker => ({
+  ...liveness,
+  async check(history, signal) {
+    const working = succeededIn(history);
+    if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
+    const judged = history
+      .filter((op) => (op.process === 'nemesis' ? !isRuleEvent(op) : working.has(op.f)))
+      .map((op): Op => (isRefusal(op) ? { ...op, type: 'ok' } : op));
+    return liveness.check(judged, signal);
+  },
+});

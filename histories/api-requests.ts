@@ -1,0 +1,46 @@
+/**
+ * The operations of the workload `requests`, and their texts. An operation has the name of its request as `f`. It stores
+ * the numbers of the earlier requests that it uses, and not their answers, because a server makes other ids in a shorter
+ * run.
+ */
+import type { Json } from '../harness/core/json.ts';
+
+export type RequestInput = {
+  /** Counted from 1 in each run. A second copy and a retry have the number of the original. */
+  readonly request: number;
+  readonly inputs: { readonly [name: string]: Json };
+  /** The numbers of earlier requests, by their names. */
+  readonly uses?: { readonly [name: string]: number };
+  /** 1 for the first retry. */
+  readonly retry?: number;
+  readonly timeoutMs?: number;
+};
+
+export type RequestAnswer = {
+  readonly status: number;
+  /** The JSON, or else the text. */
+  readonly body: Json;
+  readonly headers?: { readonly [name: string]: string };
+};
+
+export type RequestOps = { [name: string]: { input: RequestInput; output: RequestInput & RequestAnswer } };
+
+const isFields = (value: unknown): value is { readonly [name: string]: unknown } =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export const isRequestInput = (value: unknown): value is RequestInput =>
+  isFields(value) && typeof value.request === 'number' && isFields(value.inputs);
+
+/** `pay #12` */
+export const requestLabel = (name: string, request: number): string => `${name} #${request}`;
+
+/** What follows the label: ` for pay #12 (amount 60)`. */
+export function requestDetails({ inputs, uses = {} }: RequestInput, valueText: (value: Json) => string): string {
+  const earlier = Object.entries(uses).map(([name, request]) => requestLabel(name, request));
+  const drawn = Object.entries(inputs).map(([name, value]) => `${name} ${valueText(value)}`);
+  return `${earlier.length === 0 ? '' : ` for ${earlier.join(' and ')}`}${drawn.length === 0 ? '' : ` (${drawn.join(', ')})`}`;
+}
+
+/** `201 {"id":7}` */
+export const answerText = ({ status, body }: RequestAnswer, valueText: (value: Json) => string): string =>
+  body === '' ? String(status) : `${status} ${valueText(body)}`;

@@ -1,0 +1,175 @@
+/**
+ * The fields of a definition that test an own HTTP API without a generator, a client or a checker: named requests, and
+ * the rules that must hold for them. This file contains only types.
+ */
+import type { Json } from '../harness/core/json.ts';
+
+export interface Api {
+  /** The requests that clients send, by name. They make the workload `requests`. */
+  readonly requests?: ApiRequests | undefined;
+  /** What must hold for these requests. The keys say it in words: `one charge for each key`. */
+  readonly rules?: { readonly [name: string]: AnyRule } | undefined;
+  /** The URLs of the databases that rules read, by name. Services that are PostgreSQL or Redis need no entry. */
+  readonly databases?: { readonly [name: string]: string } | undefined;
+}
+
+export type ApiRequests = { readonly [name: string]: ApiRequest };
+
+/** A status such as `204`, a class such as `2xx`, or a list of them. */
+export type Statuses = StatusPattern | readonly StatusPattern[];
+export type StatusPattern = number | string;
+
+export interface HttpRequest {
+  /** The method and the path: `PUT /kv/{{key}}`. */
+  readonly request: string;
+  readonly headers?: { readonly [name: string]: string } | undefined;
+  /**
+   * A text, or a structure that is sent as JSON. In JSON, the text `"{{value}}"` becomes the value itself, for example
+   * a number.
+   */
+  readonly body?: BodyTemplate | undefined;
+  /** Statuses that mean that the operation happened. The default is `2xx`. */
+  readonly ok?: Statuses | undefined;
+  /** Statuses that mean that the operation certainly did not happen. */
+  readonly fail?: Statuses | undefined;
+  /** Statuses after which the outcome is unknown. 5xx, 408 and 429 need not be listed. */
+  readonly unknown?: Statuses | undefined;
+  /** The name of the port. The default is the first port. */
+  readonly port?: string | undefined;
+}
+
+export type BodyTemplate =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly BodyTemplate[]
+  | { readonly [name: string]: BodyTemplate };
+
+/**
+ * Its placeholders are its inputs, and values of an earlier request that succeeded: `{{pay.body.id}}`,
+ * `{{pay.headers.etag}}`, or the input `{{pay.amount}}`. `{{key}}`, `{{unique}}` and `{{uuid}}` are inputs without an
+ * entry.
+ */
+export interface ApiRequest extends HttpRequest {
+  readonly inputs?: { readonly [name: string]: ApiInput } | undefined;
+  /** The service that gets it, if clients contact several. */
+  readonly service?: string | undefined;
+  /** How often it is drawn, relative to the others. The default is 1. */
+  readonly weight?: number | undefined;
+  /** Sends it twice at the same time, to different replicas: always, or this share of the requests. */
+  readonly twice?: boolean | number | undefined;
+  /** How often it is sent again after an unknown outcome, such as a timeout. */
+  readonly retry?: number | undefined;
+  /** Under load, clients give up after this time, if it is shorter than `--op-timeout`. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/**
+ * `1..100`: a whole number in this range. A list: one of its values. `unique`: a new number. `uuid`: a new UUID. `pool`:
+ * one of a few keys, which are replaced after some uses. Inputs with the same name share their pool.
+ */
+export type ApiInput = `${number}..${number}` | readonly BodyTemplate[] | 'unique' | 'uuid' | 'pool';
+
+interface RuleOptions {
+  /** `always` (the default) is checked during the run and at its end. `in the end` is tried until it holds. */
+  readonly when?: 'always' | 'in the end' | undefined;
+  /**
+   * Seconds after the last request: how long a rule `in the end` may go without progress (default: `--recovery`), and
+   * how long a rule `always` is still watched.
+   */
+  readonly within?: number | undefined;
+  /** The database of the query, if there are several. */
+  readonly database?: string | undefined;
+}
+
+export interface Rule<R extends ApiRequests = ApiRequests> extends RuleOptions {
+  /**
+   * What must not exist: a SQL query that must return no row, or a function that must return an empty list. In a query,
+   * `{{pay}}` is a table of the acknowledged requests `pay`, and `{{pay.sent}}` one of all that were sent.
+   */
+  readonly never: string | ((seen: RuleContext<R>) => readonly unknown[] | Promise<readonly unknown[]>);
+}
+
+export interface AnyRule extends RuleOptions {
+  readonly never: string | ((seen: never) => unknown);
+}
+
+export interface RuleContext<R extends ApiRequests = ApiRequests> {
+  /** The acknowledged requests by name, in the order in which they were sent. A request that was sent twice counts twice. */
+  readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
+  /** All requests, with any outcome. */
+  readonly sent: { readonly [N in keyof R]: SentRequest<R, N>[] };
+  /** Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... */
+  sql<Row = Fields>(query: string, values?: readonly Json[]): Promise<Row[]>;
+  /** Sends a command to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. */
+  redis<Reply = Json>(command: string, ...parameters: readonly (string | number)[]): Promise<Reply>;
+  /** Sends a GET to the API. After no answer or a 5xx, the rule is tried again later. */
+  get<Body = Fields>(path: string, headers?: HttpRequest['headers']): Promise<{ status: number; body: Body }>;
+  /** Returns the groups of items that have the same key. */
+  groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][];
+}
+
+type Fields = { readonly [name: string]: Json | undefined };
+
+export interface SentRequest<R extends ApiRequests = ApiRequests, N extends keyof R = keyof R & string> {
+  readonly name: N;
+  /** Its number. A second copy and a retry have the same one. */
+  readonly request: number;
+  /** The index of its invocation in the history. */
+  readonly operation: number;
+  readonly inputs: InputsOf<R[N]>;
+  /** The requests whose values it has used. It has only those that its placeholders name. */
+  readonly earlier: { readonly [M in keyof R]: AcknowledgedRequest<R, M> };
+  /** A request that is still in progress is `unknown`. */
+  readonly outcome: 'ok' | 'fail' | 'unknown';
+  readonly status?: number;
+  /** The JSON of an acknowledged answer, or its text. It has the type of an object: cast lists and texts. */
+  readonly body?: Fields;
+  /** Only those that placeholders of other requests name. */
+  readonly headers?: { readonly [name: string]: string | undefined };
+  /** Since the start of the run. */
+  readonly sentMs: number;
+  readonly answeredMs?: number;
+}
+
+export interface AcknowledgedRequest<R extends ApiRequests = ApiRequests, N extends keyof R = keyof R & string>
+  extends SentRequest<R, N> {
+  readonly outcome: 'ok';
+  readonly status: number;
+  readonly body: Fields;
+  readonly answeredMs: number;
+}
+
+type InputsOf<Q extends ApiRequest> = Q extends { readonly inputs: infer I }
+  ? { readonly [K in keyof I]: InputValue<I[K]> } & Omit<BuiltInInputs, keyof I>
+  : 'inputs' extends keyof Q
+    ? Fields
+    : BuiltInInputs;
+
+/** A request has them if it uses their placeholders. */
+type BuiltInInputs = { readonly key: string; readonly unique: number; readonly uuid: string };
+
+type InputValue<I> = I extends readonly (infer One)[] ? One : I extends 'uuid' | 'pool' ? string : number;
+
+/** Reads the databases and the API for rules, from outside of the faults. */
+export interface Inspector {
+  /** Never rejects. */
+  ask(question: Question): Promise<Reply>;
+  close(): void;
+}
+
+export type Question =
+  | {
+      readonly kind: 'sql';
+      readonly database?: string | undefined;
+      readonly query: string;
+      readonly values: readonly Json[];
+    }
+  | { readonly kind: 'redis'; readonly database?: string | undefined; readonly words: readonly (string | number)[] }
+  | { readonly kind: 'get'; readonly path: string; readonly headers: { readonly [name: string]: string } };
+
+/** `outage`: it may work later. `missing`: a table does not exist, or not yet. `mistake`: it will never work. */
+export type Reply =
+  | { readonly value: Json }
+  | { readonly problem: 'outage' | 'missing' | 'mistake'; readonly error: string };
