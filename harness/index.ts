@@ -16,6 +16,7 @@ export type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily } from 
 export type * from '../targets/definition.ts';
 export { defineTarget } from '../targets/definition.ts';
 export { type ExchangeAnswer, type ExchangeRequest, exchange } from '../targets/exchange.ts';
+export type * from '../targets/named-service.ts';
 export type * from '../targets/runtime.ts';
 export type { Setting, Settings } from '../targets/settings.ts';
 export type * from '../targets/target.ts';

@@ -10,6 +10,7 @@ import { MIN_OK_RATE } from '../checkers/stats.ts';
 import { RUN_VERSION } from '../histories/store.ts';
 import { parseNemeses } from '../nemesis/index.ts';
 import { needsZones } from '../nemesis/victims.ts';
+import type { NamedService } from '../targets/named-service.ts';
 import type { Settings } from '../targets/settings.ts';
 import { isService, type Limits, type PlantedBug, type Target, type TargetFile } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
@@ -73,6 +74,8 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   /** The planted bug of the target, if any. */
   readonly bug: string | null;
   readonly nodes: number;
+  /** The named services of the target, with their nodes. Left out: the nodes are n1, n2 and so on. */
+  readonly services?: readonly NamedService[];
   /** The number of nodes in each zone, such as `3-2-2` or `eu:3,us:2`. Left out: there are no zones. */
   readonly zones?: string;
   /** Round-trip times between zones, such as `80` or `eu-us:80,eu-asia:160`. Left out: as within a zone. */
@@ -129,6 +132,7 @@ export type PlanOptions = Omit<
   | 'level'
   | 'failoverSeconds'
   | 'readBack'
+  | 'services'
   | 'zones'
   | 'rttMs'
   | 'faultsVersion'
@@ -185,11 +189,13 @@ export const DEFAULTS = {
  * Addresses, and zones such as `3-2-2`, determine the number of nodes.
  */
 export const defaultsFor = (
-  { maximumNodes }: Pick<Target, 'maximumNodes'>,
+  { maximumNodes, services }: Pick<Target, 'maximumNodes' | 'services'>,
   options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
-  nodes: listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, maximumNodes),
+  nodes: services
+    ? maximumNodes
+    : (listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, maximumNodes)),
 });
 
 /** Checks the options and returns the plan. Throws UserError. */
@@ -212,7 +218,9 @@ export function planOf(options: PlanOptions): TestPlan {
   } = withoutOptions(options);
   const target = typeof requested === 'string' ? targetNamed(requested) : requested;
   const workload = workloadOf(target, options.workload).name;
-  checkWholeNumber('--nodes', options.nodes, target.minimumNodes, target.maximumNodes);
+  const { services } = target;
+  if (services === undefined) checkWholeNumber('--nodes', options.nodes, target.minimumNodes, target.maximumNodes);
+  else refuseWithServices(target.name, services, options);
   // Maelstrom's tutorial watches elections without any load.
   if (options.rate !== 0 || !speaksMaelstrom(target)) checkQuantity('--rate', options.rate);
   checkQuantity('--time-limit', options.timeLimitSeconds);
@@ -230,7 +238,7 @@ export function planOf(options: PlanOptions): TestPlan {
   }
   const bug = bugs[0] === undefined ? null : bugIn(target, bugs[0]).name;
   const settings = settingsOf(target, options.settings ?? {});
-  const unknown = target.contacts?.find((node) => Number(node.slice(1)) > options.nodes);
+  const unknown = target.contacts?.find((node) => services === undefined && Number(node.slice(1)) > options.nodes);
   if (unknown !== undefined) {
     throw new UserError(
       `clients of ${target.name} contact ${unknown}, so it needs --nodes ${unknown.slice(1)} or more`,
@@ -259,7 +267,7 @@ export function planOf(options: PlanOptions): TestPlan {
     );
   }
   for (const nemesis of nemeses) {
-    refuseUnknownNodes(nemesis.name, options.nodes, protocolOf(target));
+    if (services === undefined) refuseUnknownNodes(nemesis.name, options.nodes, protocolOf(target));
     if (needsZones(nemesis.name) && zones.zones === undefined) {
       throw new UserError(`nemesis ${nemesis.name} needs zones: say how many there are, such as --zones 3`);
     }
@@ -299,6 +307,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...(target.file === undefined && !isBuiltIn(target.name) ? { inProgram: true as const } : {}),
     ...rest,
     ...protocolOf(target),
+    ...(services && { services }),
     workload,
     settings,
     ...fabricOf(environment, fabric),
@@ -321,6 +330,21 @@ export function planOf(options: PlanOptions): TestPlan {
     }),
     ...zones,
   };
+}
+
+/** Options that are made for nodes that are all alike. */
+function refuseWithServices(name: string, services: readonly NamedService[], options: PlanOptions): void {
+  const { nodes, reproduction, zones, image, env } = options;
+  const all = services.flatMap((service) => service.nodes);
+  const refuse = (option: string, advice: string): never => {
+    throw new UserError(
+      `${option} does not work with ${name}, whose nodes are named services (${all.join(', ')}): ${advice}`,
+    );
+  };
+  if (zones !== undefined) refuse('--zones', 'leave it out');
+  if (image !== undefined) refuse('--image', 'set the image of a service in the target file');
+  if (env === 'existing') refuse('--env existing', 'write a target with ports and without services');
+  if (nodes !== (reproduction?.nodes ?? all).length) refuse(`--nodes ${nodes}`, 'set replicas in the target file');
 }
 
 function levelOf({ name, hasLevels }: AnyWorkload, level: string | undefined): Pick<TestPlan, 'level'> {
@@ -447,8 +471,11 @@ export const defaultEnvironment = (target: Target): EnvironmentName =>
   isService(target) && !target.isNodeService ? 'local' : DEFAULTS.env;
 
 /** The names of the nodes, such as n1 to n5. A reproduction may have lost some of them, and then has n1 and n3. */
-export function nodeNames(plan: Pick<TestPlan, 'nodes' | 'reproduction' | keyof Protocol>): readonly string[] {
-  const { nodes, reproduction, nodeNames: names, protocol } = plan;
+export function nodeNames(
+  plan: Pick<TestPlan, 'nodes' | 'reproduction' | 'services' | keyof Protocol>,
+): readonly string[] {
+  const { nodes, reproduction, services, protocol } = plan;
+  const names = services?.flatMap((service) => service.nodes) ?? plan.nodeNames;
   const first = protocol === undefined ? 1 : 0;
   return reproduction?.nodes ?? Array.from({ length: nodes }, (_, index) => names?.[index] ?? `n${index + first}`);
 }
@@ -506,7 +533,7 @@ export function replayLine(plan: TestPlan): string {
   add('--nemesis', plan.nemesis, DEFAULTS.nemesis);
   add('--nemesis-interval', plan.nemesisIntervalSeconds, DEFAULTS.nemesisIntervalSeconds);
   if (plan.bug !== null) parts.push(`--bug ${plan.bug}`);
-  if (listedNodes(plan) === undefined) add('--nodes', plan.nodes, DEFAULTS.nodes);
+  if (listedNodes(plan) === undefined && plan.services === undefined) add('--nodes', plan.nodes, DEFAULTS.nodes);
   if (plan.zones !== undefined) parts.push(`--zones ${plan.zones}`);
   if (plan.rttMs !== undefined) parts.push(`--rtt ${plan.rttMs}`);
   add('--concurrency', plan.concurrency, threadsOf(DEFAULTS.concurrency, plan.nodes));
@@ -546,7 +573,7 @@ function libraryOptions(plan: TestPlan): { readonly [option: string]: unknown } 
     failoverSeconds: defaultFailover(plan.env),
     readBack: true,
   };
-  const omitted = ['version', 'target', 'inProgram', 'reproduction'];
+  const omitted = ['services', 'version', 'target', 'inProgram', 'reproduction'];
   return Object.fromEntries(
     Object.entries({ ...plan, readBack: plan.readBack === true }).filter(([name, value]) => {
       const isEmpty = name === 'settings' && Object.keys(plan.settings).length === 0;

@@ -12,6 +12,7 @@ import type { NodeId } from '../targets/runtime.ts';
 import { fieldsOf, inForce, isStop, nodesByNodeOf, nodesOf } from './decision.ts';
 import type { ClusterView, FaultOp, Nemesis, NemesisFamily } from './nemesis.ts';
 import { type Grudge, isolate, linksOf } from './partition-shapes.ts';
+import { drawService } from './services.ts';
 import { actOnAll, affectedNodes, logUniform, minorityOf, sum } from './victims.ts';
 
 const summary = 'pauses and isolates a leader and other nodes together, and ends these faults one by one';
@@ -82,8 +83,9 @@ const laterSteps = (op: FaultOp): readonly Step[] => fieldsOf(op).later as unkno
  * One node, usually a leader, is paused and isolated for about the same time. Mostly another node has a shorter fault
  * that begins just before.
  */
-function drawParts({ nodes, primaries }: ClusterView, random: Random): readonly Part[] {
-  const main = random.pick(primaries.length > 0 && random.chance(0.8) ? primaries : nodes);
+function drawParts({ nodes, primaries, services }: ClusterView, random: Random): readonly Part[] {
+  const usual = services === undefined ? nodes : drawService(services, random).nodes;
+  const main = random.pick(primaries.length > 0 && random.chance(0.8) ? primaries : usual);
   const endMs = logUniform(1_500, 4_000, random);
   const apartMs = logUniform(10, 400, random);
   const fromMs = logUniform(1, 100, random);

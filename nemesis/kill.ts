@@ -11,9 +11,9 @@ export const kill: NemesisFamily<'process'> = {
   summary: 'kills nodes and starts them again',
   needs: ['process'],
   shapes: nodeSpecShapes,
-  of(shape) {
+  of(shape, services) {
     if (shape === undefined) return killNemesis('kill', undefined);
-    const spec = parseNodeSpec(shape);
+    const spec = parseNodeSpec(shape, services);
     return spec && killNemesis(`kill:${shape}`, spec);
   },
 };

@@ -5,6 +5,7 @@
  * fault.
  */
 import type { Random } from '../harness/core/random.ts';
+import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId, Zone } from '../targets/runtime.ts';
 import type {
   EventFilter,
@@ -32,6 +33,8 @@ export interface ClusterView {
   readonly primaries: readonly NodeId[];
   /** The members of the cluster, as its latest leader reports them. If missing, all nodes are members. */
   readonly members?: readonly NodeId[];
+  /** The named services, without those that have run once. If missing, all nodes are alike. */
+  readonly services?: readonly NamedService[];
   /** The zones of the run. If missing, it has none. */
   readonly zones?: readonly Zone[];
   /** The link effects that the environment supports. If missing, all are supported. */
@@ -103,8 +106,11 @@ export interface NemesisFamily<C extends FaultKind = FaultKind> {
   readonly mustBeNamed?: boolean;
   /** `all` leaves this nemesis out, because it combines the faults of others. Campaigns draw it. */
   readonly isCombination?: boolean;
+  /** The shapes that campaigns draw, if not all of `shapes` suit the target. */
+  readonly drawnShapes?: readonly string[];
   /**
    * Returns the nemesis for a shape, or undefined for an unknown one. Without a shape, each start draws a random one.
+   * With `services`, shapes have their names in place of n1, n2 and so on.
    */
-  of(shape?: string): Nemesis<C> | undefined;
+  of(shape?: string, services?: readonly NamedService[]): Nemesis<C> | undefined;
 }

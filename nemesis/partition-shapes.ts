@@ -4,9 +4,12 @@
  * nodes that are all connected to each other.
  */
 
+import { UserError } from '../harness/core/errors.ts';
 import type { Random } from '../harness/core/random.ts';
+import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId, Zone } from '../targets/runtime.ts';
 import type { Link } from './faults.ts';
+import { drawService, replicasNamed } from './services.ts';
 import { minorityOf } from './victims.ts';
 
 /** Maps a receiver to the senders whose messages it does not receive. Nodes that receive all messages are omitted. */
@@ -161,18 +164,57 @@ export const namedShapes = {
   'n1-n2+n1-to-n3': 'the links listed are cut: n1-n2 in both directions, n1-to-n3 only for messages from n1',
 } as const;
 
-/** Parses a list of nodes or a list of links, as in `namedShapes`. Returns undefined for anything else. */
-export function parseNamedShape(text: string): ((nodes: readonly NodeId[]) => Grudge) | undefined {
+/**
+ * Parses a list of nodes or a list of links, as in `namedShapes`. The name of a service stands for all its replicas.
+ * Returns undefined for anything else.
+ */
+export function parseNamedShape(
+  text: string,
+  services?: readonly NamedService[],
+): ((nodes: readonly NodeId[]) => Grudge) | undefined {
+  const nodesNamed = (name: string): readonly NodeId[] | undefined =>
+    services === undefined ? /^n[1-9]\d*$/.exec(name)?.slice(0, 1) : replicasNamed(name, services);
   const parts = text.split('+');
-  if (parts.every((part) => /^n[1-9]\d*$/.test(part))) return (nodes) => splitOff(nodes, parts);
+  const sides = parts.map(nodesNamed);
+  if (sides.every((side) => side !== undefined)) return (nodes) => splitOff(nodes, sides.flat());
   const cut = new Set<string>();
   for (const part of parts) {
-    const [, from, oneWay, to] = /^(n[1-9]\d*)-(to-)?(n[1-9]\d*)$/.exec(part) ?? [];
-    if (from === undefined || from === to) return undefined;
-    cut.add(`${from} ${to}`);
-    if (oneWay === undefined) cut.add(`${to} ${from}`);
+    // Names may contain dashes, so each dash is tried.
+    const [link, other] = [...part.matchAll(/-/g)].flatMap(({ index }) =>
+      ['-', '-to-'].flatMap((dash) => {
+        const [from, to] = [nodesNamed(part.slice(0, index)), nodesNamed(part.slice(index + dash.length))];
+        return from && to && part.startsWith(dash, index) ? [{ from, to, isOneWay: dash !== '-' }] : [];
+      }),
+    );
+    if (other !== undefined) throw new UserError(`partition:${part} can mean two links: rename one of the services`);
+    const pairs = link?.from.flatMap((from) => link.to.flatMap((to) => (from === to ? [] : [[from, to]]))) ?? [];
+    if (pairs.length === 0) return undefined;
+    for (const [from, to] of pairs) {
+      cut.add(`${from} ${to}`);
+      if (!link?.isOneWay) cut.add(`${to} ${from}`);
+    }
   }
   return (nodes) => grudgeWhere(nodes, (receiver, sender) => !cut.has(`${sender} ${receiver}`));
+}
+
+/**
+ * Cuts one replica off from all other nodes or from one store, and sometimes a whole service. One time in three, only one
+ * direction is cut: a lost answer leaves a write in the database that its sender knows nothing of.
+ */
+export function drawServiceCut(services: readonly NamedService[], random: Random): Grudge {
+  const nodes = services.flatMap((one) => one.nodes);
+  const service = drawService(services, random);
+  const side = random.chance(0.1) ? service.nodes : [random.pick(service.nodes)];
+  const stores = services.filter((one) => one !== service && one.role === 'store');
+  // Half of the time, a store loses only one of the other nodes.
+  const users = service.role === 'store' && random.chance(0.5) ? nodes.filter((node) => !side.includes(node)) : [];
+  const far = stores.length > 1 && random.chance(0.5) ? random.pick(stores).nodes : random.sample(users, 1);
+  const isFar = (node: NodeId): boolean => !side.includes(node) && (far.length === 0 || far.includes(node));
+  const lost = random.pick(['both', 'both', 'both', 'both', 'sent', 'received']);
+  return grudgeWhere(nodes, (receiver, sender) => {
+    if (side.includes(sender) && isFar(receiver)) return lost === 'received';
+    return !(side.includes(receiver) && isFar(sender)) || lost === 'sent';
+  });
 }
 
 /** Cuts all links of each node in `alone`, including the links between two of them. */

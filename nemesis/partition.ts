@@ -13,6 +13,7 @@ import type { NodeId } from '../targets/runtime.ts';
 import { fieldsOf, inForce, isStop, nodesByNodeOf, nodesOf, textOf } from './decision.ts';
 import type { ClusterView, FaultOp, Nemesis, NemesisFamily } from './nemesis.ts';
 import {
+  drawServiceCut,
   type Grudge,
   grudgeWhere,
   isolate,
@@ -66,7 +67,7 @@ export const partition: NemesisFamily<'network'> = {
     [`${ANY}${WITH_CLIENTS}`]:
       'random shapes; after any shape, +clients also cuts off each client together with the node that it contacts first',
   },
-  of(text) {
+  of(text, services) {
     if (text === undefined) return partitionNemesis({ name: 'partition', first: startAny });
     const withClients = text.endsWith(WITH_CLIENTS);
     const shape = withClients ? text.slice(0, -WITH_CLIENTS.length) : text;
@@ -75,7 +76,7 @@ export const partition: NemesisFamily<'network'> = {
     if (Object.hasOwn(SHAPES, shape)) {
       return partitionNemesis({ name, first: (_name, view, random) => start(name, shape, view, random), withClients });
     }
-    const grudgeOf = parseNamedShape(shape);
+    const grudgeOf = parseNamedShape(shape, services);
     if (grudgeOf === undefined) return undefined;
     const first: Start = (nemesis, { nodes }) => ({ nemesis, shape: 'named', grudge: grudgeOf(nodes) });
     return partitionNemesis({ name, first, withClients });
@@ -85,7 +86,10 @@ export const partition: NemesisFamily<'network'> = {
 /** Returns the value of the first decision of a partition. */
 type Start = (nemesis: string, view: ClusterView, random: Random) => Fields;
 
-const startAny: Start = (nemesis, view, random) => start(nemesis, drawShape(view, random), view, random);
+const startAny: Start = (nemesis, view, random) =>
+  view.services === undefined
+    ? start(nemesis, drawShape(view, random), view, random)
+    : { nemesis, shape: 'named', grudge: drawServiceCut(view.services, random) };
 
 interface PartitionOptions {
   readonly name: string;

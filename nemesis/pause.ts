@@ -25,11 +25,11 @@ export const pause: NemesisFamily<'pause'> = {
   summary: 'pauses nodes and resumes them',
   needs: ['pause'],
   shapes: { ...nodeSpecShapes, [CLIENTS]: 'random clients, up to half of them, and no node' },
-  of(shape) {
+  of(shape, services) {
     if (shape === undefined) return pauseNemesis('pause', nodeVictims(undefined));
     const name = `pause:${shape}`;
     if (shape === CLIENTS) return pauseNemesis(name, clientVictims);
-    const spec = parseNodeSpec(shape);
+    const spec = parseNodeSpec(shape, services);
     return spec && pauseNemesis(name, nodeVictims(spec));
   },
 };

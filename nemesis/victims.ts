@@ -6,8 +6,10 @@
  */
 
 import type { Random } from '../harness/core/random.ts';
+import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import type { ClusterView } from './nemesis.ts';
+import { drawReplicas, replicasNamed } from './services.ts';
 
 export const nodeSpecs = {
   none: 'no node: a control run without faults',
@@ -22,7 +24,12 @@ export const nodeSpecs = {
 
 /** The same for lists of shapes in the help. The last entry is an example for any list of nodes. */
 export const nodeSpecShapes = { ...nodeSpecs, 'n1+n3': 'the nodes listed, joined by +' } as const;
-export type NodeSpec = keyof typeof nodeSpecs | readonly NodeId[];
+export type NodeSpec = keyof typeof nodeSpecs | readonly NodeId[] | OneOfEach;
+
+/** One random replica of each of these services. */
+interface OneOfEach {
+  readonly groups: readonly (readonly NodeId[])[];
+}
 
 /** Weights: usually few nodes or the leader, sometimes so many that the cluster must recover from its disks. */
 const WEIGHTED_SPECS: readonly (keyof typeof nodeSpecs)[] = [
@@ -37,14 +44,20 @@ const WEIGHTED_SPECS_WITH_ZONES = [...WEIGHTED_SPECS, ...(['zone', 'zone', 'zone
 /** Whether a nemesis such as `kill:zone` or `partition:zones+clients` needs a run with zones. */
 export const needsZones = (nemesis: string): boolean => /:zone/.test(nemesis);
 
-/** Parses a name, or nodes joined by `+`. Returns undefined for anything else. */
-export function parseNodeSpec(text: string): NodeSpec | undefined {
+/** Parses a name, or nodes or services joined by `+`. Returns undefined for anything else. */
+export function parseNodeSpec(text: string, services?: readonly NamedService[]): NodeSpec | undefined {
   if (Object.hasOwn(nodeSpecs, text)) return text as keyof typeof nodeSpecs;
+  if (services !== undefined) {
+    const groups = text.split('+').map((name) => replicasNamed(name, services));
+    return groups.every((group) => group !== undefined) ? { groups } : undefined;
+  }
   return /^n\d+(\+n\d+)*$/.test(text) ? text.split('+') : undefined;
 }
 
 /** Draws a spec that selects at least one node in this cluster. */
-export function drawNodeSpec({ nodes, zones }: Pick<ClusterView, 'nodes' | 'zones'>, random: Random): NodeSpec {
+export function drawNodeSpec(view: Pick<ClusterView, 'nodes' | 'zones' | 'services'>, random: Random): NodeSpec {
+  const { nodes, zones, services } = view;
+  if (services !== undefined) return drawReplicas(services, random);
   const specs = zones === undefined ? WEIGHTED_SPECS : WEIGHTED_SPECS_WITH_ZONES;
   return random.pick(nodes.length < 3 ? specs.filter((spec) => spec !== 'minority') : specs);
 }
@@ -55,6 +68,14 @@ export function drawVictims(
   candidates: readonly NodeId[],
   random: Random,
 ): NodeId[] {
+  if (typeof spec !== 'string' && 'groups' in spec) {
+    const victims: NodeId[] = [];
+    for (const group of spec.groups) {
+      const left = candidates.filter((node) => group.includes(node) && !victims.includes(node));
+      victims.push(...random.sample(left, 1));
+    }
+    return victims;
+  }
   if (typeof spec !== 'string') return candidates.filter((node) => spec.includes(node));
   const size = view.nodes.length;
   switch (spec) {

@@ -7,6 +7,7 @@
 import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
+import type { DatabaseName } from './named-service.ts';
 import type { NodeId, Runtime } from './runtime.ts';
 import type { ChoiceSetting, Setting, Settings } from './settings.ts';
 import type {
@@ -21,6 +22,7 @@ import type {
   NodeStatus,
   PlantedBug,
   RefusedPlan,
+  RestartRule,
   RunningNode,
   RunOptions,
   ServiceContext,
@@ -177,10 +179,17 @@ export type SettingValues<S extends SettingDefinitions> = {
 /** The cluster, as the functions of a definition see it. */
 export interface ClusterContext extends Inquiry {
   readonly settings: Settings;
-  /** The address of the first node, on its first port. */
+  /** The address of the first node, on its first port. With `services`: of the first one that clients contact. */
   readonly first: Endpoint;
-  /** Returns the address of a node, on its first port or on the port with this name. */
+  /**
+   * Returns the address of a node, on its first port or on the port with this name. The name of a service stands for its
+   * first replica.
+   */
   addressOf(node: NodeId, port?: string): Endpoint;
+  /** The same as a URL: `postgres://...` or `redis://...` for a built-in service, and `http://HOST:PORT` otherwise. */
+  urlOf(node: NodeId, port?: string): string;
+  /** Returns the replicas of a named service. */
+  nodesOf(service: string): readonly NodeId[];
 }
 
 export interface NodeContext extends ClusterContext {
@@ -280,9 +289,14 @@ export type StartedNode = Partial<RunningNode>;
 
 /** How a real system is deployed: what runs on each node, and how the harness finds out that the cluster is ready. */
 export interface Deployment {
+  /** The parts of a system whose nodes have roles, by name: in place of `ports`, `local`, `docker` and `nodes`. */
+  readonly services?: { readonly [name: string]: ServiceDefinition } | undefined;
   /** The port that every node listens on, or several ports by name. Clients use the first one. */
   readonly ports?: number | { readonly [name: string]: number } | undefined;
-  /** The nodes that clients contact, such as `[n2, n3]`. The default is all of them. */
+  /**
+   * The nodes or services that clients contact, such as `[n2, n3]`. The default is all nodes, or your own services with a
+   * port, except those on which another one with a port depends.
+   */
   readonly contacts?: readonly NodeId[] | undefined;
   /** How a node runs as local processes, for `--env local` and in the simulation. */
   readonly local?: LocalStart | undefined;
@@ -317,6 +331,55 @@ export interface Deployment {
    * The other version of the system. The nemesis `upgrade` installs it on nodes, and later restores the first version.
    */
   readonly upgrade?: Upgrade | undefined;
+}
+
+/** A built-in database by its name, the same with options, or a program of your own. */
+export type ServiceDefinition = DatabaseName | DatabaseService | OwnService;
+
+/** The installed server, with settings under which a kill loses nothing that was acknowledged. It starts first. */
+export interface DatabaseService {
+  readonly use: DatabaseName;
+  /** Settings of the server, such as `{ max_connections: 20 }` or `{ appendfsync: 'everysec' }`. */
+  readonly options?: { readonly [name: string]: string | number | boolean } | undefined;
+  /** For PostgreSQL: a file of SQL, from the folder of the target file. It runs before any other service starts. */
+  readonly schema?: string | undefined;
+  /** For Redis and Valkey: the number of independent servers. */
+  readonly replicas?: number | undefined;
+  /** For `--env docker`, in place of the official image. */
+  readonly image?: string | undefined;
+  readonly restart?: RestartRule | undefined;
+}
+
+export interface OwnService extends Pick<Deployment, 'environment' | 'files' | 'lists' | 'status'> {
+  readonly use?: undefined;
+  /** What each replica runs. In a container, the entry point of the image receives it. */
+  readonly command?: Commands | undefined;
+  /** Runs once for each replica before its first start, except in containers. */
+  readonly prepare?: CommandLine | undefined;
+  /** For `--env docker`. */
+  readonly image?: string | undefined;
+  /** What differs in a container. */
+  readonly docker?: Omit<DockerStart, 'image'> | undefined;
+  /** The default is 1. The node of a single replica has the name of the service, several are `api-1`, `api-2`. */
+  readonly replicas?: number | undefined;
+  /** The port, or several by name. A worker has none. */
+  readonly port?: Deployment['ports'];
+  /** By default, a replica with a port has to accept connections, and one without a port has to be started. */
+  readonly ready?: ServiceReadyCheck | ((replica: NodeContext) => boolean | Promise<boolean>) | undefined;
+  /** The services that have to be ready, or finished, before this one starts for the first time. */
+  readonly dependsOn?: readonly string[] | undefined;
+  /** It runs once before the load, and must exit with code 0, as a migration does. No fault hits it. */
+  readonly once?: boolean | undefined;
+  readonly restart?: RestartRule | undefined;
+  /** Where the command runs, from the folder of the target file. The default is that folder. */
+  readonly workingDirectory?: string | undefined;
+  /** For programs that refuse to run as root: the user that they see. */
+  readonly user?: string | undefined;
+}
+
+export interface ServiceReadyCheck extends ReadyCheck {
+  /** A text that each replica has to print. */
+  readonly log?: string | undefined;
 }
 
 export type NodeAnswer = NodeStatus | undefined;

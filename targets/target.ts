@@ -10,6 +10,7 @@ import type { Finding } from '../histories/finding.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
 import type { NemesisFamily } from '../nemesis/nemesis.ts';
 import type { AnyClient, ClientError } from './client.ts';
+import type { NamedService } from './named-service.ts';
 import type { Addresses, Endpoint, Endpoints, NodeId, Runtime, Zone } from './runtime.ts';
 import type { Setting, Settings } from './settings.ts';
 
@@ -247,6 +248,8 @@ export interface Target {
   readonly nemeses: { readonly [name: string]: NemesisFamily };
   /** The nodes that clients contact. The default is all of them. */
   readonly contacts?: readonly NodeId[] | undefined;
+  /** Undefined if the nodes are all alike, and named n1, n2 and so on. */
+  readonly services?: readonly NamedService[] | undefined;
   readonly minimumNodes: number;
   readonly maximumNodes: number;
   readonly bugs: readonly PlantedBug[];
@@ -333,7 +336,9 @@ export interface Service extends NodeStart {
   readonly toleratesDuplicates?: boolean;
   /** Programs that must be installed on the PATH, except in containers. */
   readonly binaries: readonly Binary[];
-  /** The ports that every node listens on. `listen` and `route` take these numbers, and return the real ports. */
+  /** The named services to which the nodes belong. Undefined if all nodes are alike, and start together. */
+  readonly services?: readonly ServiceStart[];
+  /** The ports that nodes listen on. `listen` and `route` take these numbers, and return the real ports. */
   readonly ports: readonly number[];
   /**
    * True if nodes tell each other their addresses. For example, etcd derives member ids from them, and Redis sentinels
@@ -367,6 +372,27 @@ export interface Service extends NodeStart {
   /** Opens a client whose requests the environment sends. Undefined if the client is code and not data. */
   httpClient?(opening: HttpOpening): AnyClient;
 }
+
+/** A named service as environments start it. */
+export interface ServiceStart extends NamedService {
+  readonly dependsOn: readonly string[];
+  readonly restart: RestartRule;
+  readonly ports: readonly number[];
+  /** A text that each replica has to print before it is ready. */
+  readonly readyLog?: string | undefined;
+  /** Counted from its own start. The default is that of the environment. */
+  readonly startsWithinSeconds?: number | undefined;
+  /** Why its replicas among the nodes of the inquiry are not ready, or undefined if they are. Never rejects. */
+  complaint(inquiry: Inquiry): Promise<string | undefined>;
+  /** Called once, when it is ready and before its dependants start. If it throws, the start fails. */
+  setup?(inquiry: Inquiry): Promise<void>;
+}
+
+/**
+ * Whether a process that ends by itself is started again: never (the default), after an error, or in any case. An end
+ * that the rule does not cover is a violation.
+ */
+export type RestartRule = 'no' | 'on-failure' | 'always';
 
 interface HttpOpening extends Pick<Opening, 'node' | 'timeoutMs'>, Pick<Addresses, 'route'> {
   /** The nodes to which redirects are followed. */
@@ -418,6 +444,8 @@ export interface ServiceContainer {
    * service.
    */
   readonly processes?: (context: ServiceContext) => readonly ServiceProcess[];
+  /** The image and its settings for one node, if the nodes differ. */
+  readonly at?: (node: NodeId) => ServiceContainer;
   readonly joining?: NodeStart;
   readonly upgraded?: (context: ServiceContext) => readonly ServiceProcess[];
 }

@@ -112,16 +112,23 @@ function entryOf(
       const text = request[FIELDS[field]];
       return text === undefined ? defaults[field] : parseAmount(text, FIELDS[field]);
     });
-  const nodes = request.nodes === undefined ? capAmount(defaults.nodes, target.maximumNodes) : amount('nodes');
+  const sizes = target.services ? { choices: [target.maximumNodes] } : capAmount(defaults.nodes, target.maximumNodes);
+  const nodes = request.nodes === undefined ? sizes : amount('nodes');
   const maxNodes = 'choices' in nodes ? Math.max(...nodes.choices) : nodes.high;
   inField('nodes', () => {
+    if (
+      target.services !== undefined &&
+      ('choices' in nodes ? nodes.choices : [nodes.low, nodes.high]).some((size) => size !== target.maximumNodes)
+    ) {
+      throw new UserError(`the nodes of ${target.name} are named services: set replicas in the target file`);
+    }
     // Variants can replace the number, so a plan would not refuse it every time.
     if (maxNodes <= target.maximumNodes) return;
     throw new UserError(`nodes must be at most ${target.maximumNodes}, got ${maxNodes}`);
   });
   const nemeses = inField('nemesis', () => nemesesIn(target, environment, request.nemesis));
   inField('nemesis', () => {
-    for (const name of nemeses) refuseUnknownNodes(name, maxNodes, protocolOf(target));
+    for (const name of target.services ? [] : nemeses) refuseUnknownNodes(name, maxNodes, protocolOf(target));
   });
   return {
     target: lookupName(target),

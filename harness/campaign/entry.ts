@@ -69,7 +69,9 @@ export function drawableNemeses({ offers }: Environment, all: NemesisFamilies): 
   const families = Object.keys(all).filter(
     (name) => all[name]?.mustBeNamed !== true && all[name]?.needs.every((kind) => offers.has(kind)),
   );
-  return [...families, ...RARE_SHAPES.filter((name) => families.some((family) => name.startsWith(`${family}:`)))];
+  // Named services have no leader after which another one could be cut off.
+  const rare = RARE_SHAPES.filter((name) => !name.startsWith('partition') || all.partition?.drawnShapes === undefined);
+  return [...families, ...rare.filter((name) => families.some((family) => name.startsWith(`${family}:`)))];
 }
 
 /** Shapes that the families draw rarely or never. */
@@ -81,7 +83,7 @@ const RARE_SHAPES = ['pause:clients', 'partition:shifting'];
  * still draws the same runs. Wrong clocks of clients affect only clients with leases.
  */
 export function drawableShapes(family: string, all: NemesisFamilies, hasZones = false): readonly string[] {
-  return shapesOf(family, all)
+  return (all[family]?.drawnShapes ?? shapesOf(family, all))
     .filter((shape) => !NOT_DRAWN.includes(shape) && !shape.includes('+'))
     .filter((shape) => family !== 'disk' || !SHAPES_OF_SERVICES.some((ofServices) => ofServices === shape))
     .map((shape) => `${family}:${shape}`)

@@ -68,7 +68,7 @@ function attemptPlan(entry: Entry, way: Way, random: Random): TestPlan {
   const workload = random.pick(variant.workloads);
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
-  const hasZones = wantsZones && nodes > 1;
+  const hasZones = wantsZones && nodes > 1 && target.services === undefined;
   const drawnRate = drawAmount(entry.rate, random);
   const times = way.isSmall ? entry.timeLimitSeconds : shortenForRate(drawnRate, entry.timeLimitSeconds);
   const seconds = drawAmount(times, random);

@@ -10,7 +10,9 @@ import type {
   Operations,
   Statuses,
 } from '../../targets/definition.ts';
+import { excerptOf } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
+import { contactsIn } from '../environments/launch/named-services.ts';
 import {
   FOLDER,
   hasInvalidPlaceholder,
@@ -24,6 +26,8 @@ import { NEEDED_OPERATIONS } from './http-client.ts';
 import type { FieldPath, Problem } from './problems.ts';
 import { patternsOf } from './questions.ts';
 import { commandsOf, joined } from './service.ts';
+import { namedServiceProblems } from './service-checks.ts';
+import { partsOf, pathInFile } from './services.ts';
 
 /** The first problem of a definition, or undefined if it is correct. */
 export function firstProblem(definition: AnyDefinition): Problem | undefined {
@@ -39,8 +43,13 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
   if (RESERVED_NAMES.includes(name)) {
     yield { path: ['name'], text: `${name} is the name of a built-in target: choose another name` };
   }
-  if (start === undefined) yield* serviceProblems(definition);
-  else yield* programProblems(definition);
+  if (start !== undefined) yield* programProblems(definition);
+  else if (definition.services === undefined) yield* serviceProblems(definition);
+  else yield* namedServiceProblems(definition);
+  for (const [i, node] of (definition.services === undefined ? (definition.contacts ?? []) : []).entries()) {
+    if (/^n[1-9]\d*$/.test(node)) continue;
+    yield { path: ['contacts', i], text: `expected a node such as n2, got ${excerptOf(node)}` };
+  }
   if (operations === undefined && open === undefined) {
     yield { path: [], text: 'there is no client: add operations (HTTP requests) or the function open' };
   }
@@ -48,7 +57,7 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     yield { path: [], text: 'there are two clients: remove either operations or the function open' };
   }
   yield* workloadProblems(definition);
-  yield* nodeProblems(definition);
+  yield* partProblems(definition);
   if (definition.operator?.joining !== undefined) {
     // Problems of the fields that `joining` does not change were found before.
     for (const { path, text } of nodeProblems(joined(definition, definition.operator.joining))) {
@@ -72,6 +81,7 @@ function* serviceProblems(definition: AnyDefinition): Generator<Problem> {
 }
 
 const SERVICE_FIELDS = [
+  'services',
   'ports',
   'local',
   'docker',
@@ -113,6 +123,18 @@ function* workloadProblems({ workloads, operations, open }: AnyDefinition): Gene
     const missing = needed?.find((operation) => operations?.[operation] === undefined);
     if (missing !== undefined)
       yield { path, text: `workload ${name} needs operations.${missing}: add it, or remove the workload` };
+  }
+}
+
+function* partProblems(definition: AnyDefinition): Generator<Problem> {
+  const parts = partsOf(definition);
+  for (const part of parts) {
+    for (const { path, text } of nodeProblems(part)) yield { path: pathInFile(definition, part.name, path), text };
+  }
+  // Each service gets the variables whose placeholders it has, so a misspelt one would reach none.
+  const known = [...new Set(parts.flatMap((part) => new NodePlaceholders(part, '').names))];
+  for (const [name, value] of Object.entries(definition.environment ?? {})) {
+    yield* unknownPlaceholders(['environment', name], String(value), known);
   }
 }
 
@@ -229,17 +251,22 @@ function* unknownPlaceholders(path: FieldPath, text: string, known: readonly str
   if (hasInvalidPlaceholder(text)) {
     yield { path, text: 'invalid placeholder: write a name between {{ and }}, such as {{port}}' };
   }
+  // `{{db.url.main}}` is the same as `{{db.url}}`.
+  const shown = known.filter((name) => !/\..*\.main$/.test(name));
   for (const name of placeholdersIn(text)) {
     if (known.includes(name)) continue;
     yield {
       path,
-      text: `unknown placeholder {{${name}}}${didYouMean(name, known)}; available: ${known.join(', ')}`,
+      text: `unknown placeholder {{${name}}}${didYouMean(name, known)}; available: ${shown.join(', ')}`,
     };
   }
 }
 
 function* unknownPort(path: FieldPath, name: string | undefined, definition: AnyDefinition): Generator<Problem> {
-  const known = portsOf(definition).map(([port]) => port);
-  if (name === undefined || known.includes(name)) return;
-  yield { path, text: `unknown port ${name}${didYouMean(name, known)}; available: ${known.join(', ')}` };
+  const contacts = definition.ports === undefined ? contactsIn(definition) : undefined;
+  for (const node of contacts ?? [undefined]) {
+    const known = portsOf(definition, node).map(([port]) => port);
+    if (name === undefined || known.includes(name)) continue;
+    yield { path, text: `unknown port ${name}${didYouMean(name, known)}; available: ${known.join(', ')}` };
+  }
 }

@@ -14,6 +14,7 @@ import { ANY_IMPORT, findPackage, importedBy, sourceOf } from '../environments/l
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
 import { FOLDER, fill, wordsOf } from '../environments/launch/placeholders.ts';
 import { localCommands, programOf, writtenLaunch } from './service.ts';
+import { schemaFiles, partsOf as servicePartsOf } from './services.ts';
 import { TARGET_FILES } from './target-files.ts';
 
 /** The hashes of the programs and other files that the local commands name, by their paths from the target file. */
@@ -30,14 +31,17 @@ export function commandFiles(
   const withValues = (word: string): string =>
     fill(word, (name) => (name === FOLDER ? folder : String(settings[name.replace('settings.', '')])));
   const files = new Map<string, string | undefined>();
-  for (const command of localCommands(definition)) {
+  for (const file of schemaFiles(definition, folder)) files.set(relative(folder, file), file);
+  // The versions of built-in services are recorded.
+  const own = servicePartsOf(definition).filter(({ services, local }) => !(services && local?.requires));
+  for (const [part, command] of own.flatMap((one) => localCommands(one).map((words) => [one, words] as const))) {
     const [first = '', ...words] = wordsOf(command).map(withValues);
     const program = programOf(first, folder);
     // Relative arguments begin at the directory of a node, which has no code.
     for (const path of [program, ...words.map((word) => word.replace(/^-[\w-]+=/, ''))].filter(isAbsolute)) {
       files.set(relative(folder, path) || '.', sourceOf(path));
     }
-    const found = nodeStepsOf(writtenLaunch(definition, [first, ...words], folder));
+    const found = nodeStepsOf(writtenLaunch(part, [first, ...words], folder));
     for (const step of 'steps' in found ? found.steps : []) {
       if (step.workingDirectory === undefined) continue;
       const path = resolve(step.workingDirectory, step.program);

@@ -137,7 +137,7 @@ export class HttpClient implements Client<RegisterOps> {
     const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
     const [method = '', path = ''] = request.split(' ');
-    const port = portNamed(definition, definitionOfRequest.port);
+    const port = portNamed(definition, definitionOfRequest.port, this.#node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
     const content = {
       method,

@@ -13,6 +13,7 @@ import { withoutOpenService } from '../deprecated/files.ts';
 import { firstProblem } from './checks.ts';
 import { errorAt, type Source } from './problems.ts';
 import { checkShape } from './schema.ts';
+import { schemaProblem } from './service-checks.ts';
 import { targetOf } from './target.ts';
 import { TARGET_FILES } from './target-files.ts';
 import type { UserCode } from './user-code.ts';
@@ -44,7 +45,7 @@ export function checkedTarget(source: DefinitionSource, folder: string): Target 
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
   const definition = withoutOpenService(checked.definition, source);
-  const problem = firstProblem(definition);
+  const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);
   return targetOf(definition, { folder, source, code: source.code });
 }

@@ -115,9 +115,9 @@ function familyOf(name: string, defined: DefinedNemesis): NemesisFamily<'access'
     summary: defined.nemesis.summary ?? `a fault that ${defined.definition.name} defines`,
     needs: ['access'],
     shapes: nodeSpecShapes,
-    of(shape) {
+    of(shape, services) {
       if (shape === undefined) return nemesisOf(name, defined, undefined);
-      const spec = parseNodeSpec(shape);
+      const spec = parseNodeSpec(shape, services);
       return spec && nemesisOf(`${name}:${shape}`, defined, spec);
     },
   };

@@ -85,22 +85,27 @@ const linePatterns = z.array(
   'expected a list of regular expressions, such as ["checksum mismatch"]',
 );
 
-const ready = strictFields({
+const readyFields = {
   http: path.optional(),
   status: statuses.optional(),
   tcp: nonEmptyText.optional(),
   answer: nonEmptyText.optional(),
   port: text.optional(),
   within: whole(1, 3_600).optional(),
-})
-  .refine(({ http, status: answers }) => http !== undefined || answers === undefined, {
-    path: ['status'],
-    error: 'status works only together with http: add the path to request, such as http: /health',
-  })
-  .refine(({ tcp, answer }) => tcp !== undefined || answer === undefined, {
-    path: ['answer'],
-    error: 'answer works only together with tcp: add the text to send, such as tcp: ruok',
-  });
+};
+
+const readyOf = (fields: z.ZodType<{ readonly [field in keyof typeof readyFields]?: unknown }>) =>
+  fields
+    .refine(({ http, status: answers }) => http !== undefined || answers === undefined, {
+      path: ['status'],
+      error: 'status works only together with http: add the path to request, such as http: /health',
+    })
+    .refine(({ tcp, answer }) => tcp !== undefined || answer === undefined, {
+      path: ['answer'],
+      error: 'answer works only together with tcp: add the text to send, such as tcp: ruok',
+    });
+
+const ready = readyOf(strictFields(readyFields));
 
 const leader = strictFields({
   http: path.optional(),
@@ -274,6 +279,75 @@ const files = byName(
   'expected files such as { config/app.json: ... }',
 );
 
+const lists = byName(
+  strictFields({
+    each: nonEmptyText,
+    of: z.enum(['nodes', 'peers'], 'expected nodes or peers').optional(),
+    join: text.optional(),
+  }),
+  'expected lists such as { cluster: { each: "{{node}}={{address}}" } }',
+);
+
+const DATABASE = 'expected postgres, redis or valkey';
+const databaseName = z.enum(['postgres', 'redis', 'valkey'], DATABASE);
+const replicas = whole(1, 64).optional();
+const restart = z
+  .enum(['no', 'on-failure', 'always'], 'expected no, on-failure or always')
+  .optional()
+  .describe('Whether a process that ends by itself starts again, and is no violation. Default: no.');
+
+const databaseService = strictFields({
+  use: databaseName.describe('The installed server: postgres, redis or valkey. It starts before your own services.'),
+  options: byName(
+    z.union([z.string(), z.number(), z.boolean()], { error: 'expected text, a number, true or false' }),
+    'expected settings of the server such as { max_connections: 20 }',
+  )
+    .optional()
+    .describe('Settings of the server. Without them, a kill loses nothing that was acknowledged.'),
+  schema: nonEmptyText.optional().describe('For postgres: a file of SQL that runs first, from the target file.'),
+  replicas: replicas.describe('For redis and valkey: the number of independent servers.'),
+  image: nonEmptyText.optional().describe('The image for --env docker, in place of the official one.'),
+  restart,
+});
+
+const ownService = strictFields({
+  use: z.undefined().optional().describe('Only for a built-in service.'),
+  command: commands.optional().describe('What each replica runs. In a container, the entry point receives it.'),
+  prepare: words.optional().describe('Runs once for each replica before its first start, except in containers.'),
+  image: nonEmptyText.optional().describe('The image for --env docker.'),
+  docker: strictFields(docker.omit({ image: true }).shape)
+    .optional()
+    .describe('What differs in a container: command, entrypoint, directory, user.'),
+  replicas: replicas.describe('The number of nodes, named api-1, api-2 and so on. Default: one, named api.'),
+  port: ports.optional().describe('The port, or several by name. A worker has none.'),
+  ready: z
+    .union([
+      readyOf(strictFields({ ...readyFields, log: nonEmptyText.optional().describe('A text that it has to print.') })),
+      code<() => boolean>(),
+    ])
+    .optional()
+    .describe('When a replica is ready. Default: it accepts connections, or without a port, it was started.'),
+  status: z.union([leader, code<Code<'status'>>()]).optional().describe('How to find out which replica leads.'),
+  dependsOn: z
+    .array(nonEmptyText, 'expected a list of services such as [migrate]')
+    .optional()
+    .describe('The services that have to be ready, or finished, before its first start.'),
+  once: flag.optional().describe('It runs once before the load, and must exit with code 0, as a migration does.'),
+  restart,
+  environment: environment.optional().describe('Its variables, in addition to those of the target.'),
+  workingDirectory: nonEmptyText.optional().describe('Where it runs. Default: the folder of the target file.'),
+  files: files.optional().describe('Files that are written into the {{directory}} of each replica.'),
+  lists: lists.optional().describe('Own placeholders, which join a text for each replica.'),
+  user: nonEmptyText.optional().describe('For programs that refuse to run as root: the user that they see.'),
+});
+
+const services = byName(
+  z.union([databaseName, z.discriminatedUnion('use', [databaseService, ownService], DATABASE)], {
+    error: `${DATABASE}, or fields such as { command: node api.js, port: 8080 }`,
+  }),
+  'expected services by name, such as { db: postgres, api: { command: node api.js, port: 8080 } }',
+);
+
 const operator = strictFields({
   founders: code<NonNullable<OperatorDefinition['founders']>>().optional(),
   joining: strictFields({
@@ -308,9 +382,10 @@ export const definitionSchema = strictFields({
     .refine((all) => Object.keys(all).every((one) => NAME.test(one)), 'expected names in lower case, with dashes')
     .optional(),
   refuse: code<Code<'refuse'>>().optional(),
+  services: services.optional().describe('The parts of a system whose nodes have roles, by name.'),
   ports: ports.optional(),
   contacts: z
-    .array(text.regex(/^n[1-9]\d*$/, 'expected a node such as n2'))
+    .array(nonEmptyText, 'expected a list such as [api] or [n2, n3]')
     .min(1, 'expected at least one node')
     .optional(),
   local: local.optional(),
@@ -318,14 +393,7 @@ export const definitionSchema = strictFields({
   environment: environment.optional(),
   files: files.optional(),
   logs: z.array(nonEmptyText, 'expected a list of files or folders').optional(),
-  lists: byName(
-    strictFields({
-      each: nonEmptyText,
-      of: z.enum(['nodes', 'peers'], 'expected nodes or peers').optional(),
-      join: text.optional(),
-    }),
-    'expected lists such as { cluster: { each: "{{node}}={{address}}" } }',
-  ).optional(),
+  lists: lists.optional(),
   sharesAddresses: flag.optional(),
   ready: z.union([ready, code<Code<'ready'>>()]).optional(),
   setup: code<Code<'setup'>>().optional(),
@@ -385,6 +453,9 @@ function problemOf(issue: z.core.$ZodIssue | undefined, above: FieldPath): Probl
   if (issue.code === 'invalid_union') {
     const intended = issue.errors.find(([first]) => first !== undefined && !concernsWholeValue(first));
     if (intended !== undefined) return problemOf(intended[0], path);
+    if ('discriminator' in issue && issue.discriminator !== undefined) {
+      return { path, text: `${issue.message}, got ${excerptOf(Object(issue.input)[issue.discriminator])}` };
+    }
   }
   // A message that is no expectation says what to do, and the value would only distract.
   const isExpectation = issue.code !== 'custom' || issue.message.startsWith('expected');

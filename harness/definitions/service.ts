@@ -48,7 +48,7 @@ import { textOf, type UserCode } from './user-code.ts';
 /** The directory of a node in its container, unless the definition has another. */
 const DEFAULT_DIRECTORY = '/data';
 
-interface ServiceOptions {
+export interface ServiceOptions {
   /** The folder of the target file. */
   readonly folder: string;
   /** Runs the functions of the definition, if the file is code. */
@@ -205,12 +205,14 @@ export function localCommands({ name, local }: AnyDefinition): readonly CommandL
 /** Why the simulation cannot run the local commands. Undefined if they are all Node.js programs. */
 export function simulationObstacle(definition: AnyDefinition, folder: string): string | undefined {
   const { name, local } = definition;
-  if (local === undefined) return undefined;
+  const isNamed = definition.services !== undefined;
+  if (local === undefined) return isNamed ? `${name} has no command` : undefined;
   const own = Object.entries(local.nodes ?? {});
+  const others = own.length === 0 ? 'each node' : `each node but ${own.map(([node]) => node).join(' and ')}`;
   const owners: readonly (readonly [string, Commands])[] = [
     ...own,
-    [own.length === 0 ? 'each node' : `each node but ${own.map(([node]) => node).join(' and ')}`, local.command],
-    ['local.prepare', local.prepare ?? []],
+    [isNamed ? name : others, local.command],
+    [isNamed ? name : 'local.prepare', local.prepare ?? []],
   ];
   for (const [owner, commands] of owners) {
     for (const words of commandsOf(name, commands).map(([, command]) => wordsOf(command))) {

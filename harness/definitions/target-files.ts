@@ -1,4 +1,5 @@
 /** Recognizes target files by their names, and replaces the target of a stored run whose file is missing. */
+import { namingServices } from '../../nemesis/index.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 
@@ -23,13 +24,15 @@ interface StoredTarget {
   /** The environment of the run. Only programs run in `sim`. */
   readonly env: string;
   readonly file?: Target['file'];
+  readonly services?: Target['services'];
 }
 
 /**
  * A target with the workload and settings of a stored run, for use when the target file is missing. It is enough to
  * judge the stored history again, but it cannot run. The workload must be a built-in one.
  */
-export function targetOfStoredRun({ name, workload, settings, env, file, faultsVersion }: StoredTarget): Target {
+export function targetOfStoredRun(stored: StoredTarget): Target {
+  const { name, workload, settings, env, file, faultsVersion, services } = stored;
   const refuse = (): never => {
     throw new Error(`target ${name} cannot run, because its target file was not loaded`);
   };
@@ -40,7 +43,8 @@ export function targetOfStoredRun({ name, workload, settings, env, file, faultsV
     kind: env === 'sim' && faultsVersion === undefined ? 'program' : 'service',
     ...(env === 'sim' && faultsVersion !== undefined && { isNodeService: true }),
     workloads: [workload],
-    nemeses: {},
+    nemeses: namingServices({}, services),
+    ...(services && { services, contacts: services.flatMap(({ role, nodes }) => (role === 'server' ? nodes : [])) }),
     minimumNodes: 1,
     maximumNodes: 64,
     bugs: [],

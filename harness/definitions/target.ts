@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
+import { namingServices } from '../../nemesis/index.ts';
 import { leaseSettings, refuseLease } from '../../targets/contenders/settings.ts';
 import type { AnyDefinition, SettingDefinition } from '../../targets/definition.ts';
 import {
@@ -18,13 +19,15 @@ import { lockSettings } from '../../targets/locks/settings.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
 import { runningNodeOf, sessionOf } from '../environments/launch/contexts.ts';
+import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
 import { placeholdersIn, wordsOf } from '../environments/launch/placeholders.ts';
 import { blindSpotsOf } from './blind-spots.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
-import { errorAt, type Source } from './problems.ts';
-import { localCommands, missingProgram, serviceOf, simulationObstacle, writtenLaunch } from './service.ts';
+import { errorAt, type FieldPath, type Source } from './problems.ts';
+import { localCommands, missingProgram, simulationObstacle, writtenLaunch } from './service.ts';
+import { MAX_NODES, partsOf, pathInFile, systemOf, withSchemaPaths } from './services.ts';
 import { UserClient } from './user-client.ts';
 import type { UserCode } from './user-code.ts';
 
@@ -43,14 +46,18 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const workloads = definition.workloads ?? (operations === undefined ? [] : workloadsFor(operations));
   const settings = settingsOf(definition, workloads);
   const folder = origin?.folder ?? '';
-  const obstacle = simulationObstacle(definition, folder);
+  const parts = partsOf(definition);
+  const obstacle = parts.map((part) => simulationObstacle(part, folder)).find((text) => text !== undefined);
+  const services = servicesOf(definition);
+  const size = services?.flatMap(({ nodes }) => nodes).length;
   return {
     name,
     summary: definition.summary ?? 'a user-defined target',
     kind: definition.start === undefined ? 'service' : 'program',
     workloads,
-    contacts: definition.contacts,
-    ...sizesOf(definition.nodes),
+    contacts: contactsIn(definition),
+    ...(services && { services }),
+    ...sizesOf(size === undefined ? definition.nodes : [size, size]),
     bugs: definition.bugs ?? [],
     claims: definition.claims ?? [],
     situations: definition.situations ?? {},
@@ -62,7 +69,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     hasAttempts: definition.attemptOf !== undefined,
     variants: definition.variants ?? [],
     settings,
-    nemeses: nemesesOf(definition, code),
+    nemeses: namingServices(nemesesOf(definition, code), services),
     refuse(chosen, plan) {
       const problem =
         definition.refuse?.(chosen, plan) ?? (plan.workload === 'leadership-lease' ? refuseLease(chosen) : undefined);
@@ -71,18 +78,18 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     },
     run: (options) => ({
       ...(definition.start === undefined
-        ? serviceOf(definition, { folder, code, settings: options.settings })
+        ? systemOf(definition, { folder, code, settings: options.settings })
         : programOf(definition, options)),
       ...(definition.toleratesDuplicates && { toleratesDuplicates: true }),
     }),
     open: (opening) => clientOf(definition, opening, origin),
     ...(code && { watchErrors: (listener, mode) => code.watch(listener, mode) }),
-    ...(isData(definition) && { data: definition }),
+    ...(isData(definition) && { data: withSchemaPaths(definition, folder) }),
     ...(origin && { commandHashes: (chosen) => commandHashes(definition, folder, chosen) }),
     ...(origin && {
       blindSpots: (chosen) => blindSpotsOf(commandFiles(definition, folder, chosen).map(([, file]) => file)),
     }),
-    isNodeService: definition.local !== undefined && obstacle === undefined,
+    isNodeService: parts.every(({ local }) => local !== undefined) && obstacle === undefined,
     ...(origin && { simulationObstacle: obstacle }),
   };
 }
@@ -92,9 +99,6 @@ function isData(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value !== 'function';
   return Object.values(value).every(isData);
 }
-
-/** Every node has connections to all others, so one machine cannot run larger clusters. */
-const MAX_NODES = 64;
 
 function sizesOf(nodes: AnyDefinition['nodes'] = 1): Pick<Target, 'maximumNodes' | 'minimumNodes'> {
   const [minimumNodes, maximumNodes] = typeof nodes === 'number' ? [nodes, MAX_NODES] : nodes;
@@ -181,22 +185,38 @@ function memberProblem(
 }
 
 /** Why the definition cannot run in this environment, and what to do. Undefined if it can. */
-function environmentProblem(definition: AnyDefinition, env: string, { folder, source }: Origin): string | undefined {
-  const { local, docker } = definition;
+function environmentProblem(definition: AnyDefinition, env: string, origin: Origin): string | undefined {
   if (definition.start !== undefined) return undefined;
+  return partsOf(definition)
+    .map((part) => partProblem(part, env, origin))
+    .find((problem) => problem !== undefined);
+}
+
+function partProblem(definition: AnyDefinition, env: string, { folder, source }: Origin): string | undefined {
+  const { name, local, docker, services } = definition;
+  const at = (path: FieldPath, text: string): string =>
+    errorAt(source, { path: pathInFile(definition, name, path), text }).message;
+  if (services !== undefined && env === 'docker' && docker === undefined) {
+    return at([], 'add the image of this service, or choose --env local');
+  }
+  if (services !== undefined && env === 'local' && local === undefined) {
+    return at([], 'add the command of this service, or choose --env docker');
+  }
   const { workingDirectory } = writtenLaunch(definition, [], folder);
   const isFixed = workingDirectory !== undefined && placeholdersIn(workingDirectory).length === 0;
   if ((env === 'local' || env === 'sim') && isFixed && !existsSync(`${workingDirectory}/`)) {
     const text = `${workingDirectory} is no directory: give a path from the folder of the target file`;
-    return errorAt(source, { path: ['local', 'workingDirectory'], text }).message;
+    return at(['local', 'workingDirectory'], text);
   }
   if (env === 'local') {
     if (local === undefined)
       return `${source.file} has no local.command: choose --env docker, or add the command that starts a node`;
+    // The check of the required program says how to install it.
+    if (services !== undefined && local.requires !== undefined) return undefined;
     for (const command of localCommands(definition)) {
       const [program] = writtenLaunch(definition, wordsOf(command), folder).command;
       const missing = program === '' ? undefined : missingProgram(program, folder);
-      if (missing !== undefined) return errorAt(source, { path: ['local', 'command'], text: missing }).message;
+      if (missing !== undefined) return at(['local', 'command'], missing);
     }
   }
   if (env === 'docker' && docker === undefined) {

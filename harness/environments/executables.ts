@@ -2,7 +2,7 @@
  * Finds the executables of services on the PATH, checks their versions, and explains how to install what is missing.
  * The caller decides whether a problem is an error.
  */
-import { accessSync, constants, readdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { Binary } from '../../targets/target.ts';
 
@@ -22,7 +22,7 @@ export function isExecutable(file: string): boolean {
 }
 
 /** `X_OK` also holds for folders. */
-const isFile = (file: string): boolean => statSync(file, { throwIfNoEntry: false })?.isFile() ?? false;
+export const isFile = (file: string): boolean => existsSync(file) && statSync(file).isFile();
 
 type BinaryCheck =
   | { readonly status: 'found'; readonly path: string; readonly version: string }
@@ -43,6 +43,13 @@ export function searchPathOf({ folders }: Binary): string {
   if (above === undefined || below === undefined) return given;
   const versions = existingNames(above).toSorted((a, b) => Number(b) - Number(a));
   return [given, ...versions.map((version) => `${above}/${version}${below}`)].join(path.delimiter);
+}
+
+/** The PATH for a node that runs this program and its tools. A link on the PATH may lead to one of several versions. */
+export function pathWith(binary: Binary): string {
+  const given = process.env.PATH ?? '';
+  const found = candidatePaths(binary.name, searchPathOf(binary)).find(isExecutable);
+  return found === undefined ? given : `${path.dirname(realpathSync(found))}${path.delimiter}${given}`;
 }
 
 function existingNames(folder: string): readonly string[] {

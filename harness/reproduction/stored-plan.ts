@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import { type JsonObject, type OpenedRun, planFile } from '../../histories/index.ts';
+import type { NamedService } from '../../targets/named-service.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Limits, Target, TargetFile } from '../../targets/target.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
@@ -45,6 +46,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
             env: text('env'),
             file: ownFile,
             faultsVersion: plan.faultsVersion,
+            services: servicesIn(plan.services, file),
           })),
     workload,
     settings,
@@ -102,6 +104,16 @@ export function targetFileIn({ targetFile: stored }: JsonObject, file: string): 
     if (typeof where === 'string' && typeof sha256 === 'string') return { path: where, sha256 };
   }
   throw new UserError(`${file}: expected targetFile to have a path and a sha256, got ${excerptOf(stored)}`);
+}
+
+function servicesIn(stored: Json | undefined, file: string): Target['services'] {
+  const isService = (one: unknown): one is NamedService => {
+    const { name, nodes, role } = Object(one);
+    return Array.isArray(nodes) && [name, role, ...nodes].every((text) => typeof text === 'string');
+  };
+  const all: unknown = stored;
+  if (all === undefined || (Array.isArray(all) && all.every(isService))) return all;
+  throw new UserError(`${file}: expected services with a name, nodes and a role each, got ${excerptOf(stored)}`);
 }
 
 function limitsIn(stored: Json | undefined, file: string): Limits {

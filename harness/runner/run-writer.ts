@@ -101,13 +101,15 @@ export class RunWriter {
   }
 
   /** Adds to the error of a failed start where the logs are, and how they end. */
-  explainStartFailure({ message }: StartFailure): StartFailure {
-    const details: string[] = [];
+  explainStartFailure(failure: StartFailure): StartFailure {
+    const [message = '', ...output] = failure.message.split('\n');
+    const details = [...output];
     if (this.#directory !== undefined) {
       this.flush();
       details.push(`The logs of all nodes are in ${join(this.#directory.path, 'nodes')}`);
     }
-    for (const [node, last] of this.#lastLines) {
+    // The output of the one service that has failed says more than the last lines of all.
+    for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
       // The message already quotes a process that ended unexpectedly.
       if (!last.every((line) => message.includes(line))) details.push(...last.map((line) => `${node}: ${line}`));
     }

@@ -199,7 +199,7 @@ export async function assertApplicable(plan: TestPlan, file: string): Promise<vo
     throw new UserError(`${file}: reproduction.${path}: ${text}`);
   };
   const { nodes, operations, messages, faults } = reproduction;
-  checkNodes(nodes, reject);
+  checkNodes(nodes, plan.services, reject);
   checkTimes(reproduction, reject);
   const families = nemesesOf(targetIn(plan));
   for (const [i, operation] of operations.entries()) {
@@ -221,11 +221,18 @@ const isBuiltIn = (workload: string): workload is WorkloadName => Object.hasOwn(
 
 type Reject = (path: string, text: string) => never;
 
-function checkNodes(nodes: readonly NodeId[], reject: Reject): void {
+function checkNodes(nodes: readonly NodeId[], services: TestPlan['services'], reject: Reject): void {
   if (nodes.length === 0) reject('nodes', 'expected at least one node');
+  const known = services?.flatMap((service) => service.nodes);
+  for (const {
+    name,
+    nodes: [first = name],
+  } of services ?? []) {
+    if (!nodes.includes(first)) reject('nodes', `expected ${first}, because the target has the service ${name}`);
+  }
   for (const [i, node] of nodes.entries()) {
-    if (!/^n[1-9]\d*$/.test(node))
-      reject(`nodes[${i}]`, `expected the name of a node such as n1, got ${excerptOf(node)}`);
+    if (!(known?.includes(node) ?? /^n[1-9]\d*$/.test(node)))
+      reject(`nodes[${i}]`, `expected the name of a node such as ${known?.[0] ?? 'n1'}, got ${excerptOf(node)}`);
     if (nodes.indexOf(node) !== i) reject(`nodes[${i}]`, `${node} is listed twice`);
   }
 }

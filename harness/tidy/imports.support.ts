@@ -107,7 +107,7 @@ export function upwardImports(sources: readonly Source[]): Violation[] {
  * nodes of a runtime, and a target can define workloads and nemeses.
  */
 const SHARED_TYPES: { readonly [layer in Layer]?: readonly string[] } = {
-  nemesis: ['targets/runtime.ts'],
+  nemesis: ['targets/runtime.ts', 'targets/named-service.ts'],
   targets: ['harness/workloads/index.ts', 'harness/workloads/workload.ts', 'nemesis/nemesis.ts'],
 };
 
@@ -199,6 +199,8 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in
   // user code.
   /^harness\/definitions\/(?:load|code-hash|user-code|questions)\.ts$/,
+  // Reads the schema file of the built-in service postgres, and sends it to the server.
+  /^harness\/definitions\/(?:databases|postgres-query)\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
   /^harness\/definitions\/(?:blind-spots|target)\.ts$/,
   // Examples find the programs of their service themselves, as users do.

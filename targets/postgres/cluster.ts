@@ -5,7 +5,7 @@ import type { Binary, NodeStatus } from '../target.ts';
 import { isPrimary, withConnection } from './connection.ts';
 import { SERVER_CONFIGURATION, SUPERVISOR } from './supervisor.ts';
 
-const POSTGRES: Binary = {
+export const POSTGRES: Binary = {
   name: 'postgres',
   // Debian does not put the server on the PATH.
   folders: '/usr/lib/postgresql/*/bin',

@@ -61,16 +61,18 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       }),
     );
     const clocks = chooseContainerClock(first(holders), software.clock);
+    const containerAt: ContainerDeployment['containerAt'] = (node) =>
+      (program.kind === 'service' && program.container?.at?.(node)) || { ...container, image: image.app };
     const base: DeploymentBase = {
       request,
       fabric: network,
       clock: new RealClock(),
       crashes: [],
       ineffectiveFaults: [],
-      directory: () => container.directory,
+      directory: (node) => containerAt(node).directory,
     };
     if (program.kind === 'service') {
-      const content = { engine, run, image: image.app, directory: container.directory, folder: entry.folder };
+      const content = { folder: entry.folder, contentOf: (node: NodeId) => ({ engine, run, ...containerAt(node) }) };
       disks = await openDisks(request, content, (why) => base.ineffectiveFaults.push(why));
     }
     const deployment: ContainerDeployment = {
@@ -79,8 +81,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       run,
       holders,
       clocks,
-      container,
-      image: image.app,
+      containerAt,
       disks: disks?.ok ? disks.disks : new Map(),
       logContainers: new Map(),
     };

@@ -7,6 +7,7 @@ import { chmodSync, chownSync, readdirSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Headers } from 'tar-fs';
+import type { NodeId } from '../../../targets/runtime.ts';
 import type { DeployRequest } from '../environment.ts';
 import { chooseDisks, type DiskChoice, findDiskObstacle } from '../local/disk/node-disk.ts';
 import type { Engine, EngineRun } from './engine.ts';
@@ -26,7 +27,7 @@ export const whyNoDisks = async (): Promise<string | undefined> =>
 /** Mounts the disks below `folder`. `report` is called if a disk stops working later. */
 export async function openDisks(
   request: DeployRequest,
-  { folder, ...content }: DiskContent & { readonly folder: string },
+  { folder, contentOf }: { readonly folder: string; contentOf(node: NodeId): DiskContent },
   report: (why: string) => void,
 ): Promise<DiskChoice> {
   if (request.neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
@@ -35,7 +36,9 @@ export async function openDisks(
   const choice = await chooseDisks(request, (node) => join(folder, node), report);
   if (!choice.ok) return choice;
   const disks = [...choice.disks.values()];
-  const areVisible = await Promise.all(disks.map((disk) => fillDisk(disk.directory, content)));
+  const areVisible = await Promise.all(
+    [...choice.disks].map(([node, disk]) => fillDisk(disk.directory, contentOf(node))),
+  );
   if (areVisible.every(Boolean)) return choice;
   for (const disk of disks) disk.close();
   const reason =

@@ -199,8 +199,10 @@ export async function prepareImages({ docker }: Engine, request: DeployRequest, 
   if (program.kind === 'program') return { node, app: node };
   const app = requested ?? program.container?.image;
   if (app === undefined) throw new UserError('this target has no container image: choose one with --image');
-  for (const name of new Set([app, program.container?.upgradedImage ?? app])) {
-    const id = await step(`image ${name}`, () => ensureImage(docker, name, 'choose another image with --image'));
+  const ofNodes = request.nodes.map((one) => program.container?.at?.(one).image ?? app);
+  const advice = program.services ? 'name another image in the target file' : 'choose another image with --image';
+  for (const name of new Set([...ofNodes, program.container?.upgradedImage ?? app])) {
+    const id = await step(`image ${name}`, () => ensureImage(docker, name, advice));
     request.onServer?.(`image ${name}`, id.replace('sha256:', '').slice(0, 12));
   }
   return { node, app };

@@ -25,9 +25,8 @@ export interface ContainerDeployment {
   readonly run: EngineRun;
   readonly holders: ReadonlyMap<NodeId, Holder>;
   readonly clocks: ContainerClocks;
-  readonly container: Pick<ServiceContainer, 'directory'> & Partial<ServiceContainer>;
-  /** Image of the node containers. */
-  readonly image: string;
+  /** The image of a node, and how its processes run in it. */
+  containerAt(node: NodeId): Pick<ServiceContainer, 'directory' | 'image'> & Partial<ServiceContainer>;
   /** The disks of the nodes, if the faults of disks are possible for this service. */
   readonly disks: ReadonlyMap<NodeId, NodeDisk>;
   /** The first container of each node, from which logs are copied. */
@@ -104,7 +103,7 @@ export function machineSetupOf(deployment: ContainerDeployment, id: NodeId): Mac
       deployment.logContainers.delete(id);
       if (data === 'kept') return;
       if (disk === undefined) await renewVolume(deployment.engine.docker, deployment.run, id);
-      else await fillDisk(disk.directory, { ...deployment, directory: deployment.container.directory });
+      else await fillDisk(disk.directory, { ...deployment, ...deployment.containerAt(id) });
     },
   };
 }
@@ -117,7 +116,7 @@ function originInImage(origin: ProgramOrigin): ProgramOrigin {
 }
 
 function programContainer(
-  { base, engine, run, image }: ContainerDeployment,
+  { base, engine, run, containerAt }: ContainerDeployment,
   id: NodeId,
   holder: Holder,
 ): NodeContainer {
@@ -125,7 +124,7 @@ function programContainer(
   const isUserFile = 'file' in origin;
   const spec = {
     ...commonSpec(run, id, holder),
-    image,
+    image: containerAt(id).image,
     name: `${run.name}-${id}`,
     entrypoint: ['node', `${IN_IMAGE.app}/dist/${isUserFile ? USER_FILE_MAIN : NODE_MAIN}`],
     // No more rights than an ordinary user.
@@ -145,8 +144,8 @@ function serviceContainer(
   id: NodeId,
   { holder, process }: ServicePart,
 ): NodeContainer {
-  const { engine, run, image, container } = deployment;
-  const { directory, entrypoint = 'replaced', user } = container;
+  const { engine, run } = deployment;
+  const { image, directory, entrypoint = 'replaced', user } = deployment.containerAt(id);
   const spec = {
     ...commonSpec(run, id, holder),
     image: process.image ?? image,

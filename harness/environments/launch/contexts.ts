@@ -3,20 +3,44 @@ import type { AnyDefinition, ClusterContext, NodeContext, Session } from '../../
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import type { Endpoint, Inquiry, Opening, RunningNode } from '../../../targets/target.ts';
-import { portNamed } from './placeholders.ts';
+import { didYouMean } from '../../core/input.ts';
+import { contactsIn, nodesNamed, serviceNamed, urlAt } from './named-services.ts';
+import { type PortFields, portNamed } from './placeholders.ts';
 
-type Ports = Pick<AnyDefinition, 'name' | 'ports'>;
+type Ports = PortFields & Pick<AnyDefinition, 'name'>;
 
 export function clusterContext(definition: Ports, inquiry: Inquiry, settings: Settings): ClusterContext {
-  const addressOf = (node: NodeId, port?: string): Endpoint =>
-    inquiry.route('client', node, portNamed(definition, port));
-  const [first] = inquiry.nodes;
+  const { services } = definition;
+  const replicasOf = (name: string): readonly NodeId[] => {
+    if (services === undefined || serviceNamed(definition, name) !== undefined) return nodesNamed(definition, name);
+    const known = Object.keys(services);
+    throw new TypeError(`no service is named ${name}${didYouMean(name, known)}; available: ${known.join(', ')}`);
+  };
+  const addressOf = (name: NodeId, port?: string): Endpoint => {
+    const [node = name] = replicasOf(name);
+    return inquiry.route('client', node, portNamed(definition, port, node));
+  };
+  const [first] = (services && contactsIn(definition)) ?? inquiry.nodes;
   if (first === undefined) throw new Error('a cluster has at least one node');
-  return { ...inquiry, settings, addressOf, first: addressOf(first) };
+  return {
+    ...inquiry,
+    settings,
+    addressOf,
+    urlOf: (name, port) => urlAt(serviceNamed(definition, name)?.[1].use, addressOf(name, port)),
+    nodesOf: (name) => replicasOf(name).filter((node) => inquiry.nodes.includes(node)),
+    first: addressOf(first),
+  };
 }
 
 export function nodeContext(cluster: ClusterContext, node: NodeId): NodeContext {
-  return { ...cluster, node, address: cluster.addressOf(node) };
+  return {
+    ...cluster,
+    node,
+    // A worker has none, so only a function that asks for it fails.
+    get address() {
+      return cluster.addressOf(node);
+    },
+  };
 }
 
 /**
@@ -29,8 +53,13 @@ export function sessionOf(definition: Ports, opening: Omit<Opening, 'model'>): S
   if (endpoints === undefined) throw new Error(`nobody said how clients of ${definition.name} reach it`);
   const { node, settings, timeoutMs, zones } = opening;
   const { clock, timers, random } = endpoints;
+  const cluster = clusterContext(definition, { ...endpoints, timeoutMs }, settings);
   return {
-    ...nodeContext(clusterContext(definition, { ...endpoints, timeoutMs }, settings), node),
+    ...cluster,
+    node,
+    get address() {
+      return cluster.addressOf(node);
+    },
     zones,
     clock,
     timers,
@@ -64,6 +93,8 @@ function programSession(
     listen: refuse,
     route: refuse,
     addressOf: refuse,
+    urlOf: refuse,
+    nodesOf: refuse,
     get address(): Endpoint {
       return refuse();
     },

@@ -9,21 +9,39 @@ import type { AnyDefinition, Deployment, List } from '../../../targets/definitio
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { type Endpoint, hostAndPort, type ServiceContext } from '../../../targets/target.ts';
+import {
+  contactsIn,
+  portsOfService,
+  replicaNames,
+  type ServiceFields,
+  serviceEntries,
+  serviceNamed,
+  urlAt,
+} from './named-services.ts';
 
 type Port = readonly [name: string, number: number];
 
-/** The ports of a definition by name. The first one is for clients. */
-export const portsOf = ({ ports = {} }: Pick<Deployment, 'ports'>): readonly Port[] =>
-  typeof ports === 'number' ? [['main', ports]] : Object.entries(ports);
+export type PortFields = Pick<Deployment, 'ports' | 'services' | 'contacts'>;
+
+/**
+ * The ports of a node or a service by name. The first one is for clients. Without `node`: those of the definition, or of
+ * the first service that clients contact.
+ */
+export function portsOf(definition: PortFields, node?: NodeId): readonly Port[] {
+  const name = node ?? (definition.ports === undefined ? contactsIn(definition)?.[0] : undefined);
+  const [, service] = (name !== undefined && serviceNamed(definition, name)) || [];
+  const ports = (service === undefined ? definition.ports : portsOfService(service)) ?? {};
+  return typeof ports === 'number' ? [['main', ports]] : Object.entries(ports);
+}
 
 /** The port with this name, or the one for clients if `name` is undefined. */
-export function portNamed(definition: Pick<Deployment, 'ports'>, name: string | undefined): number {
-  const ports = portsOf(definition);
+export function portNamed(definition: PortFields, name: string | undefined, node?: NodeId): number {
+  const ports = portsOf(definition, node);
   const [, port] = name === undefined ? (ports[0] ?? []) : (ports.find(([own]) => own === name) ?? []);
   if (port !== undefined) return port;
   const known = ports.map(([own]) => own).join(', ') || 'none';
   throw new TypeError(
-    name === undefined ? 'this target has no ports' : `no port is named ${name}; available: ${known}`,
+    name === undefined ? `${node ?? 'this target'} has no ports` : `no port is named ${name}; available: ${known}`,
   );
 }
 
@@ -38,6 +56,8 @@ interface Scope {
   readonly context: ServiceContext;
   /** Whether a node has the same address for all others, because nodes pass addresses on to each other. */
   readonly isShared: boolean;
+  /** The nodes among which `{{index}}` counts: the replicas of a named service, or all. */
+  readonly numbered: readonly NodeId[];
 }
 
 /** The nodes that placeholders for the whole cluster stand for. */
@@ -46,7 +66,7 @@ const membersOf = ({ members, nodes }: ServiceContext): readonly NodeId[] => mem
 /** Placeholders that describe one node. Lists can use them, too. */
 const NODE_PLACEHOLDERS: { readonly [name: string]: Resolver } = {
   node: ({ node }) => node,
-  index: ({ node, context }) => String(context.nodes.indexOf(node) + 1),
+  index: ({ node, numbered }) => String(numbered.indexOf(node) + 1),
 };
 
 /**
@@ -81,13 +101,15 @@ export class NodePlaceholders {
   /** Those that the texts of lists can use. */
   readonly #listResolvers: ReadonlyMap<string, Resolver>;
   readonly #isShared: boolean;
+  readonly #hasServices: boolean;
 
   constructor(
-    definition: Pick<AnyDefinition, 'ports' | 'lists' | 'settings' | 'sharesAddresses'>,
+    definition: Pick<AnyDefinition, 'ports' | 'lists' | 'settings' | 'sharesAddresses' | 'services'>,
     folder: string,
     settings: Settings = {},
   ) {
     this.#isShared = definition.sharesAddresses === true;
+    this.#hasServices = definition.services !== undefined;
     const ports = portsOf(definition);
     this.#listResolvers = new Map([...Object.entries(NODE_PLACEHOLDERS), ...forPorts(PORT_PLACEHOLDERS, ports)]);
     const lists = Object.entries(definition.lists ?? {});
@@ -99,6 +121,7 @@ export class NodePlaceholders {
       ...Object.keys(definition.settings ?? {}).map((name): [string, Resolver] => {
         return [`settings.${name}`, () => String(settings[name])];
       }),
+      ...serviceEntries(definition).flatMap(([name, fields]) => servicePlaceholders(name, fields)),
       ...lists.map(([name, list]) => [name, (scope: Scope) => this.#listed(list, scope)] as const),
     ]);
   }
@@ -113,7 +136,8 @@ export class NodePlaceholders {
   }
 
   fill(text: string, context: ServiceContext): string {
-    const scope = { self: context.node, node: context.node, context, isShared: this.#isShared };
+    const numbered = this.#hasServices ? membersOf(context) : context.nodes;
+    const scope = { self: context.node, node: context.node, context, isShared: this.#isShared, numbered };
     return fill(text, (name) => resolverOf(this.#resolvers, name)(scope));
   }
 
@@ -123,6 +147,28 @@ export class NodePlaceholders {
       .map((node) => fill(each, (name) => resolverOf(this.#listResolvers, name)({ ...scope, node })))
       .join(join);
   }
+}
+
+/** `{{db.url}}` and the like describe the first replica of a service, and `{{db.urls}}` all of them. */
+function servicePlaceholders(name: string, fields: ServiceFields): readonly (readonly [string, Resolver])[] {
+  const replicas = replicaNames(name, fields);
+  const [first = name] = replicas;
+  const one = (scope: Scope, port: number, node = first): Endpoint => endpointOf(scope, node, port);
+  const all = (scope: Scope, port: number): readonly Endpoint[] =>
+    replicas.filter((node) => scope.context.nodes.includes(node)).map((node) => one(scope, port, node));
+  const url = (endpoint: Endpoint): string => urlAt(fields.use, endpoint);
+  const placeholders: typeof PORT_PLACEHOLDERS = {
+    url: (scope, port) => url(one(scope, port)),
+    host: (scope, port) => one(scope, port).host,
+    port: (scope, port) => String(one(scope, port).port),
+    address: (scope, port) => hostAndPort(one(scope, port)),
+    urls: (scope, port) => all(scope, port).map(url).join(','),
+    addresses: (scope, port) => all(scope, port).map(hostAndPort).join(','),
+  };
+  return forPorts(placeholders, portsOf({ ports: portsOfService(fields) })).map(([own, resolve]) => [
+    `${name}.${own}`,
+    resolve,
+  ]);
 }
 
 /** One placeholder for each port, such as `port.peer`, and one without a suffix for the first port. */

@@ -8,10 +8,10 @@ import { identityOf, type ProcessIdentity } from '../real/identity.ts';
 
 export type NamespaceName = 'netns' | 'rootless';
 
-/** Commands that create new namespaces. Killing this command ends all processes in them. */
+/** Commands that create new namespaces. Killing this command ends all processes in them, and frees their shared memory. */
 export const UNSHARE: { readonly [name in NamespaceName]: readonly string[] } = {
-  netns: ['unshare', '-nm', '-pf', '--kill-child', '--mount-proc'],
-  rootless: ['unshare', '-Urnm', '-pf', '--kill-child', '--mount-proc'],
+  netns: ['unshare', '-inm', '-pf', '--kill-child', '--mount-proc'],
+  rootless: ['unshare', '-Urinm', '-pf', '--kill-child', '--mount-proc'],
 };
 
 const INFO_VARIABLE = 'HARNESS_INSIDE';

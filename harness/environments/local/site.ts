@@ -8,6 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceProcess } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
+import type { DeployRequest } from '../environment.ts';
+import { pathWith } from '../executables.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
@@ -46,7 +48,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   deployment.processes.set(id, processes);
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
-    environment: { HARNESS_NODE: id, ...childSetup.environment, [MARK_VARIABLE]: mark },
+    environment: { HARNESS_NODE: id, ...pathOf(request, id), ...childSetup.environment, [MARK_VARIABLE]: mark },
   });
   const register = <T extends Child>(child: T): T => {
     if (child.pid !== undefined) processes.add(child.pid);
@@ -83,6 +85,14 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     },
     renew: async (data) => services.renew(data),
   };
+}
+
+/** Debian does not put the programs of PostgreSQL on the PATH. */
+function pathOf({ program }: DeployRequest, node: NodeId): { readonly PATH?: string } {
+  if (program.kind !== 'service') return {};
+  const use = program.services?.find(({ nodes }) => nodes.includes(node))?.use;
+  const binary = program.binaries.find(({ name }) => name === use);
+  return binary === undefined ? {} : { PATH: pathWith(binary) };
 }
 
 /** Wraps a command so that it runs on the network of the node. */

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type NodeState, sameState } from '../../../histories/states.ts';
 import type { Faults, LinkEffect, Membership } from '../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
+import { viewOfNodes } from '../../../nemesis/services.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
@@ -120,8 +121,9 @@ export class RealCluster implements Cluster {
     this.#members = { ...this.#members, ...membersIn(machines.map(({ status }) => status)) };
     const clients = [...this.#clients].filter(([, client]) => client.isInUse);
     const named = (which: (machine: Machine) => boolean) => machines.filter(which).map(({ id }) => id);
+    const { program } = this.#parts.deployment.request;
     return {
-      nodes: this.nodes,
+      ...viewOfNodes(this.nodes, program.kind === 'service' ? program.services : undefined),
       up: named(({ isUp }) => isUp),
       paused: [
         ...named(({ isPaused }) => isPaused),
@@ -164,7 +166,7 @@ export class RealCluster implements Cluster {
     const found = { violations: [], crashes: [...deployment.crashes] };
     // The messages of a service cannot be counted.
     return programs.length === 0
-      ? { counts: {}, ...found, ...clockLimits([...machines.values()]) }
+      ? { counts: this.#parts.software.counts?.() ?? {}, ...found, ...clockLimits([...machines.values()]) }
       : { counts: { ...counts }, ...found };
   }
 

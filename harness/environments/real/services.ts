@@ -19,12 +19,12 @@ import {
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { DeployRequest } from '../environment.ts';
 import { findBinary, loopbackComplaint, problemWith, startTimeoutMessage } from '../executables.ts';
+import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../launch/supervisor.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
 import { tcpSockets } from './reach.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
-const START_TIMEOUT_S = 30;
 const POLL_MS = 20;
 const INQUIRY_TIMEOUT_MS = 1_000;
 
@@ -42,7 +42,9 @@ export async function requireBinaries(
 }
 
 export function serviceSoftware(service: Service): NodeSoftware {
+  const supervisor = new Supervisor(service.services);
   return {
+    counts: () => supervisor.counts,
     clock: 'other',
     ports: service.ports.length,
     unavailableFaults: (fabric) => ({
@@ -69,21 +71,40 @@ export function serviceSoftware(service: Service): NodeSoftware {
       };
       return new ServiceMachine({
         ...machineSetup,
+        supervisor,
         isFounder: founders.includes(id),
         installation: installation(service, founders),
         joining: (members) => installation(service.joining ?? service, members),
         readStatus: async () => service.status?.(inquiry, id),
-        isReady: () => service.ready({ ...inquiry, nodes: [id] }),
+        async isReady() {
+          const named = service.services?.find(({ nodes }) => nodes.includes(id));
+          const alone = { ...inquiry, nodes: [id] };
+          return named === undefined ? service.ready(alone) : (await named.complaint(alone)) === undefined;
+        },
       });
     },
     async startAll(machines, deployment) {
+      const inquiry = { ...inquiryOf(deployment), nodes: foundersOf(service, deployment) };
       await Promise.all(machines.map((machine) => machine.start()));
+      await supervisor.startAll({
+        nodes: deployment.request.nodes,
+        start: (node) => machines.find(({ id }) => id === node)?.start(),
+        complaint: (named) => named.complaint(inquiry),
+        setUp: async (named) => named.setup?.(inquiry),
+        crash: () => deployment.crashes[0],
+        diagnose: (named) =>
+          complaintAboutLoopback(
+            named,
+            machines.filter(({ id }) => named.nodes.includes(id)),
+            inquiry,
+          ),
+        nowMs: () => performance.now(),
+        pause: () => sleep(POLL_MS),
+      });
       const timeoutSeconds = service.startsWithinSeconds ?? START_TIMEOUT_S;
       const deadline = performance.now() + timeoutSeconds * 1000;
-      const inquiry = { ...inquiryOf(deployment), nodes: foundersOf(service, deployment) };
       while (!(await service.ready(inquiry))) {
-        const [crash] = deployment.crashes;
-        if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
+        refuseCrash(deployment.crashes[0]);
         if (performance.now() > deadline) {
           const complaint = complaintAboutLoopback(service, machines, inquiry) ?? (await service.complaint?.(inquiry));
           throw new StartFailure(startTimeoutMessage(timeoutSeconds, complaint));
@@ -102,7 +123,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
 
 /** Behind proxies, nodes are meant to listen on a loopback address. */
 function complaintAboutLoopback(
-  { ports }: Service,
+  { ports }: Pick<Service, 'ports'>,
   machines: readonly Machine[],
   inquiry: Inquiry,
 ): string | undefined {
@@ -135,6 +156,7 @@ interface Installation {
 }
 
 interface ServiceOptions extends MachineOptions {
+  readonly supervisor: Supervisor;
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */
   readonly isFounder: boolean;
   readonly installation: Installation;
@@ -203,7 +225,8 @@ export class ServiceMachine extends Machine {
   }
 
   override async start(): Promise<boolean> {
-    return this.#membership !== 'outside' && !this.#isClosed && (await super.start());
+    const mayStart = this.#membership !== 'outside' && !this.#isClosed && this.#options.supervisor.mayStart(this.id);
+    return mayStart && (await super.start());
   }
 
   /** See `Membership` in nemesis/faults.ts. */
@@ -326,6 +349,17 @@ export class ServiceMachine extends Machine {
     if (this.#diskErrors.size === 0) await this.start();
   }
 
+  /** Ends the other processes of the node, and starts it again after a delay, unless a fault has done so before. */
+  async #endAsExpected(incarnation: Incarnation, restartMs: number | 'finished'): Promise<void> {
+    const killed = this.killProcesses();
+    this.#ending = killed.catch(() => undefined);
+    await killed;
+    if (restartMs === 'finished') return;
+    this.log(`starts again in ${restartMs} ms, as its restart rule says`);
+    await sleep(restartMs, undefined, { ref: false });
+    if (this.#incarnation === incarnation) await this.start();
+  }
+
   get #disk(): MachineDisk {
     const { disk } = this.#options;
     if (disk === undefined) throw new Error(`the disk of ${this.id} has no faults`);
@@ -416,7 +450,10 @@ export class ServiceMachine extends Machine {
     const { name, environment } = process;
     const started = this.#options.startService(process, {
       environment: { ...environment, ...this.clock?.environment() },
-      onLine: (text) => this.logOutput(`${name}: ${text}`),
+      onLine: (text) => {
+        this.logOutput(`${name}: ${text}`);
+        this.#options.supervisor.read(this.id, text);
+      },
     });
     incarnation.running.add(name);
     void started.child.ended.then((how) => this.#onEnded(name, started.child, { how, incarnation }));
@@ -446,7 +483,9 @@ export class ServiceMachine extends Machine {
       return;
     }
     const others = incarnation.children.flatMap(({ isAlive, pid }) => (isAlive && pid !== undefined ? [pid] : []));
-    const isDaemon = how === 'exit code 0' && (await this.#hasDaemon(incarnation, others));
+    const { supervisor, runClock } = this.#options;
+    const isDaemon =
+      how === 'exit code 0' && supervisor.mayBeDaemon(this.id) && (await this.#hasDaemon(incarnation, others));
     if (incarnation.isStopping) return;
     this.log(`${name} ended: ${how}${isDaemon ? ', and continues as a daemon' : ''}`);
     while (isDaemon && !incarnation.isStopping && this.processControl.hasOthersThan(others))
@@ -456,6 +495,9 @@ export class ServiceMachine extends Machine {
     if (this.#membership === 'joining' || this.#membership === 'leaving') return;
     if (incarnation.hadDiskErrors) return this.#endAfterDiskErrors();
     const what = isDaemon ? 'as a daemon' : how;
+    const isFailure = isDaemon || how !== 'exit code 0';
+    const next = supervisor.ended(this.id, { isFailure, how: what, nowMs: runClock.now() / 1e6 });
+    if (next !== 'crashed') return this.#endAsExpected(incarnation, next);
     this.recordCrash(`${name} ended unexpectedly (${what}): ${tail.text}`);
   }
 }

@@ -33,6 +33,8 @@ export interface NodeSoftware {
   readonly ports: number;
   /** Fault kinds that are not available, each with the reason. */
   unavailableFaults(fabric: ClusterNetwork): { readonly [kind in FaultKind]?: string };
+  /** What the summary of the run counts, such as restarts. */
+  counts?(): { readonly [name: string]: number };
   createMachine(deployment: DeploymentBase, setup: MachineSetup): Machine;
   /** Starts all machines. Resolves when the cluster is ready. */
   startAll(machines: readonly Machine[], deployment: DeploymentBase): Promise<void>;

@@ -8,6 +8,7 @@ import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { membersIn, type NodeStatus, type Program, type Service } from '../../../targets/target.ts';
 import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
+import type { Supervisor } from '../launch/supervisor.ts';
 import { CausalRecorder } from './causal-recorder.ts';
 import type { HostClock } from './clock.ts';
 import { ClientHost, type Host, type HostedNode, Incarnation, rescheduleTimers, type SimContext } from './host.ts';
@@ -24,9 +25,10 @@ import { timingFaults } from './timing-faults.ts';
 /** The index of the observer, which no node or client has. */
 const HIDDEN_INDEX = 1_000_000;
 
-/** Parts that a cluster with other times brings itself. */
+/** Parts that a cluster with other times, or with named services, brings itself. */
 interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
   readonly scheduler?: Scheduler | undefined;
+  readonly supervisor?: Supervisor;
 }
 
 export class SimCluster implements Cluster {
@@ -45,7 +47,7 @@ export class SimCluster implements Cluster {
   constructor(
     request: DeployRequest,
     start = startOf(request.program),
-    { scheduler = new Scheduler(), latencyOf }: Replacements = {},
+    { scheduler = new Scheduler(), latencyOf, supervisor }: Replacements = {},
   ) {
     const { program, random } = request;
     const counts = new Counts();
@@ -90,7 +92,7 @@ export class SimCluster implements Cluster {
       if (this.#hosts.has(id)) throw new Error(`duplicate node name: ${id}`);
       const peers = this.nodes.filter((other) => other !== id);
       const options = { start, peers, invariants: this.#invariants, states, onStatus, crashes: this.#crashes };
-      const host = new NodeHost(this.#context, id, this.#hosts.size, options);
+      const host = new NodeHost(this.#context, id, this.#hosts.size, { ...options, supervisor });
       this.#hosts.set(id, host);
       network.attach(host);
     }

@@ -9,11 +9,14 @@ import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Monitor, RunningNode, Violation } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
+import { msToNs, nsToMs } from '../../core/time.ts';
 import type { ClusterObserver, ClusterReport, DeployRequest } from '../environment.ts';
+import type { Supervisor } from '../launch/supervisor.ts';
 import { stackOf } from '../stack.ts';
 import type { CrashKind, CrashLoss } from './disk.ts';
 import { Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
-import type { Counts, Scheduler } from './scheduler.ts';
+import { ProcessEnded } from './process/service.ts';
+import { type Counts, type Scheduler, scheduleAt } from './scheduler.ts';
 
 export interface Crash {
   readonly node: NodeId;
@@ -28,6 +31,8 @@ interface NodeHostOptions {
   readonly onStatus: DeployRequest['onStatus'];
   readonly states: StateReporter | undefined;
   readonly crashes: Crash[];
+  /** Only for services. */
+  readonly supervisor?: Supervisor | undefined;
 }
 
 /** Added to the index of a node for its copy, so that no two hosts have the same one. */
@@ -57,7 +62,7 @@ export class NodeHost extends Host {
   /** Returns false if the node was up already. A program that throws during its start counts as started and crashed. */
   start(): boolean {
     this.#copy?.start();
-    if (this.incarnation !== undefined) return false;
+    if (this.incarnation !== undefined || this.#options.supervisor?.mayStart(this.id) === false) return false;
     this.context.counts.starts++;
     this.hasEndedAfterDamage = false;
     this.disk.hadErrors = this.disk.hasErrors;
@@ -170,11 +175,28 @@ export class NodeHost extends Host {
     if (!this.disk.hasErrors) this.start();
   }
 
+  /** Whether the service has run once, or has a restart rule. Then it starts again, unless a fault does so before. */
+  #endAsExpected({ exitCode, stack = '' }: ProcessEnded): boolean {
+    const { scheduler } = this.context;
+    const end = { isFailure: exitCode !== 0, how: `exit code ${exitCode}`, nowMs: nsToMs(scheduler.now) };
+    const restartMs = this.#options.supervisor?.ended(this.id, end) ?? 'crashed';
+    if (restartMs === 'crashed') return false;
+    const restart = restartMs === 'finished' ? [] : [`starts again in ${restartMs} ms, as its restart rule says`];
+    for (const line of [...stack.split('\n'), ...restart]) this.incarnation?.runtime.log(line);
+    this.stop();
+    this.#loseUnsynced('kill');
+    if (restartMs === 'finished') return true;
+    const ended = this.#incarnations;
+    scheduleAt(scheduler, scheduler.now + msToNs(restartMs), () => void (this.#incarnations === ended && this.start()));
+    return true;
+  }
+
   #recordCrash(error: unknown): void {
     if (this.disk.hasPageCache && this.disk.hadErrors) {
       this.#endAfterDiskErrors(error);
       return;
     }
+    if (error instanceof ProcessEnded && this.#endAsExpected(error)) return;
     this.hasEndedAfterDamage = this.#isDamaged;
     const crash = { node: this.id, timeNs: this.context.scheduler.now, error: stackOf(error) };
     if (!this.#isDamaged) this.#options.crashes.push(crash);

@@ -131,10 +131,14 @@ export async function removeNodes(search: Search): Promise<void> {
 }
 
 async function without(search: Search, choices: (nodes: readonly NodeId[]) => readonly NodeId[][]): Promise<boolean> {
-  const { minimumNodes } = targetIn(search.best);
-  for (const removed of choices(search.reproduction.nodes)) {
-    const change = withoutNodes(search.reproduction, removed);
-    if (change.nodes.length < Math.max(1, minimumNodes)) continue;
+  const { minimumNodes, services, contacts = [] } = targetIn(search.best);
+  // Placeholders such as `{{api.url}}` stand for the first replica.
+  const spare = services?.flatMap(({ nodes }) => nodes.slice(1));
+  const removable = search.reproduction.nodes.filter((node) => spare?.includes(node) ?? true);
+  for (const removed of choices(removable)) {
+    const change = withoutNodes(search.reproduction, removed, services && contacts);
+    if (services === undefined && change.nodes.length < Math.max(1, minimumNodes)) continue;
+    if (services !== undefined && !contacts.some((node) => change.nodes.includes(node))) continue;
     if (isRefused(search, change.nodes.length)) continue;
     if (await search.try(change, { plan: { nodes: change.nodes.length } })) return true;
   }
@@ -149,9 +153,11 @@ function isRefused({ best }: Search, nodes: number): boolean {
 function withoutNodes(
   { nodes, operations, faults, messages }: Reproduction,
   removed: readonly NodeId[],
+  contacts = nodes,
 ): Partial<Reproduction> & { readonly nodes: readonly NodeId[] } {
   const remaining = nodes.filter((node) => !removed.includes(node));
-  const replacement = (contact: NodeId): NodeId => (removed.includes(contact) ? (remaining[0] ?? contact) : contact);
+  const other = contacts.find((node) => remaining.includes(node));
+  const replacement = (contact: NodeId): NodeId => (removed.includes(contact) ? (other ?? contact) : contact);
   return {
     nodes: remaining,
     operations: operations.map((operation) => ({ ...operation, contact: replacement(operation.contact) })),
@@ -221,7 +227,7 @@ export async function renumberNodes(search: Search): Promise<void> {
   const { nodes, operations, faults, messages } = search.reproduction;
   const names = new Map(nodes.map((node, index) => [node, `n${index + 1}`]));
   const of = (node: string): string => names.get(node) ?? node;
-  if (nodes.every((node) => of(node) === node)) return;
+  if (search.best.services !== undefined || nodes.every((node) => of(node) === node)) return;
   await search.try({
     nodes: nodes.map(of),
     operations: operations.map((operation) => ({ ...operation, contact: of(operation.contact) })),

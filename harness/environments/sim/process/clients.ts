@@ -104,14 +104,14 @@ export class SimulatedClients {
     };
   }
 
-  /** Undefined if the cluster is ready, or else the reason why not. */
-  async complaint(): Promise<string | undefined> {
-    const answer = await this.#call({ do: 'ready' });
+  /** Undefined if the named service or the whole cluster is ready, or else the reason why not. */
+  async complaint(service?: string): Promise<string | undefined> {
+    const answer = await this.#call({ do: 'ready', service });
     return typeof answer === 'string' ? answer : undefined;
   }
 
-  async setUp(): Promise<void> {
-    await this.#call({ do: 'setup' });
+  async setUp(service?: string): Promise<void> {
+    await this.#call({ do: 'setup', service });
   }
 
   async status(node: NodeId): Promise<NodeStatus | undefined> {

@@ -262,8 +262,8 @@ export type ClientCall =
   | { readonly do: 'open'; readonly node: string; readonly timeoutMs: number; readonly model?: string }
   | { readonly do: 'invoke'; readonly f: string; readonly value: Json }
   | { readonly do: 'close' }
-  /** `ready` answers with true, or with the reason why the cluster is not ready. */
-  | { readonly do: 'ready' | 'setup' }
+  /** `ready` answers with true, or with the reason why the named service or the whole cluster is not ready. */
+  | { readonly do: 'ready' | 'setup'; readonly service?: string | undefined }
   | { readonly do: 'status'; readonly node: string }
   | { readonly do: 'invokeNemesis'; readonly name: string; readonly f: string; readonly value: Json }
   | { readonly do: 'healNemesis'; readonly name: string; readonly nodes: readonly string[] };

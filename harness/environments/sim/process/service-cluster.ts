@@ -5,12 +5,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
+import type { ClusterView } from '../../../../nemesis/nemesis.ts';
+import { viewOfNodes } from '../../../../nemesis/services.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, type ClientError, type Service } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS, secondsToNs } from '../../../core/time.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
 import { loopbackComplaint, startTimeoutMessage } from '../../executables.ts';
+import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../../launch/supervisor.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
 import { isLoopback } from './bindings.ts';
@@ -25,7 +28,6 @@ import { TcpStack } from './tcp.ts';
 import { RunThreads } from './thread-pool.ts';
 import { isDatagram, UdpStack } from './udp.ts';
 
-const START_TIMEOUT_S = 30;
 const READY_POLL_MS = 20;
 const STATUS_POLL_MS = 500;
 /** The host from which the harness itself asks the nodes. */
@@ -36,6 +38,7 @@ interface ClusterParts {
   readonly service: SimulatedService;
   readonly threads: RunThreads;
   readonly undecided: string[];
+  readonly supervisor: Supervisor;
 }
 
 export class ServiceCluster extends SimCluster {
@@ -46,6 +49,7 @@ export class ServiceCluster extends SimCluster {
   readonly #service: SimulatedService;
   readonly #clientThread: SimulatedClients;
   readonly #undecided: readonly string[];
+  readonly #supervisor: Supervisor;
   #isStopped = false;
 
   /** Resolves when the service is ready for clients. */
@@ -64,7 +68,13 @@ export class ServiceCluster extends SimCluster {
       record: request.observer?.serviceRecord?.bind(request.observer),
       undecided: (reason) => undecided.push(reason),
     });
-    const cluster = new ServiceCluster(request, { systems, service, undecided, threads });
+    const supervisor = new Supervisor(program.services);
+    const log = (node: NodeId, line: string): void => {
+      request.log(node, line);
+      // Each line begins with its time.
+      supervisor.read(node, line.slice(line.indexOf(' ') + 1));
+    };
+    const cluster = new ServiceCluster({ ...request, log }, { systems, service, undecided, threads, supervisor });
     try {
       await cluster.drive(cluster.#waitUntilReady(program));
       return cluster;
@@ -74,8 +84,9 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  private constructor(request: DeployRequest, { systems, service, undecided, threads }: ClusterParts) {
-    super(request, (incarnation) => service.start(incarnation));
+  private constructor(request: DeployRequest, { systems, service, undecided, threads, supervisor }: ClusterParts) {
+    super(request, (incarnation) => service.start(incarnation), { supervisor });
+    this.#supervisor = supervisor;
     const { origin, nodes, program } = request;
     const hasVersions = program.kind === 'service' && program.upgraded !== undefined;
     if (hasVersions) this.faults = { ...this.faults, version: { install: (...chosen) => this.#install(...chosen) } };
@@ -133,8 +144,14 @@ export class ServiceCluster extends SimCluster {
     return true;
   }
 
+  override view(): ClusterView {
+    const { program } = this.#request;
+    return { ...super.view(), ...viewOfNodes(this.nodes, program.kind === 'service' ? program.services : undefined) };
+  }
+
   override report(): ClusterReport {
-    return { ...super.report(), undecided: [...this.#undecided] };
+    const report = super.report();
+    return { ...report, counts: { ...report.counts, ...this.#supervisor.counts }, undecided: [...this.#undecided] };
   }
 
   override async stop(): Promise<void> {
@@ -162,11 +179,12 @@ export class ServiceCluster extends SimCluster {
   }
 
   async #waitUntilReady(service: Service): Promise<void> {
+    if (service.services !== undefined) await this.#startInOrder();
     const timeoutSeconds = service.startsWithinSeconds ?? START_TIMEOUT_S;
+    const deadlineNs = this.clock.now() + secondsToNs(timeoutSeconds);
     for (let complaint = await this.#complaint(); complaint !== undefined; complaint = await this.#complaint()) {
-      const [crash] = this.report().crashes;
-      if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
-      if (this.clock.now() > secondsToNs(timeoutSeconds)) {
+      refuseCrash(this.report().crashes[0]);
+      if (this.clock.now() > deadlineNs) {
         throw new StartFailure(startTimeoutMessage(timeoutSeconds, this.#loopbackComplaint(service) ?? complaint));
       }
       await this.#sleep(READY_POLL_MS);
@@ -177,8 +195,21 @@ export class ServiceCluster extends SimCluster {
     if (service.status !== undefined) for (const node of this.nodes) void this.#pollStatus(node);
   }
 
-  #loopbackComplaint({ ports }: Service): string | undefined {
-    for (const node of this.nodes) {
+  #startInOrder(): Promise<void> {
+    return this.#supervisor.startAll({
+      nodes: this.nodes,
+      start: (node) => this.hosts.get(node)?.start(),
+      complaint: ({ name }) => this.#clientThread.complaint(name),
+      setUp: ({ name }) => this.#clientThread.setUp(name),
+      crash: () => this.report().crashes[0],
+      diagnose: (named) => this.#loopbackComplaint(named, named.nodes),
+      nowMs: () => this.clock.now() / NS_PER_MS,
+      pause: () => this.#sleep(READY_POLL_MS),
+    });
+  }
+
+  #loopbackComplaint({ ports }: Pick<Service, 'ports'>, nodes = this.nodes): string | undefined {
+    for (const node of nodes) {
       for (const port of ports) {
         const servers = this.#systems.tcpOf(node)?.listeners.on(port) ?? [];
         const [first] = servers;

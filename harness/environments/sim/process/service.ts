@@ -133,7 +133,7 @@ export class SimulatedService {
     };
     const runAll = (): void =>
       run(processes, (name) => (code, error) => {
-        throw new ProcessEnded(error ?? `${name} ended with exit code ${code}`);
+        throw new ProcessEnded(error ?? `${name} ended with exit code ${code}`, code);
       });
     const preparation = this.#prepared.has(node) ? undefined : service.prepare?.(context);
     this.#prepared.add(node);
@@ -234,8 +234,11 @@ const FOREIGN_FRAME = /^\s+at .*(?:node:internal|service-thread\.js)/;
 export class ProcessEnded extends Error {
   override readonly name = 'ProcessEnded';
 
-  constructor(message: string) {
+  readonly exitCode: number;
+
+  constructor(message: string, exitCode = 1) {
     super(message);
+    this.exitCode = exitCode;
     this.stack = message
       .split('\n')
       .filter((line) => !FOREIGN_FRAME.test(line))

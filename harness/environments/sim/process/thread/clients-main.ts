@@ -57,11 +57,12 @@ class Clients {
         this.#clients.delete(client);
         return undefined;
       case 'ready': {
+        if (call.service !== undefined) return (await this.#named(call.service)?.complaint(this.#inquiry)) ?? true;
         if (await this.#service.ready(this.#inquiry)) return true;
         return (await this.#service.complaint?.(this.#inquiry)) ?? 'it gives no reason';
       }
       case 'setup':
-        await this.#service.setup?.(this.#inquiry);
+        await (call.service === undefined ? this.#service : this.#named(call.service))?.setup?.(this.#inquiry);
         return undefined;
       case 'status':
         return (await this.#service.status?.(this.#inquiry, call.node)) as Json | undefined;
@@ -72,6 +73,10 @@ class Clients {
       case 'healNemesis':
         return this.#plain(await this.#nemesis(call.name).heal({ access: this.#accessOfNemeses() }, call.nodes, []));
     }
+  }
+
+  #named(name: string) {
+    return this.#service.services?.find((service) => service.name === name);
   }
 
   #plain(value: object): Json {

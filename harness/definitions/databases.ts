@@ -1,0 +1,104 @@
+/**
+ * The built-in services `postgres`, `redis` and `valkey`: the commands that they stand for, and the schema file. They
+ * are ordinary commands, so every environment runs them as it runs those of a user.
+ */
+import { readFileSync } from 'node:fs';
+import type { DatabaseService, Deployment } from '../../targets/definition.ts';
+import type { DatabaseName } from '../../targets/named-service.ts';
+import { POSTGRES } from '../../targets/postgres/cluster.ts';
+import { REDIS } from '../../targets/redis/cluster.ts';
+import type { Binary, Endpoint } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
+import { PostgresError, postgresQuery } from './postgres-query.ts';
+import { textOf } from './user-code.ts';
+
+export const databaseDeployment = (service: DatabaseService): Deployment =>
+  service.use === 'postgres' ? postgres(service) : redis(service);
+
+const OF_REDIS = ['bind', 'port', 'daemonize', 'dir', 'requirepass', 'protected-mode'];
+
+/** With other values of these options, the server would not be where its URL says, or not be ended with its node. */
+export const FIXED_OPTIONS: { readonly [name in DatabaseName]: readonly string[] } = {
+  postgres: ['listen_addresses', 'port', 'hba_file', 'data_directory', 'config_file'],
+  redis: OF_REDIS,
+  valkey: OF_REDIS,
+};
+
+/** The id of `nobody`. PostgreSQL refuses to run as root, and a machine need not have a user `postgres`. */
+const NOT_ROOT = '65534';
+
+const INITDB = '-D data -U postgres -A trust -E UTF8 --locale=C --no-sync --wal-segsize=1';
+/** With `mmap`, a killed server leaves its shared memory in its own directory, and not in /dev/shm. */
+const SERVER =
+  '-D data -h {{host}} -p {{port}} -c hba_file=pg_hba.conf -c unix_socket_directories= -c dynamic_shared_memory_type=mmap';
+const IN_IMAGE = '/var/lib/postgresql';
+
+/** Containers have no step `prepare`. After a kill, the id in postmaster.pid may be that of a new process. */
+const CONTAINER_SCRIPT = [
+  `cd ${IN_IMAGE}`,
+  'PATH=$PATH:$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -n 1)',
+  `{ [ -d pgdata ] || { rm -rf new && initdb ${INITDB.replace('data', 'new')} && mv new pgdata; }; }`,
+  'rm -f pgdata/postmaster.pid',
+  'exec postgres "$@"',
+].join(' && ');
+
+function postgres({ options = {}, image = 'postgres:17-bookworm' }: DatabaseService): Deployment {
+  const settings = Object.entries(options).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
+  const inContainer = SERVER.replace('data', 'pgdata').split(' ');
+  return {
+    files: { 'pg_hba.conf': 'host all all all trust\n' },
+    local: {
+      user: NOT_ROOT,
+      prepare: ['initdb', ...INITDB.split(' ')],
+      command: ['postgres', ...SERVER.split(' '), ...settings],
+      requires: [POSTGRES],
+    },
+    docker: {
+      image,
+      entrypoint: ['sh', '-c', CONTAINER_SCRIPT, 'postgres', ...inContainer, ...settings],
+      user: 'postgres',
+      directory: IN_IMAGE,
+    },
+  };
+}
+
+const VALKEY: Binary = { ...REDIS, name: 'valkey-server', install: { debian: 'valkey-server', brew: 'valkey' } };
+
+function redis({ use, options, image }: DatabaseService): Deployment {
+  const binary = use === 'redis' ? REDIS : VALKEY;
+  const all = { 'protected-mode': false, appendonly: true, appendfsync: 'always', save: '', ...options };
+  const settings = Object.entries(all).flatMap(([name, value]) => {
+    return [`--${name}`, ...(typeof value === 'boolean' ? [value ? 'yes' : 'no'] : String(value).trim().split(/\s+/))];
+  });
+  const words = ['--bind', '{{host}}', '--port', '{{port}}', ...settings];
+  return {
+    local: { command: [binary.name, ...words], requires: [binary] },
+    docker: {
+      image: image ?? (use === 'redis' ? 'redis:7-bookworm' : 'valkey/valkey:8-bookworm'),
+      entrypoint: [binary.name, ...words, '--dir', '{{directory}}'],
+    },
+    ready: { tcp: 'PING', answer: '+PONG' },
+  };
+}
+
+/** PostgreSQL accepts connections while it still recovers, and then refuses them. */
+export const postgresProblem = (endpoint: Endpoint, timeoutMs: number): Promise<string | undefined> =>
+  postgresQuery(endpoint, 'select 1', timeoutMs).then(
+    () => undefined,
+    (error: unknown) => `does not answer queries: ${textOf(error)}`,
+  );
+
+const SCHEMA_TIMEOUT_MS = 60_000;
+
+/** Runs a file of SQL. Throws a UserError with the line of the mistake, if the server names one. */
+export async function applySchema(endpoint: Endpoint, file: string): Promise<void> {
+  // pg_dump writes these commands of psql around every dump.
+  const sql = readFileSync(file, 'utf8').replaceAll(/^\uFEFF|^\\(?:un)?restrict .*$/gm, '');
+  try {
+    await postgresQuery(endpoint, sql, SCHEMA_TIMEOUT_MS);
+  } catch (error) {
+    const position = error instanceof PostgresError ? error.position : undefined;
+    const line = position === undefined ? '' : `:${[...sql].slice(0, position).join('').split('\n').length}`;
+    throw new UserError(`${file}${line}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
