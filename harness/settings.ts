@@ -7,6 +7,7 @@ import type { Setting, Settings } from '../targets/settings.ts';
 import type { Target } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
 import { didYouMean, parseDecimal } from './core/input.ts';
+import { maelstromTarget } from './definitions/maelstrom-target.ts';
 import { targetNamed, targets } from './names.ts';
 
 export interface OwnedSetting {
@@ -41,7 +42,10 @@ export function settingsOf(target: Target, given: Settings): Settings {
 }
 
 /** The settings whose value differs from the target's default. */
-export function changedSettings(target: Target, settings: Settings): readonly (readonly [string, string | number])[] {
+export function changedSettings(
+  target: Pick<Target, 'settings'>,
+  settings: Settings,
+): readonly (readonly [string, string | number])[] {
   return Object.entries(settings).filter(([name, value]) => target.settings[name]?.fallback !== value);
 }
 
@@ -52,8 +56,10 @@ export function chosenSettings(plan: {
   readonly target: string;
   readonly targetFile?: unknown;
   readonly inProgram?: true;
+  readonly protocol?: unknown;
   readonly settings: Settings;
 }): readonly (readonly [string, string | number])[] {
+  if (plan.protocol !== undefined) return changedSettings(maelstromTarget, plan.settings);
   if (plan.targetFile !== undefined || plan.inProgram === true) return Object.entries(plan.settings);
   return changedSettings(targetNamed(plan.target), plan.settings);
 }

@@ -10,7 +10,7 @@ import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { Target } from '../targets/target.ts';
 import { targetOfStoredRun } from './definitions/target-files.ts';
 import type { Environment } from './environments/environment.ts';
-import { environmentNamed, isBuiltIn, nemesesOf, targetNamed, workloadOf } from './names.ts';
+import { environmentOf, isBuiltIn, nemesesOf, targetNamed, workloadOf } from './names.ts';
 import type { TestPlan } from './plan.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 
@@ -34,7 +34,7 @@ export function resolve(plan: TestPlan, object?: Target): Test {
     target,
     workload: workloadOf(target, plan.workload),
     nemeses: parseNemeses(plan.nemesis, { ...nemesesOf(target), ...ofServices }),
-    environment: environmentNamed(plan.env),
+    environment: environmentOf(target, plan.env),
   };
 }
 

@@ -173,7 +173,7 @@ export function parseNamedShape(
   services?: readonly NamedService[],
 ): ((nodes: readonly NodeId[]) => Grudge) | undefined {
   const nodesNamed = (name: string): readonly NodeId[] | undefined =>
-    services === undefined ? /^n[1-9]\d*$/.exec(name)?.slice(0, 1) : replicasNamed(name, services);
+    services === undefined ? /^n(?:0|[1-9]\d*)$/.exec(name)?.slice(0, 1) : replicasNamed(name, services);
   const parts = text.split('+');
   const sides = parts.map(nodesNamed);
   if (sides.every((side) => side !== undefined)) return (nodes) => splitOff(nodes, sides.flat());

@@ -21,6 +21,7 @@ import { exportRun } from './commands/export.ts';
 import { init } from './commands/init.ts';
 import { inspect } from './commands/inspect.ts';
 import { list } from './commands/list.ts';
+import { maelstrom } from './commands/maelstrom.ts';
 import { replay } from './commands/replay.ts';
 import { report } from './commands/report.ts';
 import { serve } from './commands/serve.ts';
@@ -50,6 +51,7 @@ export const commands: readonly Command[] = [
   list,
   campaign,
   trends,
+  maelstrom,
   bugs,
   verdicts,
   doctor,

@@ -11,6 +11,7 @@ import type { Target, TargetFile } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { withoutOpenService } from '../deprecated/files.ts';
 import { firstProblem } from './checks.ts';
+import { maelstromTargetOf } from './maelstrom-file.ts';
 import { errorAt, type Source } from './problems.ts';
 import { checkShape } from './schema.ts';
 import { schemaProblem } from './service-checks.ts';
@@ -42,6 +43,7 @@ export async function loadTarget({ file, cwd, harness }: LoadOptions): Promise<T
 
 /** Checks a definition and returns its target. Throws a UserError with the first mistake. */
 export function checkedTarget(source: DefinitionSource, folder: string): Target {
+  if (Object.hasOwn(Object(source.value), 'protocol')) return maelstromTargetOf(source, folder);
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
   const definition = withoutOpenService(checked.definition, source);

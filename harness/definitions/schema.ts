@@ -431,9 +431,17 @@ export const definitionSchema = strictFields({
 
 /** Returns the definition, or the first problem that the schema finds. */
 export function checkShape(value: unknown): { readonly definition: AnyDefinition } | { readonly problem: Problem } {
-  const parsed = definitionSchema.safeParse(value, { reportInput: true });
+  const parsed = parsedBy(definitionSchema, value);
   // The schema does not keep the types of functions, so a cast is necessary.
-  if (parsed.success) return { definition: parsed.data as AnyDefinition };
+  return 'problem' in parsed ? parsed : { definition: parsed.value as AnyDefinition };
+}
+
+export function parsedBy<T>(
+  schema: z.ZodType<T>,
+  value: unknown,
+): { readonly value: T } | { readonly problem: Problem } {
+  const parsed = schema.safeParse(value, { reportInput: true });
+  if (parsed.success) return { value: parsed.data };
   // A misspelt field is also a missing one. The unknown name is the more helpful message.
   const { issues } = parsed.error;
   const issue = issues.find(({ code: kind }) => kind === 'unrecognized_keys') ?? issues[0];

@@ -2,6 +2,8 @@
 import { namingServices } from '../../nemesis/index.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
+import type { Protocol } from '../environments/maelstrom/protocol.ts';
+import { maelstromTarget } from './maelstrom-target.ts';
 
 /** The extensions of target files: data (YAML or JSON) and code. */
 export const TARGET_FILES = {
@@ -15,7 +17,7 @@ export function isTargetFile(name: string): boolean {
   return /[/\\]/.test(name) || endings.some((ending) => name.toLowerCase().endsWith(ending));
 }
 
-interface StoredTarget {
+interface StoredTarget extends Protocol {
   /** Only plans of services have it. */
   readonly faultsVersion?: unknown;
   readonly name: string;
@@ -57,6 +59,7 @@ export function targetOfStoredRun(stored: StoredTarget): Target {
     refuse: () => undefined,
     run: refuse,
     open: refuse,
+    ...(stored.protocol && { ...maelstromTarget, nodeNames: stored.nodeNames }),
   };
 }
 

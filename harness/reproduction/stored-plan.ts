@@ -13,6 +13,7 @@ import type { Json } from '../core/json.ts';
 import { changesSince, harnessVersions, type MadeWith } from '../core/versions.ts';
 import { shellWord } from '../core/wording.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
+import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { readOptions } from '../environments/options.ts';
 import { DEFAULTS, type PlanOptions, planOf, type TestPlan } from '../plan.ts';
 import { parseReproduction } from './read.ts';
@@ -47,6 +48,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
             file: ownFile,
             faultsVersion: plan.faultsVersion,
             services: servicesIn(plan.services, file),
+            ...protocolIn(plan, file),
           })),
     workload,
     settings,
@@ -114,6 +116,15 @@ function servicesIn(stored: Json | undefined, file: string): Target['services'] 
   const all: unknown = stored;
   if (all === undefined || (Array.isArray(all) && all.every(isService))) return all;
   throw new UserError(`${file}: expected services with a name, nodes and a role each, got ${excerptOf(stored)}`);
+}
+
+function protocolIn({ protocol, nodeNames }: JsonObject, file: string): Protocol {
+  if (protocol === undefined) return {};
+  if (protocol !== 'maelstrom')
+    throw new UserError(`${file}: expected protocol to be maelstrom, got ${excerptOf(protocol)}`);
+  if (nodeNames === undefined) return { protocol };
+  if (Array.isArray(nodeNames) && nodeNames.every((one) => typeof one === 'string')) return { protocol, nodeNames };
+  throw new UserError(`${file}: expected nodeNames to be a list of texts, got ${excerptOf(nodeNames)}`);
 }
 
 function limitsIn(stored: Json | undefined, file: string): Limits {

@@ -27,6 +27,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { strictFields } from '../core/strict-fields.ts';
+import { services as maelstromServices } from '../environments/maelstrom/services.ts';
 import { nemesesOf } from '../names.ts';
 import type { TestPlan } from '../plan.ts';
 import type { Reproduction, ScriptedFault, ScriptedOperation } from '../reproduction/reproduction.ts';
@@ -199,17 +200,19 @@ export async function assertApplicable(plan: TestPlan, file: string): Promise<vo
     throw new UserError(`${file}: reproduction.${path}: ${text}`);
   };
   const { nodes, operations, messages, faults } = reproduction;
-  checkNodes(nodes, plan.services, reject);
+  checkNodes(nodes, plan, reject);
   checkTimes(reproduction, reject);
   const families = nemesesOf(targetIn(plan));
   for (const [i, operation] of operations.entries()) {
     const path = `operations[${i}]`;
     checkNode(nodes, operation.contact, (text) => reject(`${path}.contact`, text));
-    if (isBuiltIn(workload)) checkOperation(operation, workload, (field, text) => reject(`${path}.${field}`, text));
+    if (plan.protocol === undefined && isBuiltIn(workload))
+      checkOperation(operation, workload, (field, text) => reject(`${path}.${field}`, text));
   }
+  const endpoints = plan.protocol === undefined ? nodes : [...nodes, ...Object.keys(maelstromServices)];
   for (const [i, { from, to }] of messages.entries()) {
-    checkNode(nodes, from, (text) => reject(`messages[${i}].from`, text));
-    checkNode(nodes, to, (text) => reject(`messages[${i}].to`, text));
+    checkNode(endpoints, from, (text) => reject(`messages[${i}].from`, text));
+    checkNode(endpoints, to, (text) => reject(`messages[${i}].to`, text));
   }
   for (const [i, fault] of faults.entries()) {
     await checkFault(fault, { nodes, families }, (field, text) => reject(`faults[${i}].${field}`, text));
@@ -221,9 +224,11 @@ const isBuiltIn = (workload: string): workload is WorkloadName => Object.hasOwn(
 
 type Reject = (path: string, text: string) => never;
 
-function checkNodes(nodes: readonly NodeId[], services: TestPlan['services'], reject: Reject): void {
+function checkNodes(nodes: readonly NodeId[], plan: TestPlan, reject: Reject): void {
+  const { services, protocol } = plan;
   if (nodes.length === 0) reject('nodes', 'expected at least one node');
-  const known = services?.flatMap((service) => service.nodes);
+  const numbered = protocol === undefined ? /^n[1-9]\d*$/ : /^n(?:0|[1-9]\d*)$/;
+  const known = services?.flatMap((service) => service.nodes) ?? plan.nodeNames;
   for (const {
     name,
     nodes: [first = name],
@@ -231,7 +236,7 @@ function checkNodes(nodes: readonly NodeId[], services: TestPlan['services'], re
     if (!nodes.includes(first)) reject('nodes', `expected ${first}, because the target has the service ${name}`);
   }
   for (const [i, node] of nodes.entries()) {
-    if (!(known?.includes(node) ?? /^n[1-9]\d*$/.test(node)))
+    if (!(known?.includes(node) ?? numbered.test(node)))
       reject(`nodes[${i}]`, `expected the name of a node such as ${known?.[0] ?? 'n1'}, got ${excerptOf(node)}`);
     if (nodes.indexOf(node) !== i) reject(`nodes[${i}]`, `${node} is listed twice`);
   }

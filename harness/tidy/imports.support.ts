@@ -202,7 +202,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Reads the schema file of the built-in service postgres, and sends it to the server.
   /^harness\/definitions\/(?:databases|postgres-query)\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
-  /^harness\/definitions\/(?:blind-spots|target)\.ts$/,
+  /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
   // Examples find the programs of their service themselves, as users do.
   /^examples\//,
   // The fuzzer writes bad inputs as files and starts processes.

@@ -5,6 +5,7 @@
 
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
+import { nodeNames } from '../../plan.ts';
 import {
   keyOf,
   type Reproduction,
@@ -225,7 +226,9 @@ const namesIn = (value: Json | undefined): readonly string[] =>
 /** Renames the remaining nodes to n1, n2, and so on. */
 export async function renumberNodes(search: Search): Promise<void> {
   const { nodes, operations, faults, messages } = search.reproduction;
-  const names = new Map(nodes.map((node, index) => [node, `n${index + 1}`]));
+  const { reproduction: _shrunk, ...plan } = search.best;
+  const first = nodeNames({ ...plan, nodes: nodes.length });
+  const names = new Map(nodes.map((node, index) => [node, first[index] ?? node]));
   const of = (node: string): string => names.get(node) ?? node;
   if (search.best.services !== undefined || nodes.every((node) => of(node) === node)) return;
   await search.try({

@@ -1,0 +1,38 @@
+import { readdirSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { expectRefusal, Sandbox } from '../cli.support.ts';
+
+const sandbox = new Sandbox();
+
+test.each([
+  ['-w echo', '--bin is missing'],
+  ['-w echo --bin missing', '--bin missing does not exist'],
+  ['-w echo --bin node.py', 'run chmod +x node.py'],
+  ['-w brodcast --bin node.js', 'did you mean broadcast?'],
+  ['-w echo --workload echo --bin node.js', 'give it once'],
+  ['-w echo --bin node.js \u2013nemesis partition', 'type --nemesis'],
+  ['-w echo --bin node.js \u2014-nemesis partition', 'type --nemesis'],
+  ['-w echo --bin node.js --nodes 3', 'write --node-count 3'],
+  ['-w echo --bin node.js --nodes a,c1', 'c1 is the name of a client'],
+  ['-w echo --bin node.js --nodes a,b --node-count 2', 'give only one'],
+  ['-w echo --bin node.js --node-count 2 --nemesis pause:n2', 'a cluster of 2 has n0 to n1'],
+  ['-w echo --bin node.js --latency-dist normal', 'must be one of constant, uniform, exponential'],
+  ['-w echo --bin node.js --env docker', 'choose --env sim or --env local'],
+  ['-w echo --bin node.js --env local --nemesis clock', 'needs clock faults'],
+  ['-w echo --bin node.js --log-stderr --test-count 2', 'leave out --test-count'],
+])('maelstrom test %s is refused', async (words, message) => {
+  for (const file of ['node.js', 'node.py']) sandbox.write(file, '');
+  expectRefusal(await sandbox.run(`maelstrom test --store ${sandbox.path('store')} ${words}`), message);
+  expect(readdirSync(sandbox.path()).filter((name) => name !== 'store')).toEqual(['node.js', 'node.py']);
+});
+
+test.each([
+  ['protocol: http', /:2: protocol: expected maelstrom/],
+  ['protocol: maelstrom\nports: 80', /:3: unknown field ports/],
+  ['protocol: maelstrom\nworkloads: [register]\ncommand: node a.js', /:3: workloads.0: expected one of lin-kv/],
+  ['protocol: maelstrom\nworkloads: [echo]\ncommand: node a.js {{node}}', /:4: command: unknown placeholder/],
+  ['protocol: maelstrom\nworkloads: [echo]\ncommand: sh a.sh', /choose --env local/],
+])('a target file with %j is refused', async (text, message) => {
+  const file = sandbox.write('target.yaml', `name: mine\n${text}\n`);
+  expectRefusal(await sandbox.run(['test', '--target', file, '--env', 'sim']), message);
+});

@@ -1,0 +1,237 @@
+/**
+ * `harness maelstrom test`: tests a program that speaks Maelstrom's protocol, with Maelstrom's flags and defaults. It
+ * writes a target file into the store and runs an ordinary plan, so that all other commands work with its runs.
+ */
+import type { Target } from '../../../targets/target.ts';
+import { UserError } from '../../core/errors.ts';
+import { printable, shellWord } from '../../core/wording.ts';
+import { maelstromTarget } from '../../definitions/maelstrom-target.ts';
+import type { ConsoleLog } from '../../environments/environment.ts';
+import { lookUp } from '../../names.ts';
+import { DEFAULTS, defaultEnvironment, planOf, type TestPlan } from '../../plan.ts';
+import { CauseFinder } from '../../report/cause-finder.ts';
+import { paragraph } from '../../report/layout.ts';
+import { parseLimits } from '../../runner/limits.ts';
+import { type MaelstromWorkload, maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
+import { levelOfModels } from '../check-flags.ts';
+import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
+import { type Command, type Flag, type Flags, type Input, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
+import type { Values } from '../config.ts';
+import { CAUSE_FLAGS, searchContextOf } from '../explaining.ts';
+import { writableStoreOf } from '../output-file.ts';
+import { PLAN_FLAGS, settingFlags, settingsFrom } from '../plan-flags.ts';
+import { defaultSeed, JOBS_FLAG, jobsOf } from '../shared-flags.ts';
+import { refuseLargeSeed, runOne } from './test.ts';
+
+const MAELSTROM_DEFAULTS = {
+  workload: 'lin-kv',
+  nodeNames: ['n1', 'n2', 'n3', 'n4', 'n5'],
+  concurrency: '1n',
+  rate: 5,
+  nemesisIntervalSeconds: 10,
+  keyCount: 10,
+} as const;
+
+const [WHAT, LOAD, FAULTS, LOGS] = ['What to test:', 'Load:', 'Faults:', 'Logs:'];
+
+function asInTest(name: string, changes: Partial<Flag> = {}): Flag {
+  const flag = PLAN_FLAGS[name];
+  if (flag === undefined) throw new Error(`harness test has no flag --${name}`);
+  return { ...flag, ...changes };
+}
+
+/** The flags that decide the plan, and so belong to the line that repeats a run. */
+const RUN_FLAGS: Flags = {
+  bin: { group: WHAT, describe: 'The program that each node runs' },
+  workload: {
+    group: WHAT,
+    describe: `Also -w; one of ${Object.keys(maelstromWorkloads).join(', ')}`,
+    fallback: MAELSTROM_DEFAULTS.workload,
+    values: () => Object.keys(maelstromWorkloads),
+  },
+  w: { group: WHAT, describe: 'Short for --workload', isHidden: true },
+  'node-count': { group: WHAT, describe: 'Number of nodes, named n0, n1 and so on', fallback: 'five, n1 to n5' },
+  nodes: { group: WHAT, describe: 'Names of the nodes, with commas' },
+  env: {
+    group: WHAT,
+    describe: 'sim is the simulation, local starts real processes',
+    fallback: 'sim for Node.js programs, else local',
+    values: () => ['sim', 'local'],
+  },
+  concurrency: asInTest('concurrency', { fallback: MAELSTROM_DEFAULTS.concurrency }),
+  rate: asInTest('rate', { fallback: MAELSTROM_DEFAULTS.rate }),
+  'key-count': asInTest('key-count', { fallback: MAELSTROM_DEFAULTS.keyCount }),
+  'consistency-models': {
+    group: LOAD,
+    describe: "Elle's names of the models that transactions must satisfy, with commas",
+    fallback: 'strict-serializable',
+  },
+  'at-most': asInTest('at-most', {
+    describe: 'Limits for numbers of the run; above them it is invalid: serverMsgsPerOp=30,stableLatencyMaxMs=600',
+  }),
+  'min-ok-rate': asInTest('min-ok-rate'),
+  ...settingFlags({ name: 'maelstrom', settings: maelstromTarget.settings }),
+  latency: { group: FAULTS, describe: 'Mean milliseconds of a message between nodes and services', fallback: 0 },
+  nemesis: asInTest('nemesis', {
+    describe: 'Faults to inject: partition; also partition:one-way, pause, kill, packet, late, slow, or all',
+  }),
+  'nemesis-interval': asInTest('nemesis-interval', { fallback: MAELSTROM_DEFAULTS.nemesisIntervalSeconds }),
+  'time-limit': asInTest('time-limit'),
+  'op-timeout': asInTest('op-timeout', { fallback: '5; for lin-kv 1, or ten latencies' }),
+  recovery: asInTest('recovery'),
+  'fail-fast': asInTest('fail-fast'),
+};
+
+const maelstromTest: Command = {
+  name: 'maelstrom test',
+  summary: "Test a program in any language that speaks Maelstrom's protocol, with Maelstrom's flags",
+  positional: {
+    name: 'arguments',
+    describe: 'Arguments of the program; after -- they may begin with a dash',
+    isList: true,
+    takesRest: true,
+  },
+  flags: {
+    ...RUN_FLAGS,
+    'log-stderr': { group: LOGS, describe: 'Print what the nodes log', isSwitch: true },
+    'log-net-send': { group: LOGS, describe: 'Print each message when it is sent', isSwitch: true },
+    'log-net-recv': { group: LOGS, describe: 'Print each message when it is received', isSwitch: true },
+    seed: asInTest('seed'),
+    'test-count': { group: 'Repetition:', describe: 'Run this many tests with consecutive seeds', fallback: 1 },
+    ...JOBS_FLAG,
+    ...CAUSE_FLAGS,
+    ...STORE_FLAG,
+    ...CI_FLAGS,
+    ...OUTPUT_FLAGS,
+  },
+  examples: [
+    ['-w echo --bin ./echo.py --node-count 1 --time-limit 10', 'Test a node that answers echo'],
+    ['-w broadcast --bin ./gossip --node-count 5 --rate 10 --nemesis partition', 'Test a broadcast under partitions'],
+    ['-w lin-kv --bin ./raft.js --node-count 3 --nemesis all --test-count 20', 'Try 20 seeds with more faults'],
+  ],
+  async run(input, session) {
+    const { values } = input;
+    refuseLongDashes(input);
+    const testCount = values.wholeNumber('test-count', { low: 1 }) ?? 1;
+    const jobs = jobsOf(values);
+    const store = writableStoreOf(values);
+    const target = await targetFrom(input, store, session.io.cwd);
+    const plan = planFrom(values, target);
+    refuseLargeSeed(plan.seed, testCount);
+    const console = consoleFrom(values, session);
+    if (console !== undefined && testCount > 1)
+      throw new UserError('the --log flags print one run: leave out --test-count, and choose the run with --seed');
+    if (values.text('env') === undefined) session.print(`${paragraph(choiceText(plan), session.width)}\n`);
+    const outputs = await CiOutputs.prepare(values, session);
+    const causes = new CauseFinder(searchContextOf(session), { isOn: !values.isOn('no-shrink') });
+    const replayOf = ({ seed }: TestPlan): string => replayLine(input, seed);
+    if (testCount === 1) return runOne({ plan, store, replay: replayOf(plan), outputs, causes, console }, session);
+    const { runSeries } = await import('../series.ts');
+    return runSeries({ plan, testCount, jobs, store, replayOf, outputs, causes }, session);
+  },
+};
+
+export const maelstrom: Command = {
+  name: 'maelstrom',
+  summary: "Test nodes in any language that speak Maelstrom's protocol: harness maelstrom test",
+  positional: { name: 'command', describe: 'The only command is test' },
+  subcommands: [maelstromTest],
+  flags: { ...OUTPUT_FLAGS },
+  examples: [['test -w echo --bin ./echo.py --node-count 1', 'Test a node that answers echo']],
+  async run({ positional }) {
+    if (positional === 'serve') throw new UserError('run harness serve, which shows the runs of all commands');
+    const what = positional === undefined ? 'needs a command' : `has no command ${positional}`;
+    throw new UserError(`harness maelstrom ${what}: run harness maelstrom test -w WORKLOAD --bin PROGRAM`);
+  },
+};
+
+/** Word processors turn two hyphens into one long dash. The flag would become an argument of the node. */
+function refuseLongDashes({ positionals }: Input): void {
+  const dashes = /^-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*/;
+  const word = positionals.find((one) => dashes.test(one));
+  if (word === undefined) return;
+  throw new UserError(`${word} begins with a long dash, so it is no flag: type ${word.replace(dashes, '--')}`);
+}
+
+function workloadFrom(values: Values): MaelstromWorkload {
+  const [long, short] = [values.text('workload'), values.text('w')];
+  if (long !== undefined && short !== undefined) throw new UserError('-w and --workload are one flag: give it once');
+  return lookUp<MaelstromWorkload>('workload', maelstromWorkloads, long ?? short ?? MAELSTROM_DEFAULTS.workload);
+}
+
+const nodeCountOf = (values: Values): number | undefined => values.wholeNumber('node-count', { low: 1, high: 64 });
+
+async function targetFrom({ values, positionals }: Input, store: string, cwd: string): Promise<Target> {
+  const bin = values.text('bin');
+  if (bin === undefined) throw new UserError('--bin is missing: name the program that each node runs');
+  const named = values.commaList('nodes');
+  const hasCount = nodeCountOf(values) !== undefined;
+  if (hasCount && named.length > 0) throw new UserError('--node-count and --nodes both name the nodes: give only one');
+  if (named.length === 1 && /^\d+$/.test(named.join()))
+    throw new UserError(`--nodes takes names here, as in Maelstrom: write --node-count ${named}`);
+  const nodeNames = hasCount ? undefined : named.length > 0 ? named : MAELSTROM_DEFAULTS.nodeNames;
+  const { storedTarget } = await import('../maelstrom-program.ts');
+  return storedTarget({ bin, parameters: positionals, workload: workloadFrom(values).name, nodeNames }, store, cwd);
+}
+
+function planFrom(values: Values, target: Target): TestPlan {
+  const workload = workloadFrom(values);
+  const latencyMs = values.number('latency');
+  const models = values.commaList('consistency-models');
+  // The target quorum has a setting of this name.
+  const { w: _workload, ...settings } = settingsFrom(values, target);
+  return planOf({
+    ...DEFAULTS,
+    target,
+    workload: workload.name,
+    settings,
+    env: values.text('env') ?? defaultEnvironment(target),
+    nemesis: values.text('nemesis') ?? DEFAULTS.nemesis,
+    nemesisIntervalSeconds: values.number('nemesis-interval') ?? MAELSTROM_DEFAULTS.nemesisIntervalSeconds,
+    nodes: nodeCountOf(values) ?? target.maximumNodes,
+    concurrency: values.text('concurrency') ?? MAELSTROM_DEFAULTS.concurrency,
+    rate: values.number('rate') ?? MAELSTROM_DEFAULTS.rate,
+    timeLimitSeconds: values.number('time-limit') ?? DEFAULTS.timeLimitSeconds,
+    keyCount: values.number('key-count') ?? MAELSTROM_DEFAULTS.keyCount,
+    opTimeoutSeconds: values.number('op-timeout') ?? workload.timeoutSeconds(latencyMs ?? 0),
+    failoverSeconds: 0,
+    recoverySeconds: values.number('recovery') ?? DEFAULTS.recoverySeconds,
+    minOkRate: values.number('min-ok-rate') ?? DEFAULTS.minOkRate,
+    failFast: values.isOn('fail-fast'),
+    limits: parseLimits(values.commaList('at-most')),
+    latencyMs,
+    // Maelstrom accepts the flag for every workload.
+    level: models.length > 0 && workload.hasLevels ? levelOfModels(models) : undefined,
+    seed: values.wholeNumber('seed', { low: 0 }) ?? defaultSeed(),
+  });
+}
+
+const choiceText = ({ env }: TestPlan): string =>
+  env === DEFAULTS.env
+    ? 'The nodes run in the simulation (--env sim), because they are Node.js programs. For real processes add --env local.'
+    : 'The nodes run as real processes (--env local), because only Node.js programs can be simulated.';
+
+/** Prints on standard error, so that the result stays alone on standard output. */
+function consoleFrom(values: Values, { io }: Session): ConsoleLog | undefined {
+  const print = (text: string): void => void io.stderr.write(`${printable(text)}\n`);
+  const messages =
+    (what: string): NonNullable<ConsoleLog['sent']> =>
+    ({ src, dest, body }) =>
+      print(`${what} ${src} -> ${dest} ${body}`);
+  const log: ConsoleLog = {
+    ...(values.isOn('log-stderr') && { stderr: (node: string, line: string) => print(`${node}: ${line}`) }),
+    ...(values.isOn('log-net-send') && { sent: messages('send') }),
+    ...(values.isOn('log-net-recv') && { received: messages('recv') }),
+  };
+  return Object.keys(log).length === 0 ? undefined : log;
+}
+
+function replayLine({ values, positionals }: Input, seed: number): string {
+  const flags = Object.entries(RUN_FLAGS).flatMap(([name, { isSwitch }]) => {
+    const flag = name.length === 1 ? `-${name}` : `--${name}`;
+    if (isSwitch) return values.isOn(name) ? [flag] : [];
+    return values.list(name).flatMap((value) => [flag, value]);
+  });
+  const rest = positionals.some((word) => word.startsWith('-')) ? ['--', ...positionals] : positionals;
+  return `npx harness maelstrom test ${[...flags, '--seed', String(seed), ...rest].map(shellWord).join(' ')}`;
+}

@@ -1,0 +1,98 @@
+/** A node for the tests and the benchmark of Maelstrom's protocol. Its argument chooses an unusual or wrong behaviour. */
+import { spawn } from 'node:child_process';
+import { readSync, writeSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+
+const [, , mode = '', value = ''] = process.argv;
+const [seen, callbacks] = [new Set(), new Map()];
+let [self, nodes, neighbours, lastId] = ['', [], undefined, 0];
+let lines = '';
+
+function write(line) {
+  if (mode === 'write-sync') return writeSync(1, `${line}\n`);
+  if (lines === '') queueMicrotask(() => process.stdout.write(takeLines()));
+  lines += `${line}\n`;
+}
+
+function takeLines() {
+  const taken = lines;
+  lines = '';
+  return taken;
+}
+
+const send = (dest, body, src = self) => write(JSON.stringify({ src, dest, body }));
+const reply = ({ src, body }, answer = {}) =>
+  send(src, { type: `${body.type}_ok`, ...answer, in_reply_to: body.msg_id });
+
+function spread({ src, body: { message } }) {
+  if (seen.has(message)) return;
+  seen.add(message);
+  for (const node of neighbours) if (node !== src) send(node, { type: 'gossip', message });
+}
+
+/** Lets the service `value` answer. */
+function ask(request) {
+  callbacks.set(++lastId, (answer) => reply(request, answer));
+  send(value, { ...request.body, msg_id: lastId });
+}
+
+/** What a node does in place of answering `echo`. */
+const mistakes = {
+  print: () => write(value),
+  exit() {
+    console.error('giving up');
+    process.exit(3);
+  },
+  throw() {
+    throw new TypeError('no such thing');
+  },
+  'endless-line': () => process.stdout.write('x'.repeat(2 ** 24 + 1)),
+  flood: () => setInterval(() => send(self, { type: 'noise', text: 'x'.repeat(2 ** 20) }), 1),
+  deaf() {
+    input.pause();
+    mistakes.flood();
+  },
+};
+
+const handlers = {
+  init(request) {
+    ({ node_id: self, node_ids: nodes } = request.body);
+    console.error(`${self} of ${nodes} has the process ${process.pid} and sees ${process.env.MAELSTROM_TEST}`);
+    if (mode === 'child')
+      console.error(`its child has the process ${spawn('sleep', ['600'], { stdio: 'ignore' }).pid}`);
+    if (mode === 'no-line-feed') process.stdout.write('{"src":');
+    else reply(request);
+    if (mode === 'rally') for (let i = 0; i < Number(value); i++) handlers.ball();
+  },
+  ball: () => send(nodes[(nodes.indexOf(self) + 1) % nodes.length], { type: 'ball', padding: 'x'.repeat(40) }),
+  noise: () => undefined,
+  echo(request) {
+    if (mode in mistakes) mistakes[mode]();
+    else if (mode === 'forward' && self !== nodes[0]) send(nodes[0], request.body, request.src);
+    else reply(request, { echo: request.body.echo });
+  },
+  // Neighbouring ids are equal as JavaScript numbers.
+  generate({ src, body }) {
+    const id = 2n ** 63n + BigInt(++lastId * nodes.length + nodes.indexOf(self));
+    write(`{"src":"${self}","dest":"${src}","body":{"type":"generate_ok","in_reply_to":${body.msg_id},"id":${id}}}`);
+  },
+  topology(request) {
+    neighbours = request.body.topology[self];
+    reply(request);
+  },
+  broadcast(request) {
+    spread(request);
+    reply(request);
+  },
+  gossip: spread,
+  read: (request) => (mode === 'ask' ? ask(request) : reply(request, { messages: [...seen] })),
+  write: ask,
+  cas: ask,
+};
+
+if (mode === 'read-sync') readSync(0, Buffer.alloc(1));
+const input = createInterface({ input: process.stdin }).on('line', (line) => {
+  const message = JSON.parse(line);
+  const { type, in_reply_to: inReplyTo } = message.body;
+  (inReplyTo === undefined ? handlers[type] : ({ body }) => callbacks.get(inReplyTo)(body))(message);
+});
