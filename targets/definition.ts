@@ -8,6 +8,7 @@ import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
 import type { DatabaseName } from './named-service.ts';
+import type { Api, ApiRequests, HttpRequest, Rule, Statuses } from './api-definition.ts';
 import type { NodeId, Runtime } from './runtime.ts';
 import type { ChoiceSetting, Setting, Settings } from './settings.ts';
 import type {
@@ -29,8 +30,21 @@ import type {
   Variant,
 } from './target.ts';
 
+export type {
+  AcknowledgedRequest,
+  ApiInput,
+  ApiRequest,
+  BodyTemplate,
+  HttpRequest,
+  Rule,
+  RuleContext,
+  SentRequest,
+  Statuses,
+  StatusPattern,
+} from './api-definition.ts';
+
 /** A target definition without type parameters: the default export of a target file, or the content of a YAML file. */
-export interface AnyDefinition extends Deployment {
+export interface AnyDefinition extends Deployment, Api {
   /** The name in reports and in the store, in lower case with dashes: `my-store`. */
   readonly name: string;
   readonly summary?: string | undefined;
@@ -118,7 +132,13 @@ export interface AnyDefinition extends Deployment {
 }
 
 /** A definition whose client must support every operation of its workloads. The compiler checks this. */
-export interface TargetDefinition<S extends SettingDefinitions, W extends WorkloadRef> extends AnyDefinition {
+export interface TargetDefinition<
+  S extends SettingDefinitions,
+  W extends WorkloadRef,
+  R extends ApiRequests = ApiRequests,
+> extends AnyDefinition {
+  readonly requests?: R | undefined;
+  readonly rules?: { readonly [name: string]: Rule<NoInfer<R>> } | undefined;
   readonly workloads?: readonly W[] | undefined;
   readonly settings?: S | undefined;
   open?(session: Session<SettingValues<S>>): SessionClient<OpsOf<W>> | Promise<SessionClient<OpsOf<W>>>;
@@ -127,9 +147,11 @@ export interface TargetDefinition<S extends SettingDefinitions, W extends Worklo
 }
 
 /** Returns the definition unchanged, with its types checked. A target file exports the result as its default export. */
-export function defineTarget<const S extends SettingDefinitions, const W extends WorkloadRef>(
-  definition: TargetDefinition<S, W>,
-): TargetDefinition<S, W> {
+export function defineTarget<
+  const S extends SettingDefinitions,
+  const W extends WorkloadRef,
+  const R extends ApiRequests = ApiRequests,
+>(definition: TargetDefinition<S, W, R>): TargetDefinition<S, W, R> {
   return definition;
 }
 
@@ -464,10 +486,6 @@ export interface StatusCheck {
   readonly port?: string | undefined;
 }
 
-/** A status such as `204`, a class such as `2xx`, or a list of them. */
-export type Statuses = StatusPattern | readonly StatusPattern[];
-export type StatusPattern = number | string;
-
 /** A client without code: the HTTP request that each operation sends. */
 export interface Operations {
   readonly read: ReadRequest;
@@ -475,25 +493,6 @@ export interface Operations {
   /** The request for a write of null. The default is the request of `write`. */
   readonly remove?: HttpRequest | undefined;
   readonly cas?: CasRequest | undefined;
-}
-
-export interface HttpRequest {
-  /** The method and the path: `PUT /kv/{{key}}`. */
-  readonly request: string;
-  readonly headers?: { readonly [name: string]: string } | undefined;
-  /**
-   * A text, or a structure that is sent as JSON. In JSON, the text `"{{value}}"` becomes the value itself, for example
-   * a number.
-   */
-  readonly body?: BodyTemplate | undefined;
-  /** Statuses that mean that the operation happened. The default is `2xx`. */
-  readonly ok?: Statuses | undefined;
-  /** Statuses that mean that the operation certainly did not happen. */
-  readonly fail?: Statuses | undefined;
-  /** Statuses after which the outcome is unknown. 5xx, 408 and 429 need not be listed. */
-  readonly unknown?: Statuses | undefined;
-  /** The name of the port. The default is the first port. */
-  readonly port?: string | undefined;
 }
 
 export interface ReadRequest extends HttpRequest {
@@ -512,11 +511,3 @@ export interface CasRequest extends HttpRequest {
   /** Where the answer says whether the value was swapped, such as `body.swapped`, if the status does not say it. */
   readonly applied?: string | undefined;
 }
-
-export type BodyTemplate =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly BodyTemplate[]
-  | { readonly [name: string]: BodyTemplate };

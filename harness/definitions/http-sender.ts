@@ -1,0 +1,142 @@
+/**
+ * Sends the HTTP requests that a definition describes, for `operations` and `requests`: fills in their placeholders, and
+ * follows the redirects 307 and 308, but only to nodes of the cluster. It also turns a status into an outcome.
+ */
+import type { BodyTemplate, CasRequest, Deployment, HttpRequest, ReadRequest } from '../../targets/definition.ts';
+import { type ExchangeAnswer, exchange } from '../../targets/exchange.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
+import { UNEXPLAINED } from '../core/errors.ts';
+import { type Json, stringifyJson } from '../core/json.ts';
+import { fill, portNamed, singlePlaceholder } from '../environments/launch/placeholders.ts';
+import { meaningOf } from './questions.ts';
+
+/** Followers may send a request in circles while they disagree about the leader. */
+const MAX_REDIRECTS = 5;
+
+export type Values = { readonly [placeholder: string]: Json };
+
+export interface SenderOptions extends Pick<ClientOptions, 'timeoutMs'> {
+  readonly definition: Deployment;
+  /** Replaces the network of the machine. */
+  readonly send?: typeof exchange;
+}
+
+/** What differs for one request. */
+interface Sending {
+  readonly node?: NodeId | undefined;
+  /** It counts only if it is shorter than that of the client. */
+  readonly timeoutMs?: number | undefined;
+  readonly keptHeaders?: readonly string[] | undefined;
+}
+
+export class HttpSender {
+  readonly #endpoints: Pick<Addresses, 'route' | 'nodes'>;
+  readonly #node: NodeId;
+  answeredBy: NodeId;
+  readonly #options: SenderOptions;
+
+  constructor(endpoints: Pick<Addresses, 'route' | 'nodes'>, node: NodeId, options: SenderOptions) {
+    this.#endpoints = endpoints;
+    this.#node = node;
+    this.answeredBy = node;
+    this.#options = options;
+  }
+
+  async send(definitionOfRequest: HttpRequest, values: Values, sending: Sending = {}): Promise<ExchangeAnswer> {
+    const { request, headers = {}, body } = definitionOfRequest;
+    const { definition, timeoutMs, send = exchange } = this.#options;
+    const { node = this.#node, keptHeaders = [] } = sending;
+    const [method = ''] = request.split(' ');
+    const port = portNamed(definition, definitionOfRequest.port, node);
+    const text = (template: string) => fill(template, (name) => textOf(values[name]));
+    const content = {
+      method,
+      headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)])),
+      // A body that is a text stays text, even if it is only `{{value}}`. Only inside JSON do values keep their type.
+      body: typeof body === 'string' ? text(body) : body === undefined ? undefined : fillBody(body, values),
+      timeoutMs: Math.min(timeoutMs, sending.timeoutMs ?? timeoutMs),
+      ...(keptHeaders.length > 0 && { keptHeaders }),
+    };
+    let next = { node, path: pathOf(request, values) };
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      this.answeredBy = next.node;
+      const url = `http://${hostAndPort(this.#endpoints.route('client', next.node, port))}${next.path}`;
+      const answer = await send({ url, ...content });
+      if (!isFollowed(answer, definitionOfRequest)) return answer;
+      next = this.#destinationOf(answer, url, port);
+    }
+    throw new Error(`redirected more than ${MAX_REDIRECTS} times`);
+  }
+
+  /** A node may name another one as it reaches it, as that one listens, or by its name. */
+  #destinationOf(answer: ExchangeAnswer, base: string, port: number): { node: NodeId; path: string } {
+    const endpoints = this.#endpoints;
+    const { location = '' } = answer;
+    const url = URL.canParse(location, base) ? new URL(location, base) : undefined;
+    const address = `${url?.hostname}:${url?.port || 80}`;
+    const node = endpoints.nodes.find((to) => {
+      const routes = ['client', this.answeredBy, to].map((from) => hostAndPort(endpoints.route(from, to, port)));
+      return [...routes, `${to}:${port}`].some((known) => withoutLocalhost(known) === withoutLocalhost(address));
+    });
+    if (url?.protocol === 'http:' && node !== undefined) return { node, path: url.pathname + url.search };
+    const place = location.slice(0, MAX_SHOWN);
+    throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under fail or unknown`);
+  }
+}
+
+/** `request` is the method and the path. Half of a surrogate pair has no encoding, so a buffer replaces it first. */
+export const pathOf = (request: string, values: Values): string =>
+  fill(request.split(' ')[1] ?? '', (name) => encodeURIComponent(Buffer.from(textOf(values[name])).toString()));
+
+/** Other redirects allow a client to change the method. A status that the file lists keeps its meaning. */
+function isFollowed({ status, location }: ExchangeAnswer, request: ReadRequest & CasRequest): boolean {
+  if ((status !== 307 && status !== 308) || location === undefined) return false;
+  const { ok, fail, unknown, absent, refused } = request;
+  return meaningOf(status, { ok, fail, unknown, absent, refused }) === undefined;
+}
+
+const withoutLocalhost = (address: string): string => address.replace(/^localhost:/, '127.0.0.1:');
+
+/** Throws DidNotHappen if the operation certainly failed, and another error if its outcome is unknown. */
+export function throwUnlessOk(
+  answer: ExchangeAnswer,
+  meaning: 'ok' | 'fail' | 'unknown' | undefined,
+  fields: string,
+): void {
+  if (meaning === 'ok') return;
+  if (meaning === 'fail') throw new DidNotHappen(describe(answer));
+  if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
+  throw unexplained(answer, `the target file does not list this status: add it to ${fields}`);
+}
+
+/** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
+export const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;
+
+export const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
+  new Error(`${UNEXPLAINED} ${describe(answer)}, but ${problem}`);
+
+/**
+ * Fills placeholders into a JSON body. A text that is only a placeholder becomes the value itself: `"{{value}}"`
+ * becomes 7.
+ */
+function fillBody(body: BodyTemplate, values: Values): Json {
+  if (typeof body === 'string') {
+    const name = singlePlaceholder(body);
+    return name === undefined ? fill(body, (each) => textOf(values[each])) : (values[name] ?? null);
+  }
+  if (typeof body !== 'object' || body === null) return body;
+  if (isList(body)) return body.map((one) => fillBody(one, values));
+  return Object.fromEntries(Object.entries(body).map(([name, one]) => [name, fillBody(one, values)]));
+}
+
+const isList = (body: BodyTemplate): body is readonly BodyTemplate[] => Array.isArray(body);
+
+export const textOf = (value: Json = ''): string => (typeof value === 'string' ? value : stringifyJson(value));
+
+const MAX_SHOWN = 80;
+
+function describe({ status, text }: ExchangeAnswer): string {
+  const [line = ''] = text.trim().split('\n');
+  return `answered ${status}${line === '' ? '' : `: ${line.slice(0, MAX_SHOWN)}`}`;
+}

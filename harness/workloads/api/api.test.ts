@@ -1,0 +1,306 @@
+/** Runs the workload of named requests in virtual time, against APIs that are functions. */
+import { describe, expect, test } from 'vitest';
+import { checkAll } from '../../../checkers/checker.ts';
+import { liveness } from '../../../checkers/liveness.ts';
+import { recoveryOver } from '../../../checkers/nemesis.ts';
+import type { RequestAnswer, RequestInput } from '../../../histories/api-requests.ts';
+import type { ApiRequests, Inspector, Reply, Rule } from '../../../targets/api-definition.ts';
+import { DidNotHappen } from '../../../targets/client.ts';
+import type { Json } from '../../core/json.ts';
+import { randomOf } from '../../core/random.ts';
+import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
+import { Counts, Driver, Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
+import { stagger, timeLimit } from '../../generators/timing.ts';
+import { Interpreter, Recorder } from '../../runner/interpreter.ts';
+import { apiWorkload, type FilledRequest } from './index.ts';
+import { ruleQuery } from './rule-query.ts';
+import { shapesOf } from './shapes.ts';
+
+interface Rig {
+  readonly requests: ApiRequests;
+  readonly rules?: { readonly [name: string]: Rule };
+  serve?(name: string, values: FilledRequest['values'], nowMs: number): RequestAnswer;
+  /** The answer to every question of a rule. */
+  reply?(nowMs: number): Reply;
+  readonly hasFault?: boolean;
+  readonly keyPrefix?: string;
+}
+
+/** Two seconds of load, with six clients on two nodes. */
+async function run({ requests, rules = {}, serve, reply, hasFault, keyPrefix }: Rig) {
+  const scheduler = new Scheduler();
+  const clock = { now: () => scheduler.now, at: (ns: number, fire: () => void) => scheduleAt(scheduler, ns, fire) };
+  const sleep = (ms: number) => new Promise<void>((resolve) => void clock.at(clock.now() + msToNs(ms), resolve));
+  const recorder = new Recorder({ now: clock.now, sink: () => undefined });
+  const record = (f: string, value: Json) => recorder.record({ process: 'nemesis', type: 'info', f, value });
+  const inspector: Inspector = {
+    ask: () => sleep(15).then(() => reply?.(nsToMs(clock.now())) ?? { value: [] }),
+    close: () => undefined,
+  };
+  const named = Object.entries(rules).map(([name, rule]) => {
+    return { ...rule, name, where: 'it.ts:1', call: <T>(work: () => T) => work(), whereOf: () => 'it.ts:2' };
+  });
+  const workload = apiWorkload(requests, named);
+  const { history } = recorder;
+  const errors: unknown[] = [];
+  const companion = workload.companion?.({
+    history,
+    clock,
+    settings: {},
+    recoverySeconds: 30,
+    inspector,
+    onlyChecker: undefined,
+    record,
+    onViolation: () => undefined,
+    fail: (error) => errors.push(error),
+  });
+  if (companion === undefined) throw new Error('the workload has a companion');
+  const api = {
+    async invoke({ f, value }: { f: string; value: Json }) {
+      await sleep(2);
+      return serve?.(f, (value as FilledRequest).values, nsToMs(clock.now())) ?? { status: 200, body: {} };
+    },
+    close: () => undefined,
+  };
+  const interpreter = new Interpreter({
+    clock,
+    recorder,
+    concurrency: 6,
+    random: randomOf(1),
+    clientTimeoutNs: () => secondsToNs(10),
+    openClient: () => ({ invoke: (invocation) => companion.invoke(api, invocation), close: () => undefined }),
+  });
+  const options = { keyCount: 3, opsPerKey: 20, settings: {}, nodes: 2, keyPrefix, history };
+  const phases = async () => {
+    companion.start();
+    const load = workload.generator({ ...options, contactOf: (process) => `n${process % 2}` });
+    await interpreter.run(timeLimit(secondsToNs(2), stagger(msToNs(10), load)));
+    if (hasFault) record('start-kill', { nemesis: 'kill', bites: 1 });
+    record('heal-all', { phase: 'done' });
+    await interpreter.run(timeLimit(secondsToNs(30), workload.finalGenerator(options)));
+    record(recoveryOver(0).f, recoveryOver(0).value);
+    await companion.finish();
+  };
+  await new Driver(scheduler, new Counts()).drive(phases());
+  const checkers = [...workload.checkers({ ...options, bounds: {} }), workload.adjust?.(liveness({ concurrency: 6 }))];
+  const all = checkers.filter((checker) => checker !== undefined);
+  const { valid, verdicts } = await checkAll(all, history, new AbortController().signal);
+  const sent = history.flatMap(({ type, f, process, time, value }) =>
+    type === 'invoke' ? [{ f, process: Number(process), time, ...(value as RequestInput) }] : [],
+  );
+  return { valid, verdicts, sent, history, errors, rule: verdicts['rule:it'] };
+}
+
+const PAY = { request: 'POST /payments', headers: { 'idempotency-key': '{{key}}' } };
+const PAYMENTS = { pay: PAY, refund: { request: 'POST /payments/{{pay.body.id}}/refunds' } };
+const ORDER = { order: { request: 'POST /orders/{{unique}}' } };
+const paying: NonNullable<Rig['serve']> = (_name, { key }) => ({ status: 200, body: { id: `id-of-${key}` } });
+
+describe('the load', () => {
+  test('draws each kind of input, by the weights', async () => {
+    const inputs = { n: '-1..2', color: ['red', 7], a: 'unique', b: 'unique', id: 'uuid' } as const;
+    const request = 'POST /{{n}}/{{color}}/{{a}}/{{b}}/{{id}}';
+    const { sent } = await run({ requests: { one: { request, inputs, weight: 9 }, two: { request: 'GET /' } } });
+    const drawn = (name: string) => sent.filter(({ f }) => f === 'one').map((one) => one.inputs[name]);
+    const { length } = drawn('n');
+    expect(length / sent.length).toBeCloseTo(0.9, 1);
+    expect(new Set(drawn('n'))).toEqual(new Set([-1, 0, 1, 2]));
+    expect(new Set(drawn('color'))).toEqual(new Set(['red', 7]));
+    expect(new Set([...drawn('a'), ...drawn('b'), ...drawn('id')]).size).toBe(3 * length);
+    for (const id of drawn('id')) expect(id).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-8[\da-f]{3}-[\da-f]{12}$/);
+  });
+
+  test('moves through keys, and lets requests with a new key collide', async () => {
+    const { sent } = await run({ requests: { pay: PAY } });
+    const byKey = [...new Set(sent.map(({ inputs }) => inputs.key))].map((key) =>
+      sent.filter(({ inputs }) => inputs.key === key),
+    );
+    expect(byKey.length).toBeGreaterThan(20);
+    expect(byKey.filter(([first, second]) => first?.time === second?.time).length).toBeGreaterThan(2);
+  });
+
+  test('shares no value with another run on an existing cluster', async () => {
+    const requests = { one: { request: 'POST /{{key}}/{{unique}}/{{uuid}}' } };
+    const valuesOf = async (keyPrefix: string) =>
+      (await run({ requests, keyPrefix })).sent.flatMap(({ inputs }) => Object.values(inputs));
+    const first = new Set(await valuesOf('a-'));
+    expect((await valuesOf('b-')).filter((value) => first.has(value))).toEqual([]);
+  });
+
+  test('sends a copy at the same time to another node, and keeps the rate', async () => {
+    const { sent } = await run({ requests: { pay: { ...PAY, twice: true } } });
+    const loaded = sent.filter(({ time }) => time < secondsToNs(1.9));
+    expect(loaded.length).toBeGreaterThan(160);
+    expect(loaded.length).toBeLessThan(220);
+    for (const one of loaded) {
+      const [copy, ...more] = loaded.filter((other) => other !== one && other.request === one.request);
+      expect([copy?.time, copy?.inputs, more]).toEqual([one.time, one.inputs, []]);
+    }
+    const apart = loaded.filter((one, at) => at % 2 === 1 && one.process % 2 !== Number(loaded[at - 1]?.process) % 2);
+    expect(apart.length).toBe(loaded.length / 2);
+  });
+
+  test.each([
+    ['an unknown outcome', new Error('no answer'), [undefined, 1, 2]],
+    ['no refusal', new DidNotHappen('answered 409'), [undefined]],
+  ])('retries %s', async (_what, error, retries) => {
+    const serve: Rig['serve'] = (_name, { unique }) => {
+      if (unique === 100_003) throw error;
+      return { status: 200, body: '' };
+    };
+    const { sent } = await run({ requests: { order: { ...ORDER.order, retry: 2 } }, serve });
+    expect(sent.filter(({ inputs }) => inputs.unique === 100_003).map(({ retry }) => retry)).toEqual(retries);
+  });
+
+  test('sends values of earlier answers, and stores only references', async () => {
+    const seen: Json[] = [];
+    const requests = { ...PAYMENTS, undo: { request: 'POST /{{refund.pay.body.id}}/{{refund.pay.key}}' } };
+    const { sent } = await run({
+      requests,
+      serve(name, values, nowMs) {
+        if (name === 'undo') seen.push(values['refund.pay.body.id'] === `id-of-${values['refund.pay.key']}`);
+        return paying(name, values, nowMs);
+      },
+    });
+    expect(new Set(seen)).toEqual(new Set([true]));
+    expect(JSON.stringify(sent)).not.toContain('id-of');
+  });
+});
+
+describe('is never valid', () => {
+  const refusing = (error: Error): NonNullable<Rig['serve']> =>
+    function serve(name, values, nowMs) {
+      if (name === 'refund') throw error;
+      return paying(name, values, nowMs);
+    };
+  const rule = (never: Rule['never']) => ({ requests: ORDER, rules: { it: { never } } });
+  test.each<readonly [string, Rig, string]>([
+    [
+      'if a request is always refused',
+      { requests: PAYMENTS, serve: refusing(new DidNotHappen('answered 409')) },
+      'The request refund never succeeded',
+    ],
+    ['if a request always fails', { requests: PAYMENTS, serve: refusing(new Error('answered 500')) }, '"answered 500"'],
+    ['if an answer lacks a value', { requests: PAYMENTS }, '{{pay.body.id}} has no value (the answer to pay was {})'],
+    ['if a function returns no list', rule((() => undefined) as never), 'it returned nothing, and not the list'],
+    [
+      'if a function throws',
+      rule(({ ok, groupBy }) => groupBy(ok.order ?? [], ({ body }) => body.id)),
+      '(it.ts:2) could not be evaluated: it threw TypeError: the key for groupBy is undefined',
+    ],
+    [
+      'if the database never answers, also if the function hides that',
+      { ...rule(({ sql }) => sql('select').catch(() => [])), reply: () => ({ problem: 'outage', error: 'refused' }) },
+      'could not be evaluated at the end, also after waiting 30 s: refused',
+    ],
+    [
+      'if a table is missing',
+      { ...rule('select 1 from typo'), reply: () => ({ problem: 'missing', error: 'no typo' }) },
+      'no typo. Correct the name in the rule',
+    ],
+  ])('%s', async (_when, rig, because) => {
+    const { valid, verdicts } = await run(rig);
+    expect(valid).toBe('unknown');
+    expect(JSON.stringify(verdicts).replaceAll('\\"', '"')).toContain(because);
+  });
+
+  test('if a query has a mistake, which ends the run', async () => {
+    const { errors } = await run({ ...rule('selec'), reply: () => ({ problem: 'mistake', error: 'syntax error' }) });
+    expect(errors.map(String)).toEqual([expect.stringContaining('it.ts:1: rule "it": syntax error')]);
+  });
+});
+
+test('an API that refuses everything at the end has recovered, and one that is down has not', async () => {
+  const endingWith = (error: Error) =>
+    run({
+      requests: ORDER,
+      serve(_name, _values, nowMs) {
+        if (nowMs > 1_000) throw error;
+        return { status: 200, body: '' };
+      },
+    });
+  expect((await endingWith(new DidNotHappen('answered 409: sold out'))).valid).toBe(true);
+  expect((await endingWith(new DidNotHappen('answered 503'))).verdicts.liveness?.valid).toBe(false);
+});
+
+describe('rules', () => {
+  /** A rule whose query finds as many rows as `countAt` says. */
+  const counting = (rule: Omit<Rule, 'never'>, countAt: (ms: number) => number) => ({
+    requests: ORDER,
+    rules: { it: { never: 'select id', ...rule } },
+    reply: (ms: number) => ({ value: countAt(ms) === 0 ? [] : [{ id: 100_007, 'rows in total': countAt(ms) }] }),
+  });
+  const END = { when: 'in the end' } as const;
+
+  test.each<readonly [string, Rig, boolean | 'unknown', string]>([
+    ['always: broken for a moment', counting({}, (ms) => Number(ms > 900 && ms < 1_500)), false, 'is broken: at 1.0'],
+    ['always: broken at the end', counting({}, (ms) => Number(ms > 2_000)), false, 'it found 1 row'],
+    ['always: watched', counting({ within: 20 }, (ms) => Number(ms > 21_000)), false, 'is broken: at 21.'],
+    ['in the end: late', counting(END, (ms) => Number(ms < 31_000)), true, ''],
+    ['in the end: never', counting(END, () => 2), false, 'after waiting 30 s, it still found 2 rows'],
+    ['in the end: with more time', counting({ ...END, within: 90 }, (ms) => Number(ms < 80_000)), true, ''],
+    ['in the end: a backlog', counting(END, (ms) => Math.max(0, 100 - Math.floor(ms / 1_000))), true, ''],
+    ['in the end: a long backlog', counting(END, (ms) => 900 - Math.floor(ms / 1_000)), 'unknown', 'has a backlog'],
+  ])('%s', async (_what, rig, valid, because) => {
+    const { rule } = await run(rig);
+    expect(rule).toMatchObject({ valid, ...(valid !== true && { because: expect.stringContaining(because) }) });
+  });
+
+  test('after a fault, background work is watched for the time of recovery', async () => {
+    const doubled = counting({}, (ms) => Number(ms > 25_000));
+    const rig = { ...doubled, rules: { ...doubled.rules, done: { never: () => [], ...END } } };
+    expect((await run({ ...rig, hasFault: true })).valid).toBe(false);
+    expect((await run(rig)).valid).toBe(true);
+  });
+
+  test('a request that began during a check is not taken for one that nobody sent', async () => {
+    const stored: Json[] = [];
+    const { rule } = await run({
+      requests: ORDER,
+      serve: (_name, { unique = null }) => ({ status: 200, body: stored.push(unique) }),
+      reply: () => ({ value: [...stored] }),
+      rules: {
+        it: {
+          never: async ({ sent, redis }) =>
+            (await redis<Json[]>('lrange')).filter((id) => !sent.order?.some(({ inputs }) => inputs.unique === id)),
+        },
+      },
+    });
+    expect(rule).toMatchObject({ valid: true, evidence: { checks: 5 } });
+  });
+
+  test('the witness has the requests with a value of the row, and those that they used', async () => {
+    let refunds = 0;
+    const { rule } = await run({
+      requests: PAYMENTS,
+      serve: (name, values, ms) =>
+        name === 'pay' ? paying(name, values, ms) : { status: 201, body: { id: ++refunds } },
+      rules: { it: { never: 'select refund_id, count' } },
+      reply: () => ({ value: refunds < 3 ? [] : [{ refund_id: 3, count: 2, 'rows in total': 1 }] }),
+    });
+    const finding = rule?.valid === false ? rule.finding : undefined;
+    expect(finding?.facts).toEqual({ rule: 'it', rows: [{ refund_id: 3, count: 2 }], count: 1 });
+    expect(finding?.operations.map(({ text }) => text)).toEqual([
+      expect.stringMatching(/^pay #\d+ \(key "key-\d+"\) -> 200 \{"id":"id-of-key-\d+"\}$/),
+      expect.stringMatching(/^refund #\d+ for pay #\d+ -> 201 \{"id":3\}$/),
+    ]);
+  });
+});
+
+test('what clients were told reaches PostgreSQL only as a parameter', () => {
+  const key = `'); drop table payments; -- \0 \\u0000`;
+  const sent = { name: 'pay', request: 1, operation: 0, inputs: { key }, earlier: {}, sentMs: 0 };
+  const requests = [
+    { ...sent, outcome: 'ok' },
+    { ...sent, outcome: 'unknown' },
+  ] as const;
+  const sql = "select '{{1}}' from {{pay}}, {{pay.sent}}; -- the end";
+  const { query, values } = ruleQuery(sql, shapesOf({ pay: PAY }), requests);
+  expect(query).toContain(`from (select '{{1}}' from "{{pay}}", "{{pay.sent}}" -- the end\n) as rule`);
+  expect(query).not.toContain('drop');
+  const stored = key.replace('\0', '\ufffd');
+  expect(values.map((text) => JSON.parse(text).map((row: { key: string }) => row.key))).toEqual([
+    [stored],
+    [stored, stored],
+  ]);
+});
