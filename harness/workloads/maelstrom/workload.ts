@@ -18,14 +18,13 @@ import type { Generator, GeneratorContext } from '../../generators/generator.ts'
 import { clients, eachThread } from '../../generators/threads.ts';
 import { delay, limit, sleep, untilOk } from '../../generators/timing.ts';
 import { RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
-import type { AnyWorkload, JudgingOptions, Workload } from '../workload.ts';
+import type { AnyWorkload, Workload } from '../workload.ts';
 import { type Body, isUnanswered, malformationIn, type Request } from './requests.ts';
 import { settingOf } from './settings.ts';
 
 export interface MaelstromWorkload extends AnyWorkload {
   /** Performs an operation, as `AnyClient.invoke` does. Clients have no state, so any part of a run can be repeated. */
   invoke(request: Request, invocation: Invocation): Promise<Json>;
-  adjust(checker: AnyChecker, options: JudgingOptions): AnyChecker;
   /** A request that each node gets after `init`. */
   setup?(nodes: readonly string[], settings: Settings): Body;
   /** The default of `--op-timeout`. */
@@ -52,7 +51,7 @@ export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): Maelst
       ...workload.checkers(options),
       okFraction(Number(settingOf(options.settings, 'availability'))),
     ],
-    adjust(checker, { nodes }) {
+    adjust(checker, { nodes } = { nodes: 1 }) {
       if (checker.name === 'liveness') return withFollowers(checker, nodes, needsEveryNode);
       return checker.name === 'nemesis' ? withSilentNodes(checker) : checker;
     },
