@@ -14,6 +14,7 @@ import { isTargetFile } from './definitions/target-files.ts';
 import type { Environment } from './environments/environment.ts';
 import { environments } from './environments/index.ts';
 import { speaksMaelstrom } from './environments/maelstrom/protocol.ts';
+import { type GivenOptions, optionsIn } from './environments/options.ts';
 import { workloads } from './workloads/index.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 
@@ -65,9 +66,9 @@ export const workloadNamed = (name: string): AnyWorkload => lookUp<AnyWorkload>(
 export const environmentNamed = (name: string): Environment => lookUp('environment', environments, name);
 
 /** The same for a target, which may have its own form of the environment. */
-export function environmentOf(target: Target, name: string): Environment {
+export function environmentOf(target: Target, name: string, options: GivenOptions = {}): Environment {
   const environment = environmentNamed(name);
-  if (!speaksMaelstrom(target)) return environment;
+  if (!speaksMaelstrom(target)) return environment.withOptions?.(optionsIn(options)) ?? environment;
   const own = target.environments[name];
   if (own !== undefined) return own;
   const flags = Object.keys(target.environments).map((other) => `--env ${other}`);

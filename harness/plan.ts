@@ -252,7 +252,7 @@ export function planOf(options: PlanOptions): TestPlan {
     zones: zonesOf(zones, nodeNames(options)),
   });
   if (objection !== undefined) throw new UserError(objection);
-  const environment = environmentOf(target, options.env);
+  const environment = environmentOf(target, options.env, options);
   if (rttMs !== undefined && !environment.offers.has('network')) {
     throw new UserError(`--rtt delays messages, which environment ${environment.name} cannot do: leave it out`);
   }
@@ -260,7 +260,9 @@ export function planOf(options: PlanOptions): TestPlan {
     throw new UserError(`a reproduction runs only in environment ${DEFAULTS.env}, not in ${environment.name}`);
   }
   refuseServiceInSimulation(target, environment);
-  const nemeses = parseNemeses(options.nemesis, nemesesOf(target));
+  refuseProgram(target, environment);
+  const listed = possibleForAll(options.nemesis, target, environment);
+  const nemeses = parseNemeses(listed, nemesesOf(target));
   if (upgradeTo !== undefined && !nemeses.some(({ needsUpgradeTo }) => needsUpgradeTo)) {
     throw new UserError(
       `--upgrade-to ${upgradeTo} has no effect: add --nemesis upgrade, and a target whose other version is not in its file`,
@@ -287,6 +289,8 @@ export function planOf(options: PlanOptions): TestPlan {
     if (nemesis.needsAttempts && !target.hasAttempts) throw unknownAttempts(nemesis.name, target);
     const missing = nemesis.needs.filter((kind) => !environment.offers.has(kind));
     if (missing.length === 0) continue;
+    const [advice] = missing.flatMap((kind) => environment.offersOnRequest?.[kind] ?? []);
+    if (advice !== undefined) throw new UserError(`nemesis ${nemesis.name} is not allowed: ${advice}`);
     const working = Object.entries(nemesesOf(target)).filter(([, family]) =>
       family.needs.every((kind) => environment.offers.has(kind)),
     );
@@ -296,7 +300,7 @@ export function planOf(options: PlanOptions): TestPlan {
     );
   }
   // Without spaces, because the list is one word of the replay line.
-  const nemesis = options.nemesis
+  const nemesis = listed
     .split(',')
     .map((name) => name.trim())
     .join(',');
@@ -392,6 +396,21 @@ export function refuseUnknownNodes(nemesis: string, nodes: number, protocol: Pro
   if (unknown === undefined) return;
   throw new UserError(
     `nemesis ${nemesis}: there is no node ${unknown}, because a cluster of ${nodes} has ${names[0]} to ${names.at(-1)}`,
+  );
+}
+
+/** `all` stands for the nemeses that the environment supports. The plan names them if it lacks some. */
+function possibleForAll(nemesis: string, target: Target, { offers }: Environment): string {
+  if (nemesis.trim() !== 'all') return nemesis;
+  const all = parseNemeses(nemesis, nemesesOf(target));
+  const possible = all.filter(({ needs }) => needs.every((kind) => offers.has(kind)));
+  return possible.length === 0 || possible.length === all.length ? nemesis : possible.map(({ name }) => name).join();
+}
+
+function refuseProgram(target: Target, { name, runsOnlyServices }: Environment): void {
+  if (isService(target) || !runsOnlyServices) return;
+  throw new UserError(
+    `environment ${name} runs only services, and ${target.name} is a program for the simulation: choose --env local or --env docker`,
   );
 }
 
@@ -533,7 +552,7 @@ export function replayLine(plan: TestPlan): string {
   add('--nemesis', plan.nemesis, DEFAULTS.nemesis);
   add('--nemesis-interval', plan.nemesisIntervalSeconds, DEFAULTS.nemesisIntervalSeconds);
   if (plan.bug !== null) parts.push(`--bug ${plan.bug}`);
-  if (listedNodes(plan) === undefined && plan.services === undefined) add('--nodes', plan.nodes, DEFAULTS.nodes);
+  if (plan.services === undefined) add('--nodes', plan.nodes, listedNodes(plan) ?? DEFAULTS.nodes);
   if (plan.zones !== undefined) parts.push(`--zones ${plan.zones}`);
   if (plan.rttMs !== undefined) parts.push(`--rtt ${plan.rttMs}`);
   add('--concurrency', plan.concurrency, threadsOf(DEFAULTS.concurrency, plan.nodes));

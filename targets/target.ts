@@ -334,6 +334,8 @@ export interface Service extends NodeStart {
   readonly kind: 'service';
   /** Whether the nemesis `late` may repeat the requests of clients. */
   readonly toleratesDuplicates?: boolean;
+  /** The folder of its target file, whose files its commands may name. */
+  readonly folder?: string;
   /** Programs that must be installed on the PATH, except in containers. */
   readonly binaries: readonly Binary[];
   /** The named services to which the nodes belong. Undefined if all nodes are alike, and start together. */
@@ -491,6 +493,8 @@ export interface ServiceContext extends Addresses {
   readonly node: NodeId;
   /** The members of the cluster that the node belongs to. If missing, all nodes are members. */
   readonly members?: readonly NodeId[];
+  /** Whether the processes of the node are started by root. The default is whether the runner is root. */
+  readonly isRoot?: boolean | undefined;
   /**
    * Returns the absolute path of the node's directory. The directory exists, belongs to this node alone and survives a
    * restart. Outside of containers it is also the working directory.

@@ -89,7 +89,7 @@ export function survives({ faults }: Variant, name: string): boolean {
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {
   const { entry, variant, way } = draw;
   if (way.sharpFaults === undefined || isFixed(entry, 'nemeses')) return [];
-  const { offers } = environmentOf(draw.target, entry.env);
+  const { offers } = environmentOf(draw.target, entry.env, entry.options);
   return Object.entries(SHARP).flatMap(([family, equals]) => {
     const isOffered = families[family]?.needs.every((kind) => offers.has(kind));
     const isListed = faultsOf(entry, variant).some((name) => familyOf(name) === family);

@@ -50,7 +50,7 @@ export function entriesOf(request: EntryRequest, locationOf: LocationOf): readon
   inField(undefined, () => refuseForeignOptions(request.options ?? {}, request.env ?? []));
   const entries = named.flatMap((target) =>
     (request.env ?? [defaultEnvironment(target)]).map((name) => {
-      const environment = inField('env', () => environmentOf(target, name));
+      const environment = inField('env', () => environmentOf(target, name, request.options));
       const own = inField(undefined, () => requestIn({ target, environment, request }));
       const entry = entryOf({ target, environment, request: own }, inField);
       assertDrawable(entry, locationOf(undefined));
@@ -83,6 +83,7 @@ export function assertDrawable(entry: Entry, location: string): void {
 function targetsOf(names: readonly string[] | undefined, environments: readonly Environment[] | undefined) {
   if (names !== undefined && !names.includes('all')) return names.map(targetNamed);
   const all = Object.values<Target>(targets);
+  if (environments?.some(({ runsOnlyServices }) => runsOnlyServices)) return all.filter(isService);
   return environments?.every(({ runsServices }) => runsServices === true) && names !== undefined
     ? all
     : all.filter((target) => !isService(target));

@@ -7,17 +7,18 @@ import type { Binary, Target } from '../../targets/target.ts';
 import { REBUILD } from '../core/errors.ts';
 import { findBinary, problemWith } from '../environments/executables.ts';
 import { environments } from '../environments/index.ts';
+import type { EnvironmentOptions } from '../environments/options.ts';
 import { targetNamed, targets } from '../names.ts';
 import { type Canvas, paragraph } from '../report/layout.ts';
 import { judgeHistory } from '../runner/judge.ts';
 import { settingsOf } from '../settings.ts';
 
 export interface Diagnosis extends Findings {
-  /** True if the checker and at least one environment work. */
+  /** True if the checker and at least one environment work, and all hosts that were named. */
   readonly ok: boolean;
 }
 
-export async function diagnose(): Promise<Diagnosis> {
+export async function diagnose(options: EnvironmentOptions = {}): Promise<Diagnosis> {
   const node: Finding = { name: 'node', ok: true, detail: `${process.version} on ${process.platform} ${process.arch}` };
   const checker = await finding('checker', probeChecker);
   const found = await Promise.all(
@@ -28,7 +29,17 @@ export async function diagnose(): Promise<Diagnosis> {
       binariesOf(targetNamed(name)).map((binary) => finding(name, () => probeBinary(binary))),
     ),
   );
-  return { ok: checker.ok && found.some(({ ok }) => ok), node, checker, environments: found, systems };
+  const hosts = options.hosts && (await diagnoseHosts(options));
+  const ok = checker.ok && found.some((one) => one.ok) && (hosts ?? []).every((host) => host.ok);
+  return { ok, node, checker, environments: found, systems, ...(hosts && { hosts }) };
+}
+
+async function diagnoseHosts(options: EnvironmentOptions): Promise<readonly Finding[]> {
+  const { probeHosts } = await import('../environments/ssh/probe.ts');
+  return probeHosts(
+    options,
+    Object.keys(targets).flatMap((name) => binariesOf(targetNamed(name))),
+  );
 }
 
 /** The programs that a service needs. A target that is a program of the simulation needs none. */
@@ -81,10 +92,12 @@ interface Findings {
   readonly environments: readonly Finding[];
   /** The programs of the services, with the name of their target. */
   readonly systems: readonly Finding[];
+  /** The machines of `--hosts`. */
+  readonly hosts?: readonly Finding[];
 }
 
 /** Formats the diagnosis as text. */
-export function diagnosisReport({ node, checker, environments, systems }: Findings, canvas: Canvas): string {
+export function diagnosisReport({ node, checker, environments, systems, hosts }: Findings, canvas: Canvas): string {
   const { bold } = canvas.style;
   return [
     ...[node, checker].map((finding) => line(finding, canvas)),
@@ -94,6 +107,7 @@ export function diagnosisReport({ node, checker, environments, systems }: Findin
     '',
     bold('Services'),
     ...systems.map((finding) => line(finding, canvas)),
+    ...(hosts === undefined ? [] : ['', bold('Hosts'), ...hosts.map((finding) => line(finding, canvas))]),
   ].join('\n');
 }
 

@@ -4,9 +4,9 @@ import { ENVIRONMENT_OPTIONS, type EnvironmentOptions, readOptions } from '../en
 import type { Flag, Flags } from './command.ts';
 import type { Values } from './config.ts';
 
-export const environmentFlags = (common: Omit<Flag, 'describe'>): Flags =>
+export const environmentFlags = (common: Omit<Flag, 'describe'>, options = Object.values(ENVIRONMENT_OPTIONS)): Flags =>
   Object.fromEntries(
-    Object.values(ENVIRONMENT_OPTIONS).map(({ flag, env, kind, describe }) => [
+    options.map(({ flag, env, kind, describe }) => [
       flag,
       { ...common, describe: `${describe} (--env ${env})`, ...(kind === 'switch' && { isSwitch: true }) },
     ]),

@@ -244,7 +244,9 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, s
   const { history, warnings } = run.history();
   for (const warning of warnings) session.warn(warning);
   const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);
-  const checkers: Verdicts = { ...storedOnly(run.results, judged.checkers, history), ...judged.checkers };
+  const stored = storedOnly(run.results, judged.checkers, history);
+  // The history does not show that a machine was lost, and the cluster would be blamed for it.
+  const checkers: Verdicts = 'machines' in stored ? stored : { ...stored, ...judged.checkers };
   const [, problem] = notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};

@@ -62,6 +62,7 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
   const joining = operator?.joining && joined(definition, operator.joining);
   return {
     kind: 'service',
+    ...(options.folder !== '' && { folder: options.folder }),
     binaries: definition.local?.requires ?? [],
     ports: portsOf(definition).map(([, port]) => port),
     sharesAddresses: definition.sharesAddresses === true,
@@ -145,10 +146,11 @@ function localProcessesOf(spec: NodeSpec, commands: NamedCommands): readonly Ser
   const { user, workingDirectory: written } = definition.local ?? {};
   const placeholders = new NodePlaceholders(definition, folder, settings);
   const workingDirectory = written === undefined ? undefined : resolve(folder, placeholders.fill(written, context));
+  const { isRoot = process.getuid?.() === 0 } = context;
   const withProgram = ([program = '', ...words]: readonly string[]) => [programOf(program, folder), ...words];
   return processesOf(spec, commands, withProgram).map((process) => {
     const launch = inProject({ ...process, workingDirectory }, folder);
-    return { ...process, ...launch, command: asUser(user, launch.command) };
+    return { ...process, ...launch, command: asUser(isRoot ? user : undefined, launch.command) };
   });
 }
 
@@ -253,7 +255,7 @@ export function writtenLaunch(
  * use the directory of the node, which only root may enter.
  */
 function asUser(user: string | undefined, command: Launch['command']): Launch['command'] {
-  if (user === undefined || process.getuid?.() !== 0) return command;
+  if (user === undefined) return command;
   return ['unshare', '--user', `--map-user=${user}`, `--map-group=${user}`, '--', ...command];
 }
 

@@ -199,8 +199,10 @@ function partProblem(definition: AnyDefinition, env: string, { folder, source }:
   if (services !== undefined && env === 'docker' && docker === undefined) {
     return at([], 'add the image of this service, or choose --env local');
   }
-  if (services !== undefined && env === 'local' && local === undefined) {
-    return at([], 'add the command of this service, or choose --env docker');
+  if ((env === 'local' || env === 'ssh') && local === undefined) {
+    return services === undefined
+      ? `${source.file} has no local.command: choose --env docker, or add the command that starts a node`
+      : at([], 'add the command of this service, or choose --env docker');
   }
   const { workingDirectory } = writtenLaunch(definition, [], folder);
   const isFixed = workingDirectory !== undefined && placeholdersIn(workingDirectory).length === 0;
@@ -208,9 +210,7 @@ function partProblem(definition: AnyDefinition, env: string, { folder, source }:
     const text = `${workingDirectory} is no directory: give a path from the folder of the target file`;
     return at(['local', 'workingDirectory'], text);
   }
-  if (env === 'local') {
-    if (local === undefined)
-      return `${source.file} has no local.command: choose --env docker, or add the command that starts a node`;
+  if (env === 'local' && local !== undefined) {
     // The check of the required program says how to install it.
     if (services !== undefined && local.requires !== undefined) return undefined;
     for (const command of localCommands(definition)) {

@@ -31,6 +31,11 @@ export interface Environment {
   readonly offers: ReadonlySet<FaultKind>;
   /** Whether it can run services, not only programs. */
   readonly runsServices?: boolean;
+  readonly runsOnlyServices?: boolean;
+  /** Fault kinds that it offers only with an option, each with what to do. */
+  readonly offersOnRequest?: { readonly [kind in FaultKind]?: string };
+  /** Returns the environment with these options, if `offers` or `probe` depend on them. */
+  withOptions?(options: EnvironmentOptions): Environment;
   /** Names of the network fabrics that `--fabric` accepts, best first. Left out if there is only one network. */
   readonly fabrics?: readonly string[];
   /** Throws UserError if its options are wrong or missing. Must not need this machine: stored plans are checked, too. */
@@ -183,6 +188,8 @@ export interface Cluster {
   run?(node: NodeId, command: readonly string[]): Promise<string>;
   /** Takes nodes of a service out of the cluster and puts them back. */
   readonly membership?: Membership | undefined;
+  /** Machines that can no longer be reached, each as a sentence without a full stop. The run then ends early. */
+  readonly lostMachines?: readonly string[];
   /** Faults since the last call that did not have their effect, each described in one sentence. */
   takeIneffectiveFaults?(): readonly string[];
   status(node: NodeId): NodeStatus | undefined;
@@ -224,6 +231,8 @@ export interface ClusterReport {
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
    */
   readonly notReached?: readonly string[];
+  /** Those of the cluster after its end. The verdict is then unknown. The runner adds this. */
+  readonly lostMachines?: readonly string[] | undefined;
   /** No node has ever reported that it leads. The runner adds this. */
   readonly isLeaderless?: boolean;
   /** Why a cluster that did not recover may be correct all the same, in sentences. */

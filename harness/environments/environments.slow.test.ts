@@ -59,6 +59,7 @@ for (const environment of Object.values(environments)) {
 async function whyNot(environment: Environment): Promise<string | undefined> {
   if (environment.name === 'docker') return whyNoContainers();
   if (environment.name === 'existing') return 'it does not start nodes';
+  if (environment.runsOnlyServices) return 'it runs only services';
   const probed = await environment.probe();
   return probed.ok ? undefined : probed.reason;
 }

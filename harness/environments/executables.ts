@@ -24,7 +24,7 @@ export function isExecutable(file: string): boolean {
 /** `X_OK` also holds for folders. */
 export const isFile = (file: string): boolean => existsSync(file) && statSync(file).isFile();
 
-type BinaryCheck =
+export type BinaryCheck =
   | { readonly status: 'found'; readonly path: string; readonly version: string }
   | { readonly status: 'missing' }
   | { readonly status: 'not-executable'; readonly path: string }
@@ -75,14 +75,15 @@ export async function findBinary(binary: Binary, searchPath = searchPathOf(binar
     stdin: 'ignore',
     timeout: VERSION_TIMEOUT_MS,
   });
-  const version = binary.version.exec(all)?.[1];
+  return checkVersion(binary, executable, all, shortMessage);
+}
+
+/** `output` is what the executable has printed for the `versionArguments` of the binary. */
+export function checkVersion(binary: Binary, executable: string, output: string, failure = 'nothing'): BinaryCheck {
+  const version = binary.version.exec(output)?.[1];
   if (version === undefined) {
-    const [line = ''] = all.split('\n').filter((output) => output.trim() !== '');
-    return {
-      status: 'unclear',
-      path: executable,
-      output: (line || shortMessage || 'nothing').slice(0, MAX_OUTPUT_LENGTH),
-    };
+    const [line = failure] = output.split('\n').filter((one) => one.trim() !== '');
+    return { status: 'unclear', path: executable, output: line.slice(0, MAX_OUTPUT_LENGTH) };
   }
   return { status: isOlder(version, binary.least) ? 'too-old' : 'found', path: executable, version };
 }

@@ -5,7 +5,10 @@ import type { Environment } from './environment.ts';
 import { existing } from './existing/index.ts';
 import { local } from './local/index.ts';
 import { sim } from './sim/index.ts';
+import { ssh } from './ssh/index.ts';
 
-export const environments = { sim, local, docker, existing } as const satisfies Readonly<Record<string, Environment>>;
+export const environments = { sim, local, docker, ssh, existing } as const satisfies Readonly<
+  Record<string, Environment>
+>;
 
 export type EnvironmentName = keyof typeof environments;

@@ -18,6 +18,16 @@ export interface EnvironmentOptions {
   readonly tlsKey?: string;
   /** The name that the certificates of the nodes must have, if it is not the host of their addresses. */
   readonly tlsServerName?: string;
+  /** The machines that SSH reaches, one for each node, such as `db1`, `admin@db2` or `db3=10.0.0.3`. */
+  readonly hosts?: readonly string[];
+  /** Replaces the configuration files of `ssh`. */
+  readonly sshConfig?: string;
+  /** Everything on the hosts runs as root, through `sudo` without a password. */
+  readonly sshSudo?: boolean;
+  /** Allows clock faults, which set the real clocks of the hosts. */
+  readonly sshSetClocks?: boolean;
+  /** Files and folders that are copied to the hosts, in place of the folder of the target file. */
+  readonly sshCopy?: readonly string[];
 }
 
 /** The same, where undefined stands for an option that was not given. */
@@ -52,6 +62,32 @@ export const ENVIRONMENT_OPTIONS: { readonly [name in keyof Required<Environment
     env: 'existing',
     kind: 'text',
     describe: 'Name in the certificates of the nodes, if it is not the host of their addresses',
+  },
+  hosts: {
+    flag: 'hosts',
+    env: 'ssh',
+    kind: 'nodes',
+    describe: 'Machines for the nodes, as db1,admin@db2; db3=10.0.0.3 if its node is to listen at another address',
+  },
+  sshConfig: { flag: 'ssh-config', env: 'ssh', kind: 'file', describe: 'Configuration file of ssh, in place of yours' },
+  sshSudo: {
+    flag: 'ssh-sudo',
+    env: 'ssh',
+    kind: 'switch',
+    describe: 'Run everything on the hosts as root, through sudo without a password',
+  },
+  sshSetClocks: {
+    flag: 'ssh-set-clocks',
+    env: 'ssh',
+    kind: 'switch',
+    describe: 'Allow clock faults, which set the real clocks of the hosts',
+  },
+  sshCopy: {
+    flag: 'ssh-copy',
+    env: 'ssh',
+    kind: 'list',
+    describe:
+      'Files and folders to copy to the hosts in place of the folder of the target file, as paths from that folder',
   },
 };
 

@@ -44,7 +44,8 @@ export async function judgeRun(
   { only, ...bounds }: CheckingOptions = {},
 ): Promise<JudgedRun> {
   const { plan, workload, nemeses } = test;
-  if (report?.undecided !== undefined && report.undecided.length > 0) return undecidedRun(history, report.undecided);
+  const undecided = report && undecidedVerdicts(report);
+  if (undecided !== undefined) return undecidedRun(history, undecided);
   const workloadCheckers = workload.checkers({ ...plan, ...levelOf(test), bounds });
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
   const adjusted = general.map((checker) => workload.adjust?.(checker) ?? checker);
@@ -102,12 +103,22 @@ export function levelOf({ plan, target }: Test): { readonly level?: LevelName } 
   return level === undefined ? {} : { level };
 }
 
-/** A run whose simulation was not faithful. Nothing is judged, because a violation could be an error of the simulation. */
-function undecidedRun(history: readonly Op[], reasons: readonly string[]): JudgedRun {
-  const because = `${reasons[0]}. The run says nothing about the real system: run it with --env local, or change the service.`;
+/** Set if the simulation was not faithful, or a machine was lost. Nothing is judged, because that could cause a violation. */
+function undecidedVerdicts({ undecided = [], lostMachines = [] }: ClusterReport): JudgedRun['checkers'] | undefined {
+  const [loss] = lostMachines;
+  if (loss !== undefined) {
+    const because = `${loss.charAt(0).toUpperCase()}${loss.slice(1)}. The run says nothing about the system: check the host, and run it again.`;
+    return { machines: { valid: 'unknown', because, evidence: { reasons: lostMachines } } };
+  }
+  if (undecided.length === 0) return undefined;
+  const because = `${undecided[0]}. The run says nothing about the real system: run it with --env local, or change the service.`;
+  return { simulation: { valid: 'unknown', because, evidence: { reasons: undecided } } };
+}
+
+function undecidedRun(history: readonly Op[], checkers: JudgedRun['checkers']): JudgedRun {
   return {
     valid: 'unknown',
-    checkers: { simulation: { valid: 'unknown', because, evidence: { reasons } } },
+    checkers,
     ops: Object.fromEntries(countsToJudge(history)),
     nemesis: {},
     operations: history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length,

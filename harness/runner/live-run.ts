@@ -279,7 +279,9 @@ export class LiveRun {
     try {
       const report = await this.#runAndStop();
       await this.#logs.readFiles(this.#cluster.nodes);
-      return { ...report, logs: this.#logs.verdicts(), isLeaderless: this.leaderChanges === undefined };
+      // A link that died shortly before the end is noticed only when the cluster stops.
+      const { lostMachines } = this.#cluster;
+      return { ...report, lostMachines, logs: this.#logs.verdicts(), isLeaderless: this.leaderChanges === undefined };
     } finally {
       this.#logs.discard();
     }
@@ -387,7 +389,11 @@ export class LiveRun {
   }
 
   get #isInterrupted(): boolean {
-    return this.#options.signal?.aborted === true || this.#failure !== undefined || this.#isOutOfMemory;
+    return this.#options.signal?.aborted === true || this.#cannotGoOn;
+  }
+
+  get #cannotGoOn(): boolean {
+    return this.#failure !== undefined || this.#isOutOfMemory || Boolean(this.#cluster.lostMachines?.length);
   }
 
   #hasFailed(): boolean {
@@ -417,7 +423,7 @@ export class LiveRun {
       this.#failure ??= { error };
     }
     this.#isOutOfMemory ||= this.#memory.isShort();
-    if (this.#failure !== undefined || this.#isOutOfMemory || this.#hasFailed()) this.#interrupt();
+    if (this.#cannotGoOn || this.#hasFailed()) this.#interrupt();
     if (this.#failFast?.isDue(this.history)) this.#onJudgementDue();
     const { clock } = this.#cluster;
     const nextNs = clock.now() + TICK_NS;

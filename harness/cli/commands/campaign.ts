@@ -191,7 +191,11 @@ async function runCampaign(journal: Journal, { jobs, ...finishOptions }: Campaig
  */
 async function unavailableEnvironments({ entries }: Campaign): Promise<[env: string, because: string][]> {
   const names = [...new Set(entries.map(({ env }) => env))];
-  const probes = await Promise.all(names.map(async (name) => ({ name, probe: await environmentNamed(name).probe() })));
+  const probeOf = (name: string) => {
+    const [environment, { options = {} } = {}] = [environmentNamed(name), entries.find(({ env }) => env === name)];
+    return (environment.withOptions?.(options) ?? environment).probe();
+  };
+  const probes = await Promise.all(names.map(async (name) => ({ name, probe: await probeOf(name) })));
   return probes.flatMap(({ name, probe }): [string, string][] => (probe.ok ? [] : [[name, probe.reason]]));
 }
 

@@ -61,7 +61,8 @@ export function serviceSoftware(service: Service): NodeSoftware {
       const inquiry = inquiryOf(deployment);
       const founders = foundersOf(service, deployment);
       const installation = ({ processes, prepare }: NodeStart, members: readonly NodeId[]): Installation => {
-        const context = { ...inquiry, node: id, members, directory: (node: NodeId) => deployment.directory(node) };
+        const directory = (node: NodeId): string => deployment.directory(node);
+        const context = { ...inquiry, node: id, members, directory, isRoot: deployment.isRoot?.(id) };
         return {
           processes: processes(context),
           // The files already exist, and the previous version may have changed them.

@@ -23,6 +23,8 @@ export interface DeploymentBase {
   readonly ineffectiveFaults: string[];
   /** Directory of the node's files, as its processes see it. */
   directory(node: NodeId): string;
+  /** Whether root starts the processes of the node. Left out if the user of the runner does. */
+  isRoot?(node: NodeId): boolean;
 }
 
 /** What runs on the nodes of a cluster: a program or a service. */

@@ -1,0 +1,159 @@
+/**
+ * Deploys a service on other machines: a channel to each, checks of what they can do, and the nodes. Nothing has to be
+ * recorded here for a later clean-up, because a machine heals itself when its channel ends (agent.ts).
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { NodeId } from '../../../targets/runtime.ts';
+import type { Service } from '../../../targets/target.ts';
+import type { ClusterReport, DeployRequest, RunStep } from '../environment.ts';
+import { RealCluster } from '../real/cluster.ts';
+import { RealClock } from '../real/run-clock.ts';
+import { serviceSoftware } from '../real/services.ts';
+import type { DeploymentBase } from '../real/site.ts';
+import { MachineLost } from './channel.ts';
+import { clockObstacle } from './clock.ts';
+import { parseHosts } from './hosts.ts';
+import { closeAll, connectAll, type RemoteMachine } from './machines.ts';
+import { HostNetwork, refuseUsedPorts } from './network.ts';
+import { requirePrograms } from './programs.ts';
+import { machineSetupOf, type RemoteNode } from './site.ts';
+import { download, ProjectCopy } from './transfer.ts';
+
+export async function deploy(request: DeployRequest): Promise<RealCluster> {
+  const { program: service, nodes, hosts = [] } = request;
+  if (service.kind !== 'service' || hosts.length < nodes.length) {
+    throw new Error('the environment ssh needs a service, and a host for each node; the plan should have refused this');
+  }
+  const step: RunStep = request.step ?? ((_, work) => work());
+  const connected = await step('hosts', () => connectAll(parseHosts(hosts).slice(0, nodes.length), request));
+  let cluster: SshCluster | undefined;
+  try {
+    const remotes = new Map(connected.map((machine, i) => [nodes[i] as NodeId, machine]));
+    const { start, ...made } = await clusterOn(remotes, service, request);
+    cluster = made.cluster;
+    request.beforeStart?.(cluster);
+    await step('nodes', start);
+    return cluster;
+  } catch (error) {
+    await (cluster?.stop() ?? closeAll(connected));
+    // Otherwise the node would be blamed for not getting ready.
+    const [loss] = lossesOf(connected);
+    throw loss === undefined ? error : new MachineLost(loss);
+  }
+}
+
+async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: Service, request: DeployRequest) {
+  const all = [...remotes.values()];
+  const [network, noClocks, nodes] = await Promise.all([
+    HostNetwork.open(remotes),
+    whyNoClocks(all, request),
+    Promise.all([...remotes].map(([id, machine]) => checkedNode({ id, machine }, service, request))),
+  ]);
+  for (const { name } of service.binaries) {
+    const versions = new Set(nodes.flatMap(({ programs }) => programs.versions.get(name) ?? []));
+    request.onServer?.(name, [...versions].join(', '));
+  }
+  const remoteOf = (node: NodeId): RemoteMachine => remotes.get(node) as RemoteMachine;
+  const deployment: DeploymentBase = {
+    request,
+    fabric: network,
+    clock: new RealClock(),
+    crashes: [],
+    ineffectiveFaults: [],
+    directory: (node) => `${remoteOf(node).channel.folder}/nodes/${node}`,
+    isRoot: (node) => remoteOf(node).isRoot,
+  };
+  const software = serviceSoftware(service);
+  const machines = nodes.map((node) =>
+    software.createMachine(deployment, machineSetupOf(deployment, node, noClocks === undefined)),
+  );
+  const directory = mkdtempSync(join(tmpdir(), 'harness-clients-'));
+  const cluster = new SshCluster(all, {
+    deployment,
+    software: {
+      ...software,
+      unavailableFaults: (fabric) => ({
+        ...software.unavailableFaults(fabric),
+        ...(network.obstacle !== undefined && { network: network.obstacle }),
+        file: 'files on other machines cannot be damaged',
+      }),
+    },
+    machines: new Map(machines.map((machine) => [machine.id, machine])),
+    clocks: noClocks === undefined ? { ok: true } : { ok: false, reason: noClocks },
+    disks: { ok: false, reason: 'the disks of other machines cannot lose writes' },
+    directory,
+    keepLogs: async () => void (await Promise.all(nodes.map((node) => keepLogs(node, service, deployment)))),
+    async close() {
+      for (const { clock } of machines) clock?.reset();
+      await network.close();
+      await closeAll(all);
+      rmSync(directory, { recursive: true, force: true });
+    },
+  });
+  return { cluster, start: () => software.startAll(machines, deployment) };
+}
+
+async function whyNoClocks(
+  all: readonly RemoteMachine[],
+  { sshSetClocks }: DeployRequest,
+): Promise<string | undefined> {
+  if (sshSetClocks !== true) return '--ssh-set-clocks is not given';
+  const obstacles = await Promise.all(all.map((machine) => clockObstacle(machine, all)));
+  return obstacles.find((obstacle) => obstacle !== undefined);
+}
+
+async function checkedNode(
+  { id, machine }: Pick<RemoteNode, 'id' | 'machine'>,
+  { folder, ports, binaries, services }: Service,
+  { sshCopy }: DeployRequest,
+): Promise<RemoteNode> {
+  const named = services?.find(({ nodes }) => nodes.includes(id));
+  await refuseUsedPorts(machine, named?.ports ?? ports);
+  // Of named services only the built-in ones require programs, such as redis-server for `redis`.
+  const needed = binaries.filter(({ name }) => named === undefined || name.split('-')[0] === named.use);
+  const copy = new ProjectCopy(machine.channel, {
+    folder,
+    listed: sshCopy?.map((path) => resolve(folder ?? '', path)),
+  });
+  return { id, machine, copy, programs: await requirePrograms(machine, needed, copy) };
+}
+
+async function keepLogs(
+  { id, machine }: RemoteNode,
+  { logs = [] }: Service,
+  deployment: DeploymentBase,
+): Promise<void> {
+  const { logFolder, log } = deployment.request;
+  if (logFolder === undefined) return;
+  for (const path of logs) {
+    try {
+      await download(machine.channel, path, { from: deployment.directory(id), to: join(logFolder, id) });
+    } catch (error) {
+      log(id, `${path} was not kept: ${error instanceof Error ? error.message : String(error)}`);
+    }
+  }
+}
+
+const lossesOf = (remotes: readonly RemoteMachine[]): readonly string[] =>
+  remotes.flatMap(({ channel }) => channel.loss ?? []);
+
+class SshCluster extends RealCluster {
+  readonly #remotes: readonly RemoteMachine[];
+
+  constructor(remotes: readonly RemoteMachine[], parts: ConstructorParameters<typeof RealCluster>[0]) {
+    super(parts);
+    this.#remotes = remotes;
+  }
+
+  get lostMachines(): readonly string[] {
+    return lossesOf(this.#remotes);
+  }
+
+  /** The limits of clock faults are others here, because the kernel has the wrong time, too. */
+  override report(): ClusterReport {
+    const { notReached, recoveryDoubts: _, ...report } = super.report();
+    return { ...report, ...(notReached && { notReached: ['clock faults do not change monotonic clocks'] }) };
+  }
+}

@@ -1,0 +1,85 @@
+/** Starts the processes of a node on its machine, in a directory within the folder of the run. */
+import { posix } from 'node:path';
+import type { NodeId } from '../../../targets/runtime.ts';
+import type { ServiceProcess } from '../../../targets/target.ts';
+import type { ChildSetup, StartedChild } from '../real/child.ts';
+import { commandOutput } from '../real/services.ts';
+import type { DeploymentBase, MachineSetup } from '../real/site.ts';
+import { quoted, quotedAll } from './agent.ts';
+import { unlessLost } from './channel.ts';
+import { HostClock } from './clock.ts';
+import type { RemoteMachine } from './machines.ts';
+import { RemoteProcesses } from './processes.ts';
+import type { RemotePrograms } from './programs.ts';
+import type { ProjectCopy } from './transfer.ts';
+
+export interface RemoteNode {
+  readonly id: NodeId;
+  readonly machine: RemoteMachine;
+  readonly copy: ProjectCopy;
+  readonly programs: RemotePrograms;
+}
+
+export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, setsClock: boolean): MachineSetup {
+  const { id } = node;
+  const { channel } = node.machine;
+  const directory = deployment.directory(id);
+  const processes = new RemoteProcesses(channel);
+  const started = new Set<string>();
+  const reportIneffective = (why: string): void => void deployment.ineffectiveFaults.push(why);
+  const startService = (process: ServiceProcess, { environment, onLine }: ChildSetup): StartedChild => {
+    const files = started.has(process.name) ? [] : process.files;
+    started.add(process.name);
+    return processes.start(() => startScript(node, { ...process, files, environment }, directory), onLine);
+  };
+  return {
+    id,
+    runClock: deployment.clock,
+    clock: setsClock ? new HostClock(channel, reportIneffective) : undefined,
+    log: (line) => deployment.request.log(id, line),
+    onCrash(crash) {
+      // Nobody knows what has become of the processes of a lost machine.
+      if (channel.loss === undefined) deployment.crashes.push(crash);
+    },
+    processControl: processes,
+    reportIneffective,
+    run: ([program = '', ...words]) =>
+      commandOutput((childSetup) => {
+        const process = { name: 'command', command: [program, ...words], environment: {}, files: [] } as const;
+        return startService(process, childSetup).child;
+      }),
+    startProgram() {
+      throw new Error('the environment ssh runs only services; the plan should have refused this target');
+    },
+    startService,
+    async renew(data) {
+      started.clear();
+      if (data === 'deleted') await unlessLost(channel.run(`rm -rf ${quoted(directory)}`), '');
+    },
+  };
+}
+
+async function startScript(
+  { id, copy, programs }: RemoteNode,
+  process: ServiceProcess,
+  directory: string,
+): Promise<string> {
+  const { command, environment, files, workingDirectory = directory } = process;
+  const texts = [workingDirectory, ...Object.values(environment), ...files.map(({ text }) => text)];
+  const withCopies = await copy.provide({ command, texts });
+  const writes = files.map(({ path, text }) => {
+    const file = posix.join(directory, path);
+    return `mkdir -p ${quoted(posix.dirname(file))} && (umask 077 && printf %s ${quoted(withCopies(text))} >${quoted(file)})`;
+  });
+  const variables = [
+    `PATH=${programs.path}`,
+    `HARNESS_NODE=${id}`,
+    ...Object.entries(environment).map(([name, value]) => `${name}=${withCopies(value)}`),
+  ];
+  return [
+    `mkdir -p ${quoted(directory)}`,
+    ...writes,
+    `cd ${quoted(withCopies(workingDirectory))}`,
+    `launch ${quotedAll(variables)} "$setsid" -- ${quotedAll(command.map(withCopies))}`,
+  ].join(' && ');
+}
