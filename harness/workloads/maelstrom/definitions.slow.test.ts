@@ -15,7 +15,7 @@ import {
   tried,
 } from '../../../checkers/oracles/definition.ts';
 import { drawHistory, type Subject, type System, statesOf } from '../../../checkers/oracles/draw.ts';
-import type { Op, Vocabulary } from '../../../histories/op.ts';
+import type { Invocation, Op, Vocabulary } from '../../../histories/op.ts';
 import type { GrowOnlySetOps, LogRecord, TransactionOps } from '../../../histories/vocabularies.ts';
 import { type Random, randomOf } from '../../core/random.ts';
 import { kafkaLogs } from './kafka-anomalies.ts';
@@ -239,14 +239,15 @@ test('stable and lost elements, and their latencies', () => {
     const random = randomOf(seed);
     let count = 0;
     const system: System<GrowOnlySetOps> = {
-      request: () => (random.chance(0.3) ? { f: 'add', value: { element: count++ } } : { f: 'read', value: {} }),
+      request: (): Invocation<GrowOnlySetOps> =>
+        random.chance(0.3) ? { f: 'add', value: { element: count++ } } : { f: 'read', value: {} },
       apply: ({ f }) => (f === 'add' ? {} : { elements: [...Array(count).keys()].filter(() => random.chance(0.6)) }),
     };
     const history = drawHistory<GrowOnlySetOps>(system, random);
     const calls = callsOf<GrowOnlySetOps>(history);
     const endOf = ({ id, process }: Call<GrowOnlySetOps>) =>
       history.findIndex((op) => op.index > id && op.process === process);
-    const fates = calls.flatMap((add) => {
+    const fates = calls.flatMap((add): (readonly [string, unknown])[] => {
       if (add.f !== 'add') return [];
       const { element } = add.input;
       const reads = answered(calls, 'read').filter((read) => endOf(read) > add.id);

@@ -77,7 +77,7 @@ describe('sets', () => {
   const at = (element: number, latencyMs: number) => ({ element, latencyMs });
 
   // The answers are those of set-full-test in Jepsen.
-  test.each([
+  test.each<readonly [string, object]>([
     ...['+0 0!', '+0 a a:', 'a +0 a: 0!', 'a +0 0! a:', '+0 a a: 0!', '+0 a 0! a:'].map(
       (text) => [text, { neverRead: [0] }] as const,
     ),
