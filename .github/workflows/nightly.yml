@@ -23,8 +23,8 @@ jobs:
       matrix:
         part: [readme, package, suites, processes, containers, browser, simulation, versions, soak, fuzz]
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: '20.19'
           cache: npm
@@ -49,8 +49,8 @@ jobs:
       MINUTES: ${{ inputs.minutes || '60' }}
       PART: ${{ matrix.env }}-${{ strategy.job-index }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: '24'
           cache: npm
@@ -61,7 +61,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends nftables iproute2 faketime
       # What earlier nights measured, for the trends.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         with:
           path: store/campaigns.sqlite
           key: trends-${{ env.PART }}-${{ github.run_id }}
@@ -73,12 +73,12 @@ jobs:
           ${{ matrix.env == 'local' && 'sudo --preserve-env=PATH,GITHUB_STEP_SUMMARY' || '' }}
           npx harness campaign --env ${{ matrix.env }} --shard ${{ matrix.shard }} --real-runs 20
           --seed ${{ github.run_number }} --minutes "$MINUTES" --junit junit.xml
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: always()
         with:
           path: store/campaigns.sqlite
           key: trends-${{ env.PART }}-${{ github.run_id }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: ${{ env.PART }}
@@ -95,18 +95,18 @@ jobs:
     if: always()
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: '24'
           cache: npm
       - run: npm ci
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: sim-*
           path: shards
       - run: npx harness campaign merge shards --junit junit.xml
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: result

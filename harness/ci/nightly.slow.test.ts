@@ -1,68 +1,114 @@
 /**
- * Checks the CI files in docs/nightly.md, so that users can copy them: each is validated with the schema of the system
- * that reads it.
+ * Checks the files in examples/ci with the schemas of the systems that read them, and the plan in docs/nightly.md.
+ * `shards.slow.test.ts` runs their commands.
  */
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { createLinter } from 'actionlint';
-import { Ajv } from 'ajv';
+import { execa } from 'execa';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import { entriesOf } from '../campaign/entries.ts';
 import { parsePlanFile } from '../campaign/plan-file.ts';
+import { Sandbox } from '../cli/cli.support.ts';
 import { blocksOf } from '../docs/blocks.support.ts';
+import { action, job, manifest, pipeline, podVariables, workflow } from './manifests.support.ts';
 
-const document = readFileSync(new URL('../../docs/nightly.md', import.meta.url), 'utf8');
-const files = blocksOf(document).filter(({ language }) => language === 'yaml');
-
-type Check = (text: string) => readonly unknown[];
-
-/** See fixtures/README.md for the origin of the schemas. */
-function schemaCheck(name: string): Check {
-  const schema: object = JSON.parse(readFileSync(new URL(`fixtures/${name}.json`, import.meta.url), 'utf8'));
-  const validate = new Ajv({ strict: false, validateFormats: false, allErrors: true }).compile(schema);
-  return (text) => (validate(parse(text)) ? [] : (validate.errors ?? []));
-}
-
+const sandbox = new Sandbox();
+const require = createRequire(import.meta.url);
 const lint = await createLinter();
 
-const checks: { readonly [kind: string]: { readonly check: Check; readonly mistake: readonly [string, string] } } = {
-  github: { check: (text) => lint(text, 'nightly.yml'), mistake: ['matrix.shard', 'matrix.part'] },
-  gitlab: { check: schemaCheck('gitlab-ci'), mistake: ['parallel: 4', 'parallel: all'] },
-  kubernetes: { check: schemaCheck('kubernetes-job'), mistake: ['restartPolicy:', 'restart:'] },
-  plan: {
-    check: (text) => {
-      const { request, locationOf } = parsePlanFile('campaign.yaml', text);
-      return request.entries.flatMap((entry, i) => entriesOf(entry, locationOf(i))).length > 0 ? [] : ['no entries'];
-    },
-    mistake: ['entries:', 'entries: []\nrest:'],
-  },
+type Check = (text: string) => readonly unknown[] | Promise<readonly unknown[]>;
+
+/** actionlint knows only workflows, so the action becomes one that has its inputs, outputs and steps. */
+const checkAction: Check = (text) => {
+  const { inputs, outputs, runs }: typeof action = parse(text);
+  const call = { inputs: Object.fromEntries(Object.keys(inputs).map((name) => [name, { type: 'string' }])) };
+  const values = Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
+  const jobs = { action: { 'runs-on': 'ubuntu-latest', outputs: values, steps: runs.steps } };
+  return lint(stringify({ on: { workflow_call: call }, jobs }), 'action.yml');
 };
 
-test('docs/nightly.md has a file for each system', () => {
-  expect(files.map(({ attributes }) => attributes.get('check'))).toEqual([
-    'github',
-    'gitlab',
-    'kubernetes',
-    'kubernetes',
-    'plan',
-  ]);
+/** Node.js 20 lacks this method, which the package calls when it starts. */
+const SET_UNION = 'data:text/javascript,Set.prototype.union ||= function (other) { return new Set([...this, ...other]); }';
+
+/** `--preview` validates the file with the schema of GitLab, and runs no job. */
+const checkGitlab: Check = async (text) => {
+  sandbox.write('.gitlab-ci.yml', text);
+  const program = require.resolve('gitlab-ci-local');
+  const options = { cwd: sandbox.path(), env: { HOME: sandbox.path() }, reject: false };
+  const { failed, stderr } = await execa(process.execPath, ['--import', SET_UNION, program, '--preview'], options);
+  return failed ? [stderr] : [];
+};
+
+/** The validators allow unknown fields, which kubectl refuses. A field is unknown if the validator never reads it. */
+const checkKubernetes: Check = (text) =>
+  parseAllDocuments(text).flatMap((document) => {
+    const unread = new Set<string>();
+    const watched = (value: unknown, path: string): unknown => {
+      if (typeof value !== 'object' || value === null) return value;
+      const copy = Object.assign(Array.isArray(value) ? [] : {}, value);
+      for (const [name, inner] of Object.entries(value)) {
+        unread.add(`${path}.${name}`);
+        Reflect.set(copy, name, watched(inner, `${path}.${name}`));
+      }
+      const get = (target: object, name: string | symbol): unknown => {
+        unread.delete(`${path}.${String(name)}`);
+        return Reflect.get(target, name);
+      };
+      return new Proxy(copy, { get });
+    };
+    const value = document.toJS();
+    const model = require(`kubernetes-models/${value.apiVersion}/${value.kind}`)[value.kind];
+    try {
+      model.prototype.validate.call(watched(value, value.kind));
+      return [...unread];
+    } catch (error) {
+      return [error];
+    }
+  });
+
+const files: readonly (readonly [name: string, check: Check, ...mistakes: (readonly [string, string])[]])[] = [
+  ['github.yml', (text) => lint(text, 'nightly.yml'), ['matrix.shard', 'matrix.part']],
+  ['action/action.yml', checkAction, ['inputs.minutes', 'inputs.hours'], ['steps.campaign', 'steps.test']],
+  ['gitlab.yml', checkGitlab, ['expire_in:', 'expires:']],
+  ['kubernetes.yaml', checkKubernetes, ['restartPolicy:', 'restart:'], ['Forbid', 'Never'], ["value: '4'", 'value: 4']],
+];
+
+test.for(files)('%s is valid, and mistakes in it are found', async ([name, check, ...mistakes]) => {
+  const text = manifest(name);
+  expect(await check(text)).toEqual([]);
+  for (const [right, wrong] of mistakes) expect(await check(text.replace(right, wrong))).not.toEqual([]);
 });
 
-test.each(files.map(({ attributes, text, line }) => [attributes.get('check') ?? '', line, text] as const))(
-  'the %s file in line %i is valid, and a mistake in it is found',
-  (kind, _line, text) => {
-    const known = checks[kind];
-    if (known === undefined) throw new Error(`nothing checks ${kind}`);
-    expect(known.check(text)).toEqual([]);
-    const [right, wrong] = known.mistake;
-    expect(text).toContain(right);
-    const complaints = (): readonly unknown[] => {
-      try {
-        return known.check(text.replace(right, wrong));
-      } catch (error) {
-        return [error];
-      }
-    };
-    expect(complaints()).not.toEqual([]);
-  },
-);
+test('each shard has time to shrink its failures before its job is ended', () => {
+  const minutesIn = (name: string): number => Number(/--minutes (\d+)/.exec(manifest(name))?.[1]);
+  const spare = [
+    workflow.jobs.hunt['timeout-minutes'] - minutesIn('github.yml'),
+    Number.parseInt(pipeline.hunt.timeout, 10) - minutesIn('gitlab.yml'),
+    (job.activeDeadlineSeconds - Number(podVariables.WAIT_SECONDS)) / 60 - Number(podVariables.MINUTES),
+  ];
+  expect(Math.min(...spare)).toBeGreaterThanOrEqual(30);
+});
+
+test('Kubernetes has a pod for each shard, and one for the merge', () => {
+  const shards = Number(podVariables.SHARDS);
+  expect(job).toMatchObject({ parallelism: shards, completions: shards + 1 });
+});
+
+test('no script contains an expression, and all files use the same version of an action', () => {
+  const steps = [...action.runs.steps, ...Object.values(workflow.jobs).flatMap((one) => one.steps)];
+  expect(steps.filter(({ run }) => run?.includes('${{'))).toEqual([]);
+  const own = ['ci', 'nightly'].map((name) =>
+    readFileSync(new URL(`../../.github/workflows/${name}.yml`, import.meta.url)),
+  );
+  const used = new Set([...own, ...steps.map(({ uses }) => uses)].join(' ').match(/actions\/[\w/-]+@v\d+/g));
+  expect(new Set([...used].map((name) => name.split('@')[0])).size).toBe(used.size);
+});
+
+test('the plan in docs/nightly.md can be drawn', () => {
+  const document = readFileSync(new URL('../../docs/nightly.md', import.meta.url), 'utf8');
+  const plan = blocksOf(document).find(({ attributes }) => attributes.get('check') === 'plan');
+  const { request, locationOf } = parsePlanFile('campaign.yaml', plan?.text ?? '');
+  expect(request.entries.flatMap((entry, i) => entriesOf(entry, locationOf(i))).length).toBeGreaterThan(2);
+});

@@ -60,7 +60,7 @@ const all = commands.flatMap((command) => [command, ...(command.subcommands ?? [
 test('docs/nightly.md uses existing flags', () => {
   const document = readFileSync(new URL('../../docs/nightly.md', import.meta.url), 'utf8');
   const lines = [...document.matchAll(/npx harness (campaign merge|\w+)([^|`#\n]*)/g)];
-  expect(lines.length).toBeGreaterThan(15);
+  expect(lines.length).toBeGreaterThan(5);
   for (const [, name, words = ''] of lines) {
     const { flags = {} } = all.find((command) => command.name === name) ?? {};
     for (const [, flag = ''] of words.matchAll(/ --([\w-]+)/g)) expect(['help', ...Object.keys(flags)]).toContain(flag);

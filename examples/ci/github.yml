@@ -1,0 +1,76 @@
+# A campaign on four machines, every night. Copy this file to .github/workflows/nightly.yml.
+# It needs campaign.yaml in your project, and the harness in its package.json.
+name: nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  hunt:
+    runs-on: ubuntu-latest
+    # Longer than --minutes, because failures are shrunk afterwards.
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # The exit codes 1 and 2 are results, which the job `result` judges.
+      - run: npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$SEED" --shard "$SHARD" || [ $? -le 2 ]
+        env:
+          SEED: ${{ github.run_number }}
+          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: shard-${{ matrix.shard }}
+          path: store
+          overwrite: true
+          retention-days: 7
+
+  result:
+    needs: hunt
+    # Also if a machine was lost: a job that is skipped would count as passed.
+    if: always()
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: shard-*
+          path: shards
+      # Earlier nights, for the trends and to tell which failures are new.
+      - uses: actions/cache/restore@v6
+        with:
+          path: store/campaigns.sqlite
+          key: harness-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: harness-
+      - run: npx --no-install consistency-harness campaign merge shards
+      - uses: actions/cache/save@v6
+        if: always()
+        with:
+          path: store/campaigns.sqlite
+          key: harness-${{ github.run_id }}-${{ github.run_attempt }}
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: result
+          path: store
+          overwrite: true
+          retention-days: 30

@@ -1,0 +1,45 @@
+# A campaign on four machines. Add this to .gitlab-ci.yml, and a schedule under Build > Pipeline schedules.
+# It needs campaign.yaml in your project, and the harness in its package.json.
+hunt:
+  image: node:24
+  stage: test
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  parallel: 4
+  # Longer than --minutes, because failures are shrunk afterwards, and a job that times out uploads nothing.
+  timeout: 90 minutes
+  # The job `result` decides.
+  allow_failure: true
+  retry:
+    max: 1
+    when: runner_system_failure
+  script:
+    - npm ci
+    - npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$CI_PIPELINE_ID" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --store "shards/$CI_NODE_INDEX"
+  artifacts:
+    when: always
+    expire_in: 7 days
+    paths: [shards]
+
+result:
+  image: node:24
+  stage: deploy
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+      when: always
+  dependencies: [hunt]
+  timeout: 30 minutes
+  # Earlier nights, for the trends and to tell which failures are new.
+  cache:
+    key: harness
+    when: always
+    paths: [store/campaigns.sqlite]
+  script:
+    - npm ci
+    - npx --no-install consistency-harness campaign merge shards --junit junit.xml
+  artifacts:
+    when: always
+    expire_in: 30 days
+    paths: [store]
+    reports:
+      junit: junit.xml

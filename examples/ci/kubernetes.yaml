@@ -1,0 +1,112 @@
+# A campaign in four pods, every night, for Kubernetes 1.28 or newer. Set `image`, and run kubectl apply -f on this file.
+# The image has your project in its working directory, with campaign.yaml and after npm ci.
+#
+#   kubectl create job now --from=cronjob/harness        starts a campaign at once
+#   kubectl get jobs                                     Complete is valid, Failed is not
+#   kubectl logs -l batch.kubernetes.io/job-name=now,batch.kubernetes.io/job-completion-index=4 --tail=-1
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: harness
+spec:
+  # All pods write to it. Add a storageClassName if the default class cannot do that.
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 20Gi
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: harness
+spec:
+  schedule: '17 2 * * *'
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 3
+  failedJobsHistoryLimit: 7
+  jobTemplate:
+    spec:
+      completionMode: Indexed
+      # Pods 0 to 3 are the shards. Pod 4 starts when one of them has ended, waits for the others, and merges.
+      parallelism: 4
+      completions: 5
+      activeDeadlineSeconds: 9000
+      ttlSecondsAfterFinished: 604800
+      backoffLimit: 6
+      podFailurePolicy:
+        rules:
+          - action: Ignore
+            onPodConditions:
+              - type: DisruptionTarget
+                status: 'True'
+          # Another attempt would end in the same way.
+          - action: FailJob
+            onExitCodes:
+              operator: In
+              values: [1, 2, 254, 255]
+      template:
+        spec:
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          securityContext:
+            fsGroup: 1000
+            fsGroupChangePolicy: OnRootMismatch
+          volumes:
+            - name: store
+              persistentVolumeClaim:
+                claimName: harness
+          containers:
+            - name: harness
+              image: registry.example.com/my-project
+              resources:
+                requests: { cpu: '2', memory: 4Gi }
+                limits: { memory: 4Gi }
+              volumeMounts:
+                - name: store
+                  mountPath: /store
+              # The variables of {{secret.NAME}}, if your target has any.
+              envFrom:
+                - secretRef: { name: harness, optional: true }
+              env:
+                - { name: STORE, value: /store }
+                - { name: SHARDS, value: '4' }
+                - { name: MINUTES, value: '60' }
+                # As many as the processors above: a container sees all those of its machine.
+                - { name: JOBS, value: '2' }
+                - { name: WAIT_SECONDS, value: '3600' }
+                - name: JOB_ID
+                  valueFrom:
+                    fieldRef:
+                      fieldPath: metadata.labels['batch.kubernetes.io/controller-uid']
+              command: [sh, -c]
+              args:
+                - |
+                  harness() { npx --no-install consistency-harness "$@"; }
+                  # The pods of a Job share its id, and each night has another Job.
+                  seed=$(printf %s "$JOB_ID" | cksum | cut -d ' ' -f 1)
+                  night=$STORE/nights/$JOB_ID
+                  shard=$((JOB_COMPLETION_INDEX + 1))
+                  mkdir -p "$night" "$STORE/results/campaigns" || exit 254
+
+                  if [ "$shard" -le "$SHARDS" ]; then
+                    set -- campaign.yaml --minutes "$MINUTES" --seed "$seed" --name "night-$seed" --shard "$shard/$SHARDS"
+                    # A pod that replaces a lost one continues its work.
+                    for folder in "$night/$shard"/campaigns/*; do
+                      if [ -e "$folder/journal.jsonl" ]; then set -- --resume "$folder"; fi
+                    done
+                    harness campaign "$@" --jobs "$JOBS" --store "$night/$shard"
+                    code=$?
+                    # These are results, which the merge judges.
+                    case $code in 0 | 1 | 2 | 255) exec touch "$night/ended-$shard" ;; *) exit $code ;; esac
+                  fi
+
+                  deadline=$(($(date +%s) + WAIT_SECONDS))
+                  until [ "$(ls "$night" | grep -c '^ended-')" -ge "$SHARDS" ] || [ "$(date +%s)" -ge "$deadline" ]; do
+                    sleep 5
+                  done
+                  find "$STORE/nights" -mindepth 1 -maxdepth 1 -mtime +3 -exec rm -rf {} +
+                  find "$STORE/results/campaigns" -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -rf {} +
+                  harness clean --runs --older-than 14d --store "$STORE/results"
+                  harness campaign merge "$night" --store "$STORE/results"
