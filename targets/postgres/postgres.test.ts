@@ -55,6 +55,17 @@ test.each([
   if (isKept && operation === transaction) expect(sent.at(-1)).toMatch(/^(rollback|commit)$/);
 });
 
+test('the supervisor limits its questions also without the program timeout', () => {
+  const root = mkdtempSync(join(tmpdir(), 'harness-postgres-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  symlinkSync('/bin/sleep', join(root, 'sleep'));
+  const [fallback] = /^command -v timeout.*?^\}$/ms.exec(SUPERVISOR) ?? [];
+  const script = `${fallback}\necho "$(timeout 5 echo answered)"; timeout 0.01 sleep 600 || echo ended`;
+  expect(String(execFileSync('/bin/sh', ['-c', script], { env: { PATH: root }, stdio: 'pipe' }))).toBe(
+    'answered\nended\n',
+  );
+});
+
 test('the server is the one on the PATH, and its tools are those beside it, also behind a link', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'harness-postgres-')));
   onTestFinished(() => rmSync(root, { recursive: true }));

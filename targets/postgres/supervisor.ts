@@ -34,6 +34,20 @@ esac
 
 say() { echo "supervisor: $*"; }
 
+# macOS does not have this program.
+command -v timeout >/dev/null || timeout() {
+  seconds=$1
+  shift
+  "$@" &
+  limited=$!
+  (sleep "$seconds"; kill $limited) >/dev/null 2>&1 &
+  timer=$!
+  wait $limited
+  ended=$?
+  kill $timer 2>/dev/null
+  return $ended
+}
+
 # Makes the data of a new cluster.
 create() {
   rm -rf new

@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { NS_PER_S } from '../../core/time.ts';
+import { clockAdvice, thisPlatform, vdsoPlatformObstacle } from '../platform.ts';
 import type { ClockMethod } from '../real/clock-control.ts';
 import { OffsetClock } from '../real/clock-control.ts';
 import { vdso } from '../real/vdso.ts';
@@ -20,12 +21,12 @@ export function chooseContainerClock(holder: Holder, program: 'node' | 'other'):
   const why = vdsoObstacle(holder);
   if (why === undefined) return { ok: true, methodFor: () => vdso };
   if (program === 'node') return { ok: true, methodFor: faketimeIn };
-  return { ok: false, reason: `${why}; and libfaketime works only for Node.js processes` };
+  return { ok: false, reason: `${why}; and ${clockAdvice(thisPlatform(), program)}` };
 }
 
 function vdsoObstacle({ id, pid }: Holder): string | undefined {
-  if (process.platform !== 'linux' || process.arch !== 'x64')
-    return 'clocks can be set through the vDSO only on x86-64 Linux';
+  const obstacle = vdsoPlatformObstacle(thisPlatform());
+  if (obstacle !== undefined) return obstacle;
   try {
     // If the engine runs on another machine, or the harness in a container, this id belongs to another process.
     if (!readFileSync(`/proc/${pid}/cgroup`, 'latin1').includes(id)) {

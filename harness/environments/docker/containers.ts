@@ -30,6 +30,7 @@ export interface ContainerSpec {
   readonly capabilities?: readonly string[];
   readonly sysctls?: { readonly [name: string]: string };
   readonly files?: readonly { readonly path: string; readonly text: string }[];
+  readonly fileMode?: number | undefined;
   /** Called when the container is created. It starts when this resolves. */
   onCreated(id: string): Promise<void>;
 }
@@ -57,7 +58,7 @@ class Container extends GenericContainer {
   constructor(spec: ContainerSpec) {
     super(spec.image);
     this.#onCreated = spec.onCreated;
-    const { entrypoint, command, user, volume, ports = [], capabilities, sysctls, files = [] } = spec;
+    const { entrypoint, command, user, volume, ports = [], capabilities, sysctls, files = [], fileMode = 0o644 } = spec;
     this.withName(spec.name)
       .withLabels(spec.labels)
       .withNetworkMode(spec.network)
@@ -71,7 +72,7 @@ class Container extends GenericContainer {
     if (user !== undefined) this.withUser(user);
     if (capabilities !== undefined) this.withDroppedCapabilities('ALL').withAddedCapabilities(...capabilities);
     if (files.length > 0) {
-      this.withCopyContentToContainer(files.map(({ path, text }) => ({ target: path, content: text, mode: 0o644 })));
+      this.withCopyContentToContainer(files.map(({ path, text }) => ({ target: path, content: text, mode: fileMode })));
     }
     if (ports.length > 0) this.withExposedPorts(...ports);
     const loopback = ports.map((port) => [`${port}/tcp`, [{ HostIp: '127.0.0.1', HostPort: '0' }]]);

@@ -11,6 +11,7 @@ import type Docker from 'dockerode';
 import { UserError } from '../../core/errors.ts';
 import { withPackages } from '../../core/optional-package.ts';
 import { currentNamespaces } from '../local/inside.ts';
+import { engineAdvice, thisPlatform } from '../platform.ts';
 import { identityOf, isAlive, type ProcessIdentity } from '../real/identity.ts';
 
 export interface Engine {
@@ -50,12 +51,8 @@ export async function findEngine(environment = process.env): Promise<EngineSearc
     tried.push(found.reason);
   }
   const what = tried.length === 0 ? 'Docker is not running' : tried.join('; ');
-  return { ok: false, reason: `${what}: ${tried.length === 0 ? INSTALL : START}` };
+  return { ok: false, reason: `${what}: ${engineAdvice(thisPlatform(), tried.length > 0)}` };
 }
-
-const INSTALL =
-  'start Docker or Podman, install one (apt-get install docker.io, or Docker Desktop), or set DOCKER_HOST';
-const START = 'start Docker or Podman (systemctl start docker), or set DOCKER_HOST';
 
 export async function requireEngine(): Promise<Engine> {
   const found = await findEngine();

@@ -59,7 +59,8 @@ export class NodeContainer {
 
   /** Removes the container, which has ended. */
   async remove(): Promise<void> {
-    if (this.#id !== undefined) await this.#options.docker.getContainer(this.#id).remove({ force: true });
+    // `v` removes the volumes that the image declares. The named volume of the node stays.
+    if (this.#id !== undefined) await this.#options.docker.getContainer(this.#id).remove({ force: true, v: true });
     this.#id = undefined;
   }
 
@@ -75,12 +76,22 @@ export class NodeContainer {
       return child.attach(docker.getContainer(id), input);
     };
     if (this.#id === undefined) {
-      await startContainer({ ...spec, environment, onCreated });
+      await startContainer({ ...spec, environment, onCreated, fileMode: await fileModeIn(docker, spec) });
     } else {
       await onCreated(this.#id);
       await docker.getContainer(this.#id).start();
     }
   }
+}
+
+/** Copied files belong to root. A process of another user must be able to change them, as it can with `--env local`. */
+export async function fileModeIn(
+  docker: { getImage(name: string): { inspect(): Promise<{ readonly Config: { readonly User?: string } }> } },
+  { files = [], user, image }: Pick<ContainerSpec, 'files' | 'user' | 'image'>,
+): Promise<number | undefined> {
+  if (files.length === 0) return undefined;
+  const runsAs = user ?? (await docker.getImage(image).inspect()).Config.User;
+  return /^(?:root|0)?(?::|$)/.test(runsAs ?? '') ? undefined : 0o666;
 }
 
 const FINAL_OUTPUT_MS = 500;

@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { NS_PER_S } from '../../core/time.ts';
+import { clockAdvice, thisPlatform, vdsoPlatformObstacle } from '../platform.ts';
 import { type ClockMethod, OffsetClock } from '../real/clock-control.ts';
 import { vdso } from '../real/vdso.ts';
 
@@ -14,12 +15,11 @@ export type ClockChoice =
   | { readonly ok: false; readonly reason: string };
 
 /** `node` stands for processes of Node.js. Other programs support only the vDSO method. */
-export async function chooseClock(program: 'node' | 'other'): Promise<ClockChoice> {
-  const why = await vdsoObstacle();
+export async function chooseClock(program: 'node' | 'other', platform = thisPlatform()): Promise<ClockChoice> {
+  const why = await vdsoObstacle(platform);
   if (why === undefined) return { ok: true, method: vdso, detail: 'clocks of all programs, through the vDSO' };
-  if (program === 'other') return { ok: false, reason: `${why}; and libfaketime works only for Node.js processes` };
-  const method = faketime();
-  if (method === undefined) return { ok: false, reason: `${why}; and libfaketime is not installed (package faketime)` };
+  const method = program === 'node' ? faketime() : undefined;
+  if (method === undefined) return { ok: false, reason: `${why}; and ${clockAdvice(platform, program)}` };
   return { ok: true, method, detail: 'clocks of Node.js processes, through libfaketime' };
 }
 
@@ -27,9 +27,9 @@ export async function chooseClock(program: 'node' | 'other'): Promise<ClockChoic
  * Tests the vDSO method on an idle process, because some kernels forbid writing to the code of another process. Returns
  * the reason if it does not work.
  */
-export async function vdsoObstacle(): Promise<string | undefined> {
-  if (process.platform !== 'linux') return 'clocks can be set through the vDSO only on Linux';
-  if (process.arch !== 'x64') return `clocks can be set through the vDSO only on x86-64, not on ${process.arch}`;
+export async function vdsoObstacle(platform = thisPlatform()): Promise<string | undefined> {
+  const obstacle = vdsoPlatformObstacle(platform);
+  if (obstacle !== undefined) return obstacle;
   // The shell must print before the test: a process has no vDSO during an exec.
   const child = spawn('sh', ['-c', 'echo; read -r line'], { stdio: ['pipe', 'pipe', 'ignore'] });
   try {

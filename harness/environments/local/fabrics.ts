@@ -1,6 +1,7 @@
 /** The local network fabrics, in the order in which they are tried, and the choice of one of them. */
 
 import { UserError } from '../../core/errors.ts';
+import { processObstacle, thisPlatform } from '../platform.ts';
 import type { FabricKind, FabricName } from '../real/fabric.ts';
 import { currentNamespaces } from './inside.ts';
 import { namespaceFabric } from './netns.ts';
@@ -20,7 +21,9 @@ interface FabricChoice {
 }
 
 /** Returns the requested fabric, or the first one that works here. Inside namespaces the fabric is already decided. */
-export async function chooseFabric(requested?: FabricName): Promise<FabricChoice> {
+export async function chooseFabric(requested?: FabricName, platform = thisPlatform()): Promise<FabricChoice> {
+  const obstacle = processObstacle(platform);
+  if (obstacle !== undefined) throw new UserError(obstacle);
   const entered = currentNamespaces();
   if (entered !== undefined && (requested === undefined || requested === entered.fabric)) {
     return { kind: fabrics[entered.fabric], detail: 'entered', unavailable: [] };

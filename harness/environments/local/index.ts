@@ -2,7 +2,9 @@
  * The local environment: nodes run as processes on this machine and communicate over TCP, in network namespaces or
  * through proxies. It uses real time, so a seed repeats the random choices of the harness but not the exact timing.
  */
+import { UserError } from '../../core/errors.ts';
 import type { Environment } from '../environment.ts';
+import { processObstacle, thisPlatform } from '../platform.ts';
 
 export const local: Environment = {
   name: 'local',
@@ -11,15 +13,22 @@ export const local: Environment = {
   runsServices: true,
   fabrics: ['netns', 'rootless', 'proxy'],
   async probe() {
+    const reason = processObstacle(thisPlatform());
+    if (reason !== undefined) return { ok: false, reason };
     const [{ chooseFabric }, { findDiskObstacle }] = await Promise.all([
       import('./fabrics.ts'),
       import('./disk/node-disk.ts'),
     ]);
-    const [{ kind, detail }, obstacle] = await Promise.all([chooseFabric(), findDiskObstacle()]);
+    const [{ kind, detail, unavailable }, obstacle] = await Promise.all([chooseFabric(), findDiskObstacle()]);
     const disks =
       obstacle === undefined ? 'disk faults for all programs' : `no disk faults for services, because ${obstacle}`;
-    return { ok: true, detail: `${kind.name}: ${detail}; ${disks}` };
+    const rootless = unavailable.flatMap(({ name, reason }) => (name === 'rootless' ? `no namespaces: ${reason}` : []));
+    return { ok: true, detail: [`${kind.name}: ${detail}`, ...rootless, disks].join('; ') };
   },
-  // Loaded on demand, so that simulations start faster.
-  deploy: async (request) => (await import('./deploy.ts')).deploy(request),
+  async deploy(request) {
+    const obstacle = processObstacle(thisPlatform());
+    if (obstacle !== undefined) throw new UserError(obstacle);
+    // Loaded on demand, so that simulations start faster.
+    return (await import('./deploy.ts')).deploy(request);
+  },
 };

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { candidatePaths, isExecutable } from '../executables.ts';
+import { namespacesObstacle, thisPlatform, userNamespaceFailure } from '../platform.ts';
 import {
   type Endpoint,
   type Fabric,
@@ -286,7 +287,7 @@ async function probe(name: NamespaceName): Promise<Probe> {
   const obstacle = namespaceObstacle(name);
   if (obstacle !== undefined) return { ok: false, reason: obstacle };
   const result = await tryCommand([...UNSHARE[name], 'sh', '-ec', PROBE_SCRIPT]);
-  if (!result.ok) return { ok: false, reason: result.reason };
+  if (!result.ok) return { ok: false, reason: userNamespaceFailure(result.reason, thisPlatform()) };
   return { ok: true, detail: detailOf(new Set(result.text.split('\n'))) };
 }
 
@@ -366,8 +367,9 @@ function notInstalled(program: string): string {
 
 export const isInstalled = (program: string): boolean => candidatePaths(program, searchPath()).some(isExecutable);
 /** Returns why this user cannot have such namespaces. Returns undefined if only a test can tell. */
-export function namespaceObstacle(name: NamespaceName): string | undefined {
-  if (process.platform !== 'linux') return 'network namespaces exist only on Linux';
+export function namespaceObstacle(name: NamespaceName, platform = thisPlatform()): string | undefined {
+  const obstacle = namespacesObstacle(platform);
+  if (obstacle !== undefined) return obstacle;
   if (name === 'netns' && process.getuid?.() !== 0) return 'it requires root';
   const missing = NEEDED.find((program) => !isInstalled(program));
   return missing === undefined ? undefined : notInstalled(missing);

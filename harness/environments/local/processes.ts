@@ -9,9 +9,9 @@
  * Control groups are not used: where they are writable, namespaces work as well.
  */
 
-import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listing } from '../real/listing.ts';
 import { findHolders, isLinux, type ProcessControl, socketInodes, tcpSockets } from '../real/reach.ts';
 
 /** Criteria that identify the processes of a node. */
@@ -299,12 +299,4 @@ function parsePs(text: string): readonly ProcessRow[] {
   });
 }
 
-function ps(words: readonly string[]): string {
-  try {
-    const options = { encoding: 'latin1', env: { LC_ALL: 'C', PATH: '/bin:/usr/bin' }, stdio: 'pipe' } as const;
-    return execFileSync('ps', words, options);
-  } catch {
-    // `ps` fails if no process matches.
-    return '';
-  }
-}
+const ps = (words: readonly string[]): string => listing('ps', words);

@@ -2,9 +2,11 @@
  * Injects faults into real processes and their network. Nemeses decide what happens and when. Every function rejects if
  * the name is not a node.
  */
+
 import type { FaultKind, Faults, Link, Membership, NetworkFaults, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeProcesses } from '../local/processes.ts';
+import { fabricAdvice, thisPlatform } from '../platform.ts';
 import type { ClientEndpoint } from './client-endpoint.ts';
 import { type ClusterNetwork, type DirectConnection, RUNNER } from './fabric.ts';
 import { clockFaults, findMachine, type Machine } from './machine.ts';
@@ -276,6 +278,6 @@ function bypassWarning(from: string, to: NodeId): string {
   const who = from === RUNNER ? 'A client' : from;
   return (
     `${who} is connected to ${to} directly and not through the proxies, so network faults do not affect this connection: ` +
-    'use --fabric netns, --fabric rootless or --env docker, and set sharesAddresses: true in the target file.'
+    `${fabricAdvice(thisPlatform())}, and set sharesAddresses: true in the target file.`
   );
 }

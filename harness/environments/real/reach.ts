@@ -1,6 +1,7 @@
 /** Control over all processes of one node, and the TCP sockets of the machine with the processes that hold them. */
-import { execFileSync } from 'node:child_process';
+
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { listing } from './listing.ts';
 
 /**
  * Pauses, resumes and kills all processes of one node at once, including daemons that left their parent. Each action is
@@ -123,13 +124,7 @@ export function socketInodes(pid: number): readonly string[] {
   }
 }
 
-function lsof(): string {
-  try {
-    return execFileSync('lsof', ['-nP', '-iTCP', '-FpnT'], { encoding: 'latin1', stdio: 'pipe' });
-  } catch {
-    return '';
-  }
-}
+const lsof = (): string => listing('lsof', ['-nP', '-iTCP', '-FpnT']);
 
 /**
  * One line per fact: `p12` is a process, `n127.0.0.1:80->127.0.0.1:5000` one of its sockets, `TST=LISTEN` the state of

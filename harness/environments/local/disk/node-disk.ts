@@ -8,6 +8,7 @@ import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { compiledFile } from '../../docker/closure.ts';
 import type { DeployRequest } from '../../environment.ts';
+import { fuseObstacle, thisPlatform, userNamespaceFailure } from '../../platform.ts';
 import type { MachineDisk } from '../../real/machine.ts';
 import { tryCommand } from '../netns.ts';
 import { DEVICE, MOUNT } from './mounts.ts';
@@ -70,11 +71,14 @@ export async function findDiskObstacle(): Promise<string | undefined> {
   const namespaces = process.getuid?.() === 0 ? '-m' : '-Urm';
   const script = `exec 3<>${DEVICE}; ${MOUNT.join(' ')} /mnt`;
   const tried = await tryCommand(['unshare', namespaces, 'sh', '-ec', script]);
-  return tried.ok ? undefined : `this machine does not allow FUSE: ${tried.reason}`;
+  return tried.ok
+    ? undefined
+    : `this machine does not allow FUSE: ${userNamespaceFailure(tried.reason, thisPlatform())}`;
 }
 
 function deviceObstacle(): string | undefined {
-  if (process.platform !== 'linux') return 'disks of services need FUSE, which exists only on Linux';
+  const obstacle = fuseObstacle(thisPlatform());
+  if (obstacle !== undefined) return obstacle;
   if (!existsSync(DEVICE)) {
     return `${DEVICE} does not exist: load the kernel module with "modprobe fuse", or start the container with --device ${DEVICE}`;
   }
