@@ -15,7 +15,13 @@ export { type NemesisName, nemeses, nemesisNames, parseNemeses, shapesOf } from 
 export type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily } from '../nemesis/nemesis.ts';
 export type * from '../targets/definition.ts';
 export { defineTarget } from '../targets/definition.ts';
-export { type ExchangeAnswer, type ExchangeRequest, exchange } from '../targets/exchange.ts';
+export {
+  type Destination,
+  type ExchangeAnswer,
+  type ExchangeRequest,
+  exchange,
+  requestTo,
+} from '../targets/exchange.ts';
 export type * from '../targets/named-service.ts';
 export type * from '../targets/runtime.ts';
 export type { Setting, Settings } from '../targets/settings.ts';

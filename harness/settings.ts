@@ -7,6 +7,7 @@ import type { Setting, Settings } from '../targets/settings.ts';
 import type { Target } from '../targets/target.ts';
 import { UserError } from './core/errors.ts';
 import { didYouMean, parseDecimal } from './core/input.ts';
+import { secretsIn } from './core/secret-variables.ts';
 import { maelstromTarget } from './definitions/maelstrom-target.ts';
 import { targetNamed, targets } from './names.ts';
 
@@ -66,6 +67,12 @@ export function chosenSettings(plan: {
 
 function checkedValue(name: string, setting: Setting, value: string | number): string | number {
   if (setting.kind === 'choice') {
+    if (secretsIn(setting.fallback).length > 0 && !setting.values.includes(String(value))) {
+      if (secretsIn(value).length > 0) return value;
+      throw new UserError(
+        `--${name} is a secret, which a run must not store: give it as ${setting.fallback}, or name another variable`,
+      );
+    }
     if (typeof value === 'string' && setting.values.includes(value)) return value;
     const nearest = didYouMean(String(value), setting.values);
     throw new UserError(`--${name} must be one of ${setting.values.join(', ')}, got ${value}${nearest}`);

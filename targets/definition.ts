@@ -7,8 +7,8 @@
 import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
-import type { DatabaseName } from './named-service.ts';
 import type { Api, ApiRequests, HttpRequest, Rule, Statuses } from './api-definition.ts';
+import type { DatabaseName } from './named-service.ts';
 import type { NodeId, Runtime } from './runtime.ts';
 import type { ChoiceSetting, Setting, Settings } from './settings.ts';
 import type {
@@ -460,6 +460,8 @@ export interface ReadyCheck {
   /** An HTTP path that each node must answer with one of the statuses in `status`. The default status is `2xx`. */
   readonly http?: string | undefined;
   readonly status?: Statuses | undefined;
+  /** Headers of the request in `http`. */
+  readonly headers?: { readonly [name: string]: string } | undefined;
   /** A text that the harness sends to each node over TCP. The reply must contain the text in `answer`. */
   readonly tcp?: string | undefined;
   readonly answer?: string | undefined;
@@ -472,6 +474,8 @@ export interface ReadyCheck {
 export interface StatusCheck {
   /** An HTTP path that reports the role. Give either `http` or `tcp`. */
   readonly http?: string | undefined;
+  /** Headers of the request in `http`. */
+  readonly headers?: { readonly [name: string]: string } | undefined;
   /** A text that is sent over TCP, and answered with the role. */
   readonly tcp?: string | undefined;
   /**

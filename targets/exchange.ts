@@ -7,22 +7,49 @@
 import { isUtf8 } from 'node:buffer';
 import http from 'node:http';
 import https from 'node:https';
+import { connect, type Socket } from 'node:net';
+import { connect as connectSecurely } from 'node:tls';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { parseJson } from '../harness/core/input.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
+import type { Endpoint } from './runtime.ts';
 import { DidNotHappen, type ExchangeAnswer, type ExchangeRequest } from './target.ts';
 
 export type { ExchangeAnswer, ExchangeRequest };
 
+/** The part of a request that says where it goes: `exchange({ ...requestTo(session.address, '/kv/1'), timeoutMs })`. */
+export function requestTo({ host, port, tls, user, password }: Endpoint, path: string): Destination {
+  const url = `${tls === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`;
+  return { url, ...(tls && { tls }), ...(user !== undefined && { auth: `${user}:${password}` }) };
+}
+
+export interface Destination extends Pick<Endpoint, 'tls'> {
+  readonly url: string;
+  /** `user:password`, for basic authentication. */
+  readonly auth?: string;
+}
+
+/** Opens a connection, with TLS if the endpoint has it. `onOpen` is called after the handshake. */
+export const connectTo = ({ host, port, tls }: Endpoint, onOpen?: () => void): Socket =>
+  tls === undefined ? connect({ host, port }, onOpen) : connectSecurely({ host, port, ...tls }, onOpen);
+
 /** Rejects with `DidNotHappen` if the request was never sent, and with another error if the outcome is unknown. */
-export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
-  const { url, method = 'GET', timeoutMs: requestedMs } = request;
+export function exchange(request: ExchangeRequest & Destination): Promise<ExchangeAnswer> {
+  const { url, method = 'GET', timeoutMs: requestedMs, tls, auth } = request;
   const timeoutMs = Math.max(1, Math.ceil(requestedMs));
   const { headers, text } = contentOf(request);
   return new Promise((resolve, reject) => {
-    const { request: send } = url.startsWith('https:') ? https : http;
-    const sent = send(url, { method, headers });
+    const isSecure = url.startsWith('https:');
+    const sent = (isSecure ? https : http).request(url, { method, headers, ...tls, ...(auth && { auth }) });
+    let isInHandshake = false;
+    sent.once('socket', (socket) => {
+      isInHandshake = isSecure && !sent.reusedSocket && socket.connecting;
+      if (!isInHandshake) return;
+      socket.once('secureConnect', () => {
+        isInHandshake = false;
+      });
+    });
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
@@ -31,7 +58,7 @@ export function exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
     const fail = (error: Error): void => {
       clearTimeout(timer);
       const reason = isLate ? `no answer within ${timeoutMs} ms` : error.message || error.name;
-      reject(wasNeverSent(error) ? new DidNotHappen(reason) : new Error(reason));
+      reject(isInHandshake || wasNeverSent(error) ? new DidNotHappen(reason) : new Error(reason));
     };
     sent.on('error', fail);
     sent.on('response', (response) => {

@@ -85,6 +85,20 @@ export class NoSpace extends Error {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
+  /** Set if the address of an existing cluster begins with `https://` or `tls://`. */
+  readonly tls?: TlsSettings;
+  /** Set if the address of an existing cluster has them. */
+  readonly user?: string;
+  readonly password?: string;
+}
+
+/** Options for `tls.connect`, which most drivers accept as their option `tls` or `ssl`. The texts are PEM. */
+export interface TlsSettings {
+  readonly rejectUnauthorized: true;
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly servername?: string;
 }
 
 /** The addresses of a cluster, as the fabric assigns them. */

@@ -4,6 +4,7 @@
  */
 import { listRuns } from '../../histories/store.ts';
 import { UserError } from '../core/errors.ts';
+import { hideSecrets } from '../core/secrets.ts';
 import { stackOf } from '../environments/stack.ts';
 import type { TestPlan } from '../plan.ts';
 
@@ -45,7 +46,7 @@ export function crashReport(error: unknown): string {
   const notes = error instanceof Crash ? error.notes : [];
   return [
     'This is a bug in the harness, not in the system under test. Please report it with the following text.',
-    stackOf(cause),
+    hideSecrets(stackOf(cause)),
     ...notes,
   ].join('\n');
 }

@@ -1,5 +1,6 @@
 /** The errors that users see, and the formatting of quoted user input in their messages. */
 import { stringifyJson } from './json.ts';
+import { hideSecrets } from './secrets.ts';
 
 /**
  * A mistake of the user, such as an unknown name, an invalid file, or a store that cannot be written. The message is
@@ -23,8 +24,7 @@ const MAX_LENGTH = 800;
  * text.
  */
 function asOneLine(message: string): string {
-  const line = message
-    .slice(0, 100_000)
+  const line = hideSecrets(message.slice(0, 100_000))
     .replaceAll(/[\s\p{Cc}]+/gu, ' ')
     .replaceAll(/\S+/g, (word) => shortened(word, MAX_WORD_LENGTH));
   return shortened(line, MAX_LENGTH).trim();
@@ -61,7 +61,7 @@ const MAX_EXCERPT = 60;
 export function excerptOf(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (typeof value === 'function') return 'a function';
-  const text = jsonOf(value);
+  const text = hideSecrets(jsonOf(value));
   return text.length > MAX_EXCERPT ? `${text.slice(0, MAX_EXCERPT - 3)}...` : text;
 }
 

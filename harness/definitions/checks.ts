@@ -12,6 +12,7 @@ import type {
 } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
+import { isSecret } from '../core/secret-variables.ts';
 import { contactsIn } from '../environments/launch/named-services.ts';
 import {
   FOLDER,
@@ -254,7 +255,7 @@ function* unknownPlaceholders(path: FieldPath, text: string, known: readonly str
   // `{{db.url.main}}` is the same as `{{db.url}}`.
   const shown = known.filter((name) => !/\..*\.main$/.test(name));
   for (const name of placeholdersIn(text)) {
-    if (known.includes(name)) continue;
+    if (known.includes(name) || isSecret(name)) continue;
     yield {
       path,
       text: `unknown placeholder {{${name}}}${didYouMean(name, known)}; available: ${shown.join(', ')}`,

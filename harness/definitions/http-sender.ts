@@ -3,11 +3,13 @@
  * follows the redirects 307 and 308, but only to nodes of the cluster. It also turns a status into an outcome.
  */
 import type { BodyTemplate, CasRequest, Deployment, HttpRequest, ReadRequest } from '../../targets/definition.ts';
-import { type ExchangeAnswer, exchange } from '../../targets/exchange.ts';
+import { type ExchangeAnswer, exchange, requestTo } from '../../targets/exchange.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
 import { UNEXPLAINED } from '../core/errors.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
+import { secretsIn, secretValue } from '../core/secret-variables.ts';
+import { hideSecrets } from '../core/secrets.ts';
 import { fill, portNamed, singlePlaceholder } from '../environments/launch/placeholders.ts';
 import { meaningOf } from './questions.ts';
 
@@ -43,10 +45,12 @@ export class HttpSender {
     this.#options = options;
   }
 
-  async send(definitionOfRequest: HttpRequest, values: Values, sending: Sending = {}): Promise<ExchangeAnswer> {
+  async send(definitionOfRequest: HttpRequest, given: Values, sending: Sending = {}): Promise<ExchangeAnswer> {
     const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
     const { node = this.#node, keptHeaders = [] } = sending;
+    const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
+    const values: Values = { ...given, ...Object.fromEntries(secrets) };
     const [method = ''] = request.split(' ');
     const port = portNamed(definition, definitionOfRequest.port, node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
@@ -61,10 +65,10 @@ export class HttpSender {
     let next = { node, path: pathOf(request, values) };
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       this.answeredBy = next.node;
-      const url = `http://${hostAndPort(this.#endpoints.route('client', next.node, port))}${next.path}`;
-      const answer = await send({ url, ...content });
+      const destination = requestTo(this.#endpoints.route('client', next.node, port), next.path);
+      const answer = await send({ ...destination, ...content });
       if (!isFollowed(answer, definitionOfRequest)) return answer;
-      next = this.#destinationOf(answer, url, port);
+      next = this.#destinationOf(answer, destination.url, port);
     }
     throw new Error(`redirected more than ${MAX_REDIRECTS} times`);
   }
@@ -74,13 +78,14 @@ export class HttpSender {
     const endpoints = this.#endpoints;
     const { location = '' } = answer;
     const url = URL.canParse(location, base) ? new URL(location, base) : undefined;
-    const address = `${url?.hostname}:${url?.port || 80}`;
+    const address = `${url?.hostname}:${url?.port || (url?.protocol === 'https:' ? 443 : 80)}`;
     const node = endpoints.nodes.find((to) => {
       const routes = ['client', this.answeredBy, to].map((from) => hostAndPort(endpoints.route(from, to, port)));
       return [...routes, `${to}:${port}`].some((known) => withoutLocalhost(known) === withoutLocalhost(address));
     });
-    if (url?.protocol === 'http:' && node !== undefined) return { node, path: url.pathname + url.search };
-    const place = location.slice(0, MAX_SHOWN);
+    if (url?.protocol === new URL(base).protocol && node !== undefined)
+      return { node, path: url.pathname + url.search };
+    const place = hideSecrets(location).slice(0, MAX_SHOWN);
     throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under fail or unknown`);
   }
 }
@@ -137,6 +142,6 @@ export const textOf = (value: Json = ''): string => (typeof value === 'string' ?
 const MAX_SHOWN = 80;
 
 function describe({ status, text }: ExchangeAnswer): string {
-  const [line = ''] = text.trim().split('\n');
+  const [line = ''] = hideSecrets(text).trim().split('\n');
   return `answered ${status}${line === '' ? '' : `: ${line.slice(0, MAX_SHOWN)}`}`;
 }

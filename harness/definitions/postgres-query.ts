@@ -29,6 +29,9 @@ const STARTUP = `${PROTOCOL_3}${['user', 'postgres', 'client_encoding', 'UTF8'].
 
 /** Resolves with the rows of the last statement that returns any. Several statements are one transaction. */
 export function postgresQuery(endpoint: Endpoint, sql: string, timeoutMs: number): Promise<readonly Row[]> {
+  if (endpoint.tls !== undefined) {
+    return Promise.reject(new Error('the built-in queries to PostgreSQL have no TLS: use a driver in TypeScript'));
+  }
   return new Promise((resolve, reject) => {
     const socket = connect(endpoint, () => socket.write(message('', STARTUP)));
     const fail = (error: Error): void => {

@@ -2,11 +2,11 @@
  * Requests to a node that are not operations: whether it accepts connections, and what it answers over HTTP or TCP.
  * Readiness checks and status checks use them. Apart from that, this module maps HTTP statuses to their meanings.
  */
-import { connect } from 'node:net';
 import type { Statuses, StatusPattern } from '../../targets/definition.ts';
-import { at, exchange } from '../../targets/exchange.ts';
+import { at, connectTo, exchange, requestTo } from '../../targets/exchange.ts';
 import { type Endpoint, hostAndPort } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
+import { withSecrets, withSecretValues } from '../core/secret-variables.ts';
 
 /**
  * A connection must stay open for this time. Proxies and container engines accept connections even if no process
@@ -18,7 +18,10 @@ const STAYS_OPEN_MS = 50;
 export function connectionProblem(endpoint: Endpoint, timeoutMs: number): Promise<string | undefined> {
   const where = hostAndPort(endpoint);
   return new Promise((resolve) => {
-    const socket = connect(endpoint);
+    const socket = connectTo(endpoint, () => {
+      timeoutProblem = undefined;
+      socket.setTimeout(STAYS_OPEN_MS);
+    });
     const end = (complaint: string | undefined): void => {
       socket.destroy();
       resolve(complaint);
@@ -29,16 +32,13 @@ export function connectionProblem(endpoint: Endpoint, timeoutMs: number): Promis
     socket.once('error', (error) => end(`accepts no connection on ${where}: ${error.message}`));
     socket.once('close', () => end(`accepts connections on ${where}, but closes them immediately`));
     socket.once('data', () => end(undefined));
-    socket.once('connect', () => {
-      timeoutProblem = undefined;
-      socket.setTimeout(STAYS_OPEN_MS);
-    });
   });
 }
 
 interface HttpProbe {
   readonly endpoint: Endpoint;
   readonly path: string;
+  readonly headers?: { readonly [name: string]: string } | undefined;
   readonly timeoutMs: number;
 }
 
@@ -57,7 +57,7 @@ const END_OF_ANSWER_MS = 100;
 /** The answer of a node to a text over TCP, such as `ruok` or `INFO`. Undefined if there is none. Never rejects. */
 export function tcpAnswer({ endpoint, text, timeoutMs }: TcpProbe): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = connect(endpoint, () => socket.write(text.endsWith('\n') ? text : `${text}\n`));
+    const socket = connectTo(endpoint, () => socket.write(withSecrets(text.endsWith('\n') ? text : `${text}\n`)));
     let answer = '';
     const end = (): void => {
       socket.destroy();
@@ -76,13 +76,10 @@ export function tcpAnswer({ endpoint, text, timeoutMs }: TcpProbe): Promise<stri
 }
 
 /** What is wrong with the answer to GET, such as `answers GET ... with 404`. Undefined if its status is expected. */
-export async function httpProblem(
-  { endpoint, path, timeoutMs }: HttpProbe,
-  expected: Statuses,
-): Promise<string | undefined> {
-  const url = `http://${hostAndPort(endpoint)}${path}`;
+export async function httpProblem(probe: HttpProbe, expected: Statuses): Promise<string | undefined> {
+  const { url } = requestTo(probe.endpoint, probe.path);
   try {
-    const { status } = await exchange({ url, timeoutMs });
+    const { status } = await get(probe);
     return meaningOf(status, { expected }) === undefined ? `answers GET ${url} with ${status}` : undefined;
   } catch (error) {
     return `does not answer GET ${url}: ${error instanceof Error ? error.message : String(error)}`;
@@ -90,13 +87,19 @@ export async function httpProblem(
 }
 
 /** The answer to GET, if its status is 2xx. Never rejects. */
-export async function httpAnswer({ endpoint, path, timeoutMs }: HttpProbe): Promise<Answer | undefined> {
-  const url = `http://${hostAndPort(endpoint)}${path}`;
-  return exchange({ url, timeoutMs }).then(
+export async function httpAnswer(probe: HttpProbe): Promise<Answer | undefined> {
+  return get(probe).then(
     ({ status, text, body }) => (status >= 200 && status < 300 ? { text, body } : undefined),
     () => undefined,
   );
 }
+
+const get = ({ endpoint, path, headers = {}, timeoutMs }: HttpProbe) =>
+  exchange({
+    ...requestTo(endpoint, withSecrets(path, encodeURIComponent)),
+    headers: withSecretValues(headers),
+    timeoutMs,
+  });
 
 interface Answer {
   readonly text: string;

@@ -85,6 +85,10 @@ const linePatterns = z.array(
   'expected a list of regular expressions, such as ["checksum mismatch"]',
 );
 
+const checkHeaders = byName(text, 'expected headers such as { accept: text/plain }')
+  .describe('Headers of the request in http; they may contain {{secret.NAME}}')
+  .optional();
+
 const readyFields = {
   http: path.optional(),
   status: statuses.optional(),
@@ -92,6 +96,7 @@ const readyFields = {
   answer: nonEmptyText.optional(),
   port: text.optional(),
   within: whole(1, 3_600).optional(),
+  headers: checkHeaders,
 };
 
 const readyOf = (fields: z.ZodType<{ readonly [field in keyof typeof readyFields]?: unknown }>) =>
@@ -114,6 +119,7 @@ const leader = strictFields({
   primary: nonEmptyText,
   term: nonEmptyText.optional(),
   port: text.optional(),
+  headers: checkHeaders,
 })
   .refine(({ http, tcp }) => (http === undefined) !== (tcp === undefined), {
     error: 'expected either http (a path that returns the role) or tcp (a text that the node answers with its role)',

@@ -3,16 +3,18 @@
  * that the system reports about itself and that were false; those that hold count as reached situations. Assertions are
  * JSON lines in the format of the Antithesis SDKs, which write it outside of Antithesis, too.
  */
-import { createReadStream, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
 import type { Verdict } from '../../checkers/checker.ts';
 import { invalid } from '../../checkers/violation.ts';
 import { kindNamed } from '../../histories/finding.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
+import { hideSecrets, knownSecrets } from '../core/secrets.ts';
 
 /**
  * Lines that always tell of a defect, although the process continues. Not here: lines that a process prints before it
@@ -100,15 +102,29 @@ export class NodeLogs {
   }
 
   async readFiles(nodes: readonly NodeId[]): Promise<void> {
-    if (this.#folder === undefined) return;
-    for (const node of nodes) {
-      const folder = join(this.#folder, node);
-      const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
-      for (const entry of entries.filter((one) => one.isFile())) {
-        const input = createReadStream(join(entry.parentPath, entry.name));
-        for await (const line of createInterface({ input })) this.read(node, line);
-      }
+    for (const { node, path } of this.#files(nodes)) {
+      for await (const line of createInterface({ input: createReadStream(path) })) this.read(node, line);
     }
+  }
+
+  /** Rewrites the log files without the secrets in them. */
+  async hideSecrets(nodes: readonly NodeId[]): Promise<void> {
+    if (Object.keys(knownSecrets()).length === 0) return;
+    for (const { path } of this.#files(nodes)) {
+      const hidden = `${path}.hidden`;
+      await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
+      renameSync(hidden, path);
+    }
+  }
+
+  #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {
+    return nodes.flatMap((node) => {
+      const folder = this.#folder && join(this.#folder, node);
+      const entries = folder && existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+      return entries
+        .filter((one) => one.isFile())
+        .map(({ parentPath, name }) => ({ node, path: join(parentPath, name) }));
+    });
   }
 
   /** Deletes the log files, unless the run is stored. */
@@ -143,6 +159,17 @@ export class NodeLogs {
       }),
     };
   }
+}
+
+/** Works on whole lines, because a secret may lie across two chunks. */
+async function* withoutSecrets(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let rest = '';
+  for await (const chunk of chunks) {
+    const end = chunk.lastIndexOf('\n') + 1;
+    if (end > 0) yield hideSecrets(rest + chunk.slice(0, end));
+    rest = (end > 0 ? '' : rest) + chunk.slice(end);
+  }
+  yield hideSecrets(rest);
 }
 
 /** The first finding of each invariant. */

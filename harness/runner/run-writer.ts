@@ -19,6 +19,7 @@ import {
 import type { NodeId } from '../../targets/runtime.ts';
 import { StartFailure } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { hideSecretsIn } from '../core/secrets.ts';
 import type { MadeWith } from '../core/versions.ts';
 import type { ClusterObserver, DropReason } from '../environments/environment.ts';
 import type { TestPlan } from '../plan.ts';
@@ -236,7 +237,7 @@ class RunTrace implements ClusterObserver {
   }
 
   state(time: number, node: NodeId, state: NodeState): void {
-    this.#write(encodeState({ time, node, ...state }));
+    this.#write(encodeState({ time, node, ...hideSecretsIn(state) }));
   }
 
   /** Undefined if the environment reports no messages: only the simulation does. */

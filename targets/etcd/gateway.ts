@@ -5,36 +5,38 @@
  */
 
 import type { Json } from '../../harness/core/json.ts';
-import { at, exchange, parsedJson } from '../exchange.ts';
+import { at, exchange, parsedJson, requestTo } from '../exchange.ts';
 import type { NodeId } from '../runtime.ts';
-import { type Addresses, DidNotHappen, type Endpoint, hostAndPort } from '../target.ts';
+import { type Addresses, DidNotHappen, type Endpoint } from '../target.ts';
 
 export { at };
 
 export type Fields = { readonly [name: string]: Json };
 
 export class Gateway {
-  readonly #base: string;
+  readonly #endpoint: Endpoint;
 
   constructor(endpoint: Endpoint) {
-    this.#base = `http://${hostAndPort(endpoint)}/v3/`;
+    this.#endpoint = endpoint;
   }
 
   async post(path: string, request: Fields, timeoutMs: number): Promise<Json> {
-    const url = this.#base + path;
-    const { text, body } = await exchange({ url, method: 'POST', body: request, timeoutMs });
+    const { text, body } = await this.#send(path, request, timeoutMs);
     return checked(path, text, body);
   }
 
   /** For requests with a stream of answers, such as a snapshot. Resolves at its end. */
   async postForStream(path: string, request: Fields, timeoutMs: number): Promise<readonly Json[]> {
-    const url = this.#base + path;
-    const { text } = await exchange({ url, method: 'POST', body: request, timeoutMs });
+    const { text } = await this.#send(path, request, timeoutMs);
     // Each answer is one line.
     return text
       .trim()
       .split('\n')
       .map((line) => checked(path, line, parsedJson(line)));
+  }
+
+  #send(path: string, body: Fields, timeoutMs: number) {
+    return exchange({ ...requestTo(this.#endpoint, `/v3/${path}`), method: 'POST', body, timeoutMs });
   }
 }
 

@@ -7,7 +7,8 @@ import { parseJson } from '../../harness/core/input.ts';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import { withPackages } from '../../harness/core/optional-package.ts';
 import type { MvccOps, WatchMessage } from '../../histories/vocabularies.ts';
-import { DidNotHappen, type Endpoint, type Endpoints, hostAndPort } from '../target.ts';
+import { requestTo } from '../exchange.ts';
+import { DidNotHappen, type Endpoint, type Endpoints } from '../target.ts';
 import { at, type Fields } from './gateway.ts';
 import { rangeOf, versionOf } from './key-values.ts';
 
@@ -36,7 +37,8 @@ export class EtcdWatcher {
   async watch(input: Watch['input']): Promise<Watch['output']> {
     const { prefix, from, forMs, until } = input;
     const { WebSocket } = await withPackages('watches of etcd', ['ws'], () => import('ws'));
-    const socket = new WebSocket(`ws://${hostAndPort(this.#address)}/v3/watch`, { handshakeTimeout: forMs });
+    const { url, tls, auth } = requestTo(this.#address, '/v3/watch');
+    const socket = new WebSocket(url.replace('http', 'ws'), { handshakeTimeout: forMs, ...tls, ...(auth && { auth }) });
     const send = (request: Fields): void => socket.send(stringifyJson(request));
     const messages: WatchMessage[] = [];
     let compacted: number | undefined;

@@ -11,16 +11,18 @@ interface ConnectionOptions {
 }
 
 /** Rejects if the connection fails. Then no query was sent. */
-export async function connect({ host, port }: Endpoint, options: ConnectionOptions): Promise<Client> {
+export async function connect(endpoint: Endpoint, options: ConnectionOptions): Promise<Client> {
   // Loaded only when PostgreSQL is used, so that other commands start faster.
   const { Client } = await import('pg');
+  const { host, port, tls, user = 'postgres', password } = endpoint;
   const db = new Client({
     host,
     port,
-    user: 'postgres',
+    user,
+    password,
     database: 'postgres',
     // Otherwise `pg` takes these from PGSSLMODE and PGOPTIONS of the user's shell. An empty text counts as missing.
-    ssl: false,
+    ssl: tls === undefined ? false : { ...tls },
     options: ' ',
     connectionTimeoutMillis: Math.ceil(options.connectTimeoutMs),
     query_timeout: Math.ceil(options.queryTimeoutMs),

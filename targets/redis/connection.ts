@@ -17,6 +17,9 @@ export async function connect(endpoint: Endpoint, options: ConnectionOptions): P
   const redis = new Redis({
     host: endpoint.host,
     port: endpoint.port,
+    tls: endpoint.tls,
+    username: endpoint.user,
+    password: endpoint.password,
     connectTimeout: Math.ceil(options.connectTimeoutMs),
     // Without this, a command without an answer never ends.
     commandTimeout: Math.ceil(options.commandTimeoutMs),

@@ -104,7 +104,9 @@ export class Primary {
   #reachable(announced: Endpoint): Endpoint {
     const { nodes, listen, route } = this.#endpoints;
     this.#node = nodes.find((one) => hostAndPort(listen(one, SERVER_PORT)) === hostAndPort(announced));
-    return this.#node === undefined ? announced : route('client', this.#node, SERVER_PORT);
+    // Also a primary under an unknown name gets TLS and the password.
+    const known = route('client', this.#node ?? nodes[0] ?? '', SERVER_PORT);
+    return this.#node === undefined ? { ...known, ...announced } : known;
   }
 }
 

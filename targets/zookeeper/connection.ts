@@ -3,8 +3,9 @@
  * connection ends, and the outcome of all requests without an answer is unknown. A connection that has ended stays so:
  * session.ts opens the next one.
  */
-import { createConnection, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { DidNotHappen } from '../client.ts';
+import { connectTo } from '../exchange.ts';
 import type { Endpoint, Timers } from '../runtime.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 import { errorOf, type Request } from './requests.ts';
@@ -49,7 +50,7 @@ export class Connection {
 
   private constructor(endpoint: Endpoint, options: ConnectionOptions) {
     this.#options = options;
-    this.#socket = createConnection({ ...endpoint, noDelay: true });
+    this.#socket = connectTo(endpoint).setNoDelay();
     this.#socket.on('data', (bytes) => this.#receive(bytes));
     this.#socket.on('error', (error) => this.end(error.message));
     this.#socket.on('close', () => this.end('the server closed the connection'));

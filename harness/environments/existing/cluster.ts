@@ -6,46 +6,80 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { Endpoint, Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
-import type { Inquiry, NodeStatus, Service } from '../../../targets/target.ts';
-import { StartFailure } from '../../core/errors.ts';
+import { hostAndPort, type Inquiry, type NodeStatus, type Service } from '../../../targets/target.ts';
+import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
+import { hideSecretsIn } from '../../core/secrets.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Isolation } from '../environment.ts';
 import { startTimeoutMessage } from '../executables.ts';
 import { ProcessClock } from '../real/node/clock.ts';
 import { NodeCounters } from '../real/node/messages.ts';
 import { RealClock } from '../real/run-clock.ts';
-import { parseAddress } from './addresses.ts';
+import { type Address, addressOf } from './addresses.ts';
+import { handshakeProblem, tlsFor, tlsSettingsOf } from './tls.ts';
 
 const START_TIMEOUT_S = 30;
 const POLL_MS = 100;
 const INQUIRY_TIMEOUT_MS = 1_000;
 
-export async function connect({ program, nodes, addresses = [], random, onStatus }: DeployRequest): Promise<Cluster> {
+export async function connect(request: DeployRequest): Promise<Cluster> {
+  const { program, nodes, addresses = [], random, onStatus } = request;
   if (program.kind !== 'service')
     throw new Error('the environment existing supports only services; the plan should have refused this target');
-  const at = new Map(nodes.map((node, i) => [node, parseAddress(addresses[i] ?? '')]));
+  const tls = await tlsSettingsOf(request);
+  const given = nodes.map((node, i): GivenNode => {
+    const { scheme, ...plain } = addressOf(addresses[i] ?? '', request);
+    return { node, scheme, endpoint: scheme === 'http' ? plain : { ...plain, tls: tlsFor(plain.host, tls) } };
+  });
+  const at = new Map(given.map(({ node, endpoint }) => [node, endpoint]));
   const find = (node: NodeId, port: number): Endpoint => {
     const found = at.get(node);
     if (found === undefined) throw new Error(`no node ${node} in this cluster`);
     // The given address belongs to the first port. Other ports have the numbers that the target names.
-    return port === program.ports[0] ? found : { host: found.host, port };
+    return port === program.ports[0] ? found : { ...found, port };
   };
   const route = (_from: unknown, node: NodeId, port: number) => find(node, port);
   const inquiry: Inquiry = { nodes, listen: find, route, timeoutMs: INQUIRY_TIMEOUT_MS };
-  await waitUntilReady(program, inquiry);
+  await waitUntilReady(program, inquiry, given);
   await program.setup?.(inquiry);
   return new ExistingCluster(program, inquiry, { random, onStatus });
 }
 
-async function waitUntilReady(service: Service, inquiry: Inquiry): Promise<void> {
+interface GivenNode extends Pick<Address, 'scheme'> {
+  readonly node: NodeId;
+  readonly endpoint: Endpoint;
+}
+
+/** A problem of the handshake that may pass ends the wait after so many attempts in a row. */
+const MAX_DOUBTFUL_HANDSHAKES = 10;
+
+async function waitUntilReady(service: Service, inquiry: Inquiry, nodes: readonly GivenNode[]): Promise<void> {
   const timeoutSeconds = service.startsWithinSeconds ?? START_TIMEOUT_S;
   const deadline = performance.now() + timeoutSeconds * 1000;
-  while (!(await service.ready(inquiry))) {
-    if (performance.now() > deadline) {
-      throw new StartFailure(startTimeoutMessage(timeoutSeconds, await service.complaint?.(inquiry)));
-    }
-    await sleep(POLL_MS);
+  for (let doubts = 0; ; await sleep(POLL_MS)) {
+    const problem = await firstHandshakeProblem(nodes);
+    if (problem?.isCertain !== true && (await service.ready(inquiry))) return;
+    const isLate = performance.now() > deadline;
+    doubts = problem === undefined ? 0 : doubts + 1;
+    if (problem && (problem.isCertain || isLate || doubts === MAX_DOUBTFUL_HANDSHAKES))
+      throw new UserError(problem.text);
+    if (isLate) throw new StartFailure(startTimeoutMessage(timeoutSeconds, await service.complaint?.(inquiry)));
   }
+}
+
+async function firstHandshakeProblem(nodes: readonly GivenNode[]) {
+  const tried = nodes.map(async ({ node, scheme, endpoint }) => {
+    if (scheme === 'http') return undefined;
+    const problem = await handshakeProblem(endpoint, { isHttp: scheme === 'https', timeoutMs: INQUIRY_TIMEOUT_MS });
+    return (
+      problem && {
+        ...problem,
+        text: `no TLS connection to ${node} at ${hostAndPort(endpoint)}, because ${problem.text}`,
+      }
+    );
+  });
+  const problems = (await Promise.all(tried)).filter((problem) => problem !== undefined);
+  return problems.find(({ isCertain }) => isCertain) ?? problems[0];
 }
 
 class ExistingCluster implements Cluster {
@@ -117,7 +151,7 @@ class ExistingCluster implements Cluster {
 
   async #watch(service: Service, node: NodeId, onStatus: DeployRequest['onStatus']): Promise<void> {
     while (!this.#isStopped) {
-      const status = await service.status?.(this.#inquiry, node);
+      const status = hideSecretsIn(await service.status?.(this.#inquiry, node));
       this.#statuses.set(node, status);
       if (status !== undefined) onStatus?.(node, status);
       await sleep(POLL_MS, undefined, { ref: false });

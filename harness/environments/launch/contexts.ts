@@ -4,6 +4,7 @@ import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import type { Endpoint, Inquiry, Opening, RunningNode } from '../../../targets/target.ts';
 import { didYouMean } from '../../core/input.ts';
+import { withSecretValues } from '../../core/secret-variables.ts';
 import { contactsIn, nodesNamed, serviceNamed, urlAt } from './named-services.ts';
 import { type PortFields, portNamed } from './placeholders.ts';
 
@@ -24,7 +25,7 @@ export function clusterContext(definition: Ports, inquiry: Inquiry, settings: Se
   if (first === undefined) throw new Error('a cluster has at least one node');
   return {
     ...inquiry,
-    settings,
+    settings: withSecretValues(settings),
     addressOf,
     urlOf: (name, port) => urlAt(serviceNamed(definition, name)?.[1].use, addressOf(name, port)),
     nodesOf: (name) => replicasOf(name).filter((node) => inquiry.nodes.includes(node)),

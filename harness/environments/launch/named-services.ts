@@ -3,6 +3,7 @@
  * URLs. A definition without the field is one service, whose nodes are n1, n2 and so on.
  */
 import type { DatabaseService, Deployment, OwnService } from '../../../targets/definition.ts';
+import { requestTo } from '../../../targets/exchange.ts';
 import type { DatabaseName, NamedService } from '../../../targets/named-service.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Endpoint, hostAndPort } from '../../../targets/target.ts';
@@ -69,6 +70,6 @@ function backends(definition: Services): ReadonlySet<string> {
 /** Services of the user's own are taken for HTTP servers. */
 export function urlAt(use: DatabaseName | undefined, endpoint: Endpoint): string {
   const address = hostAndPort(endpoint);
-  if (use === undefined) return `http://${address}`;
+  if (use === undefined) return requestTo(endpoint, '').url;
   return use === 'postgres' ? `postgres://postgres@${address}/postgres` : `redis://${address}`;
 }

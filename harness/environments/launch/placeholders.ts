@@ -9,6 +9,7 @@ import type { AnyDefinition, Deployment, List } from '../../../targets/definitio
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { type Endpoint, hostAndPort, type ServiceContext } from '../../../targets/target.ts';
+import { isSecret, secretValue, withSecrets } from '../../core/secret-variables.ts';
 import {
   contactsIn,
   portsOfService,
@@ -119,7 +120,7 @@ export class NodePlaceholders {
       ...Object.entries(CLUSTER_PLACEHOLDERS),
       [FOLDER, () => folder],
       ...Object.keys(definition.settings ?? {}).map((name): [string, Resolver] => {
-        return [`settings.${name}`, () => String(settings[name])];
+        return [`settings.${name}`, () => withSecrets(String(settings[name]))];
       }),
       ...serviceEntries(definition).flatMap(([name, fields]) => servicePlaceholders(name, fields)),
       ...lists.map(([name, list]) => [name, (scope: Scope) => this.#listed(list, scope)] as const),
@@ -184,6 +185,7 @@ function forPorts(
 }
 
 function resolverOf(resolvers: ReadonlyMap<string, Resolver>, name: string): Resolver {
+  if (isSecret(name)) return () => secretValue(name);
   const resolver = resolvers.get(name);
   if (resolver === undefined) throw new Error(`the checks did not refuse the unknown placeholder ${name}`);
   return resolver;

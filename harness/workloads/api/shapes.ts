@@ -1,5 +1,6 @@
 /** Reads from the definition of a request what it needs: which inputs are drawn, and which earlier requests it uses. */
 import type { ApiInput, ApiRequest, ApiRequests, BodyTemplate } from '../../../targets/api-definition.ts';
+import { isSecret } from '../../core/secret-variables.ts';
 import { placeholdersIn } from '../../environments/launch/placeholders.ts';
 
 export interface RequestShape {
@@ -19,7 +20,9 @@ export const BUILT_IN_INPUTS: ReadonlyMap<string, ApiInput> = new Map([
 ]);
 
 export function shapeOf(name: string, definition: ApiRequest, requests: ApiRequests): RequestShape {
-  const placeholders = [...new Set(textsOf(definition).flatMap(([, text]) => placeholdersIn(text)))];
+  const placeholders = [...new Set(textsOf(definition).flatMap(([, text]) => placeholdersIn(text)))].filter(
+    (name) => !isSecret(name),
+  );
   const builtIn = [...BUILT_IN_INPUTS].filter(([input]) => placeholders.includes(input));
   const heads = placeholders.flatMap((one) => (one.includes('.') ? one.split('.', 1) : []));
   return {

@@ -14,6 +14,7 @@ import {
 } from '../../../../targets/target.ts';
 import { ClientMistake, StartFailure } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
+import { knownSecrets } from '../../../core/secrets.ts';
 import type { ClientOpening, ProgramOrigin } from '../../environment.ts';
 import type { CallResult, ClientCall } from './protocol.ts';
 import type { HostAddresses } from './service.ts';
@@ -55,7 +56,7 @@ export class SimulatedClients {
         parameters: [],
         preloads: [],
         environmentFiles: [],
-        environment: {},
+        environment: knownSecrets(),
         hostName: host.id,
         hosts: addresses.all(),
         processId: 1,

@@ -5,8 +5,10 @@
  *
  * Sequence numbers count segments and not bytes. There is no congestion control and no TIME_WAIT.
  */
+
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
+import { hideSecrets } from '../../../core/secrets.ts';
 import { msToNs, secondsToNs } from '../../../core/time.ts';
 import { type Scheduler, scheduleAt } from '../scheduler.ts';
 import { type Binding, Bindings, decodeRoute, EPHEMERAL_PORTS, encodeRoute, type Route } from './bindings.ts';
@@ -93,7 +95,7 @@ export function segmentName(bytes: Uint8Array): string | undefined {
   if (type !== 'DATA') return type;
   const segment = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const start = segment.toString('latin1', HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE);
-  const http = REQUEST.exec(start)?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1];
+  const http = REQUEST.exec(hideSecrets(start))?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1];
   return http ?? statementName(decodeSegment(bytes), start) ?? type;
 }
 

@@ -1,0 +1,127 @@
+/**
+ * Secrets: `{{secret.TOKEN}}` stands for the environment variable TOKEN. Plans and files keep the placeholder, and the
+ * value is read where it is used. Text that comes back from a system goes through `hideSecrets`, which puts the
+ * placeholder back. Values are remembered for the whole thread, as the variables are, so that any error can hide them.
+ */
+
+export const SECRET = /\{\{\s*secret\.([A-Za-z_]\w*)\s*\}\}/g;
+
+const HTML_NAMES: { readonly [character: string]: string } = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot' };
+/** Shorter values occur in any text, so hiding them would destroy it. */
+export const MIN_SECRET_LENGTH = 4;
+/** From this length on, a text that was cut off inside a secret loses the rest of it, too. */
+const MIN_PREFIX_LENGTH = 6;
+/** A shorter secret may be an ordinary word, such as the name of a field. */
+const MIN_LENGTH_IN_NAMES = 12;
+
+class Secrets {
+  readonly values = new Map<string, string>();
+  /** The placeholder for each text that gives a secret away, the longest text first. */
+  #forms: (readonly [text: string, placeholder: string])[] = [];
+  #pattern: RegExp | undefined;
+
+  add(variable: string, value: string): void {
+    if (this.values.get(variable) === value) return;
+    this.values.set(variable, value);
+    const forms = formsOf(value).map((text) => [text, `{{secret.${variable}}}`] as const);
+    this.#forms = [...this.#forms, ...forms].sort(([a], [b]) => b.length - a.length);
+    // A placeholder comes first and stays, because a secret may be a part of it.
+    const groups = this.#forms.map(([text]) => `(${[...text].map(spellingsOf).join('')})`);
+    this.#pattern = new RegExp([String.raw`\{\{secret\.\w+\}\}`, ...groups].join('|'), 'gi');
+  }
+
+  hide(text: string, minLength = 0): string {
+    if (this.#pattern === undefined) return text;
+    const hidden = text.replace(this.#pattern, (match, ...groups: unknown[]) => {
+      const form = this.#forms.find((_, i) => groups[i] !== undefined);
+      return form === undefined || match.length < minLength ? match : form[1];
+    });
+    return minLength > 0 ? hidden : this.#forms.reduce((rest, form) => withoutPrefixes(rest, ...form), hidden);
+  }
+}
+
+const secrets = new Secrets();
+
+export const addSecret = (variable: string, value: string): void => secrets.add(variable, value);
+
+/** The variables that were read so far, for a thread that has no environment of its own. */
+export const knownSecrets = (): { readonly [variable: string]: string } => Object.fromEntries(secrets.values);
+
+/** Call this before a text is shortened. */
+export const hideSecrets = (text: string): string => secrets.hide(text);
+
+/** The same for all texts in plain data. */
+export function hideSecretsIn<T>(data: T): T {
+  return secrets.values.size === 0 ? data : (hiddenIn(data) as T);
+}
+
+function hiddenIn(data: unknown): unknown {
+  if (typeof data === 'string') return secrets.hide(data);
+  if (Array.isArray(data)) return data.map(hiddenIn);
+  if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return data;
+  if ('toJSON' in data && typeof data.toJSON === 'function') return hiddenIn(data.toJSON());
+  return Object.fromEntries(
+    Object.entries(data).map(([name, value]) => [secrets.hide(name, MIN_LENGTH_IN_NAMES), hiddenIn(value)]),
+  );
+}
+
+/** The value, its parts that are secret by themselves, and their encodings. */
+function formsOf(value: string): readonly string[] {
+  const password = /:\/\/[^:/@]*:(.+)@/.exec(value)?.[1] ?? '';
+  const token = /^(?:Bearer|Basic) +(\S+)$/i.exec(value)?.[1] ?? '';
+  const lines = value.split(/\r?\n/).filter((line) => line.length >= MIN_LENGTH_IN_NAMES && !line.startsWith('-----'));
+  const plain = [value, password, percentDecoded(password), token].filter(({ length }) => length >= MIN_SECRET_LENGTH);
+  const encoded = plain.flatMap((text) => {
+    const bytes = Buffer.from(text);
+    return [bytes.toString('latin1'), bytes.toString('hex'), ...base64Forms(bytes)];
+  });
+  return [...new Set([...plain, ...lines, ...encoded.filter(({ length }) => length >= MIN_PREFIX_LENGTH)])];
+}
+
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+/** Inside a longer text, such as `user:password`, the bytes have one of three alignments. */
+function base64Forms(bytes: Buffer): readonly string[] {
+  return [0, 1, 2].flatMap((before) =>
+    (['base64', 'base64url'] as const).map((encoding) =>
+      Buffer.concat([Buffer.alloc(before), bytes])
+        .toString(encoding)
+        .slice(Math.ceil((before * 4) / 3), Math.floor(((before + bytes.length) * 4) / 3)),
+    ),
+  );
+}
+
+/** A pattern for a character as it is written in plain text, URLs, JSON and HTML. */
+function spellingsOf(character: string): string {
+  if (/[a-z\d]/i.test(character)) return character;
+  const code = character.codePointAt(0) ?? 0;
+  const units = character.split('').map((unit) => unit.charCodeAt(0).toString(16).padStart(4, '0'));
+  const spellings = [
+    [...Buffer.from(character)].map((byte) => `%(?:25)?${byte.toString(16).padStart(2, '0')}`).join(''),
+    units.map((unit) => `\\\\{1,2}u${unit}`).join(''),
+    `&(?:#0*${code}|#x0*${code.toString(16)}|${HTML_NAMES[character] ?? 'apos'});`,
+    ...(character === ' ' ? ['\\+'] : []),
+    ...(character === '\n' ? ['\\\\n'] : []),
+    `\\\\{0,3}${units.map((unit) => `\\u${unit}`).join('')}`,
+  ];
+  return `(?:${spellings.join('|')})`;
+}
+
+function withoutPrefixes(text: string, secret: string, placeholder: string): string {
+  const start = secret.slice(0, MIN_PREFIX_LENGTH);
+  let result = text;
+  for (let at = result.indexOf(start); at >= 0 && start !== secret; at = result.indexOf(start, at + 1)) {
+    let end = at;
+    while (end < result.length && result[end] === secret[end - at]) end++;
+    if (!/^(?:$|…|\.\.)/.test(result.slice(end, end + 2))) continue;
+    result = result.slice(0, at) + placeholder + result.slice(end);
+    at += placeholder.length - 1;
+  }
+  return result;
+}
