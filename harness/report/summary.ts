@@ -115,6 +115,7 @@ export function planParts(plan: TestPlan, seeds = `seed ${plan.seed}`): readonly
     `environment ${environmentText(plan)}`,
     seeds,
     ...chosenSettings(plan).map(([name, value]) => `${name} ${value}`),
+    ...(plan.protocol && plan.latencyMs ? [`latency ${number(plan.latencyMs)} ms`] : []),
     ...(plan.bug === null ? [] : [`planted bug ${plan.bug}`]),
     ...(plan.reproduction === undefined ? drawnText(plan) : [sizeText(sizeOf(plan.reproduction))]),
   ];

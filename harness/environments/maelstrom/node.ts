@@ -249,9 +249,12 @@ export class MaelstromNode implements HostedNode {
     this.#log.flush();
     const written = [...this.#lastLines, this.#output.rest].filter((line) => line !== '');
     const { text } = this.#logTail;
+    // The tail repeats the line that says why the process has ended.
+    const [first = '', ...later] = text.split('\n');
+    const [reason, logged] = later.includes(first) ? [` (${first})`, later] : ['', [first, ...later]];
     const lines = [
-      `its process ended with ${how}, but a node must run until it is killed.`,
-      ...(text === 'no output' ? [] : ['The end of its standard error:', ...text.split('\n').map(indented)]),
+      `its process ended with ${how}${reason}, but a node must run until it is killed.`,
+      ...(text === 'no output' ? [] : ['The end of its standard error:', ...logged.map(indented)]),
       ...(written.length === 0 ? [] : ['The end of its standard output:', ...written.map(quoted).map(indented)]),
     ];
     throw new NodeFailure(lines.join('\n'));
