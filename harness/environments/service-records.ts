@@ -22,6 +22,12 @@ export interface Origin {
   readonly frames: readonly Frame[];
 }
 
+/** The origin of a statement, as the driver of a database tells it. */
+export interface Call extends Origin {
+  /** Equal for all statements that one call of the user's code has caused. */
+  readonly call: number;
+}
+
 export type ProcessRecord =
   /** The process tries to connect. */
   | { readonly kind: 'connecting'; readonly socket: number; readonly address: string }
@@ -35,7 +41,23 @@ export type ProcessRecord =
     }
   /** The bytes of a TLS socket are those before encryption. */
   | { readonly kind: 'read'; readonly socket: number; readonly bytes: Uint8Array }
-  | ({ readonly kind: 'write'; readonly socket: number; readonly bytes: Uint8Array } & Origin)
+  | ({
+      readonly kind: 'write';
+      readonly socket: number;
+      readonly bytes: Uint8Array;
+      /** One for each statement that begins in these bytes. */
+      readonly statements?: readonly Call[] | undefined;
+      /** The user's code has written to the socket itself, without a package. */
+      readonly isDirect?: boolean | undefined;
+    } & Origin)
+  /** postgres.js has given a query to the connection with this process id. `parts` are its text between the values. */
+  | ({
+      readonly kind: 'query';
+      readonly query: number;
+      readonly backend: number;
+      readonly parts: readonly string[];
+    } & Call)
+  | { readonly kind: 'query ended'; readonly query: number }
   /** The last read has brought the head of an HTTP request. For other protocols, each read of a server is a request. */
   | { readonly kind: 'request'; readonly socket: number; readonly request: number }
   /** The code of a request has begun something asynchronous. `resource` is its type in `node:async_hooks`. */

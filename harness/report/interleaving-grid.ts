@@ -1,15 +1,19 @@
 /** Arranges the requests of a service in columns. The terminal, Markdown and the page show the same grid. */
 import { count } from '../core/wording.ts';
-import type { Interleaving } from '../explain/cause/services/interleaving.ts';
+import type { Action, Interleaving } from '../explain/cause/services/interleaving.ts';
 
 export interface Grid {
-  /** `client 0` */
+  readonly introduction: string;
+  /** `client 0`, or the name of a node for its work in the background. */
   readonly columns: readonly string[];
   readonly rows: readonly {
     /** In seconds. */
     readonly time: string;
-    readonly column: number;
+    /** Undefined for a fault, which belongs to no column. */
+    readonly column: number | undefined;
     readonly text: string;
+    /** The columns that have an open transaction. */
+    readonly open: readonly number[];
     /** `api.mjs:15 < api.mjs:30`, or empty. */
     readonly source: string;
   }[];
@@ -18,31 +22,54 @@ export interface Grid {
   readonly notes: readonly string[];
 }
 
-export const INTRODUCTION =
-  'What the requests did in the service. A message is listed when its receiver reads it, and a call when it begins. Below each is its line, and after "<" the callers.';
+const INTRODUCTIONS = {
+  messages:
+    'What the requests did in the service. A message is listed when its receiver reads it, and a call when it begins. Below each is its line, and after "<" the callers.',
+  statements:
+    'What the requests did in the service, in the order in which the database ran their statements. [T1] is a transaction. Below each action is its line, and after "<" the callers.',
+};
 
 /** The column of messages whose request is not certain. */
 const UNKNOWN = 'unknown';
 
+function columnName({ kind, client, node, isBackground }: Action): string | undefined {
+  if (kind === 'fault') return undefined;
+  return client?.replace(/^c/, 'client ') ?? (isBackground ? node : UNKNOWN);
+}
+
+const rankOf = (name: string): number => (name === UNKNOWN ? 2 : Number(!name.startsWith('client ')));
+
 export function gridOf({ actions, omitted }: Interleaving): Grid {
-  const names = actions.map(({ client }) => client?.replace(/^c/, 'client ') ?? UNKNOWN);
-  const columns = [...new Set(names)].sort((a, b) => Number(a === UNKNOWN) - Number(b === UNKNOWN));
+  const names = actions.map(columnName);
+  const columns = [...new Set(names.flatMap((name) => name ?? []))].sort((a, b) => rankOf(a) - rankOf(b));
+  const places = names.map((name) => (name === undefined ? undefined : columns.indexOf(name)));
+  const transactions = actions.map(({ statement }) => statement?.transaction);
+  const openAt = (at: number): readonly number[] =>
+    transactions.flatMap((one, first) =>
+      one !== undefined && transactions.indexOf(one) === first && first <= at && at <= transactions.lastIndexOf(one)
+        ? (places[first] ?? [])
+        : [],
+    );
   const lines = actions
     .flatMap(({ source }) => source)
     .sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
   const folder = commonFolder(lines.map(({ file }) => file));
   const code = new Map(lines.map(({ file, line, code = '' }) => [`${file}:${line}`, code]));
   return {
+    introduction: INTRODUCTIONS[actions.some(({ statement }) => statement) ? 'statements' : 'messages'],
     columns,
     rows: actions.map(({ timeMs, text, source }, at) => ({
       time: (timeMs / 1000).toFixed(4),
-      column: columns.indexOf(names[at] ?? UNKNOWN),
+      column: places[at],
       text,
+      open: openAt(at),
       source: source.map(({ file, line }) => `${file.slice(folder.length)}:${line}`).join(' < '),
     })),
     code: [...code].map(([place, text]) => ({ place, text })),
     notes:
-      omitted === 0 ? [] : [`Not shown: ${count(omitted, 'actions')}, from the background or from an earlier time.`],
+      omitted === 0
+        ? []
+        : [`Not shown: ${count(omitted, 'actions')}, from the background, from retries or from an earlier time.`],
   };
 }
 

@@ -1,7 +1,7 @@
 /** Formats the requests of a service side by side, one column for each client, with the lines of code that acted. */
 import wrapAnsi from 'wrap-ansi';
-import type { Interleaving } from '../explain/cause/services/interleaving.ts';
-import { type Grid, gridOf, INTRODUCTION } from './interleaving-grid.ts';
+import type { Action, Interleaving } from '../explain/cause/services/interleaving.ts';
+import { type Grid, gridOf } from './interleaving-grid.ts';
 import { type Canvas, lengthOf, paragraph } from './layout.ts';
 
 const INDENT = '  ';
@@ -17,25 +17,32 @@ export function interleavingText(interleaving: Interleaving, canvas: Canvas): st
   const grid = gridOf(interleaving);
   const text = (words: string): string => paragraph(words, canvas.width, INDENT.length);
   const code = grid.code.length === 0 ? [] : ['', ...codeLines(grid, canvas)];
-  return [text(INTRODUCTION), ...actionLines(grid, canvas), ...grid.notes.map(text), ...code].join('\n');
+  return [
+    text(grid.introduction),
+    ...actionLines(grid, interleaving.actions, canvas),
+    ...grid.notes.map(text),
+    ...code,
+  ].join('\n');
 }
 
 const wrapped = (text: string, width: number): string[] =>
   text === '' ? [] : wrapAnsi(text, Math.max(10, width), { hard: true }).split('\n');
 
 /** A row has only one action, so its text may run into the columns on its right. */
-function actionLines({ columns, rows }: Grid, { style, width }: Canvas): readonly string[] {
+function actionLines({ columns, rows }: Grid, all: readonly Action[], { style, width }: Canvas): readonly string[] {
   const timeWidth = Math.max('at (s)'.length, ...rows.map(({ time }) => time.length));
   const room = width - 2 * INDENT.length - timeWidth;
   const fitting = Math.min(WIDEST_COLUMN, Math.floor((room - MIN_TEXT_WIDTH) / Math.max(1, columns.length - 1)));
   const step = fitting < NARROWEST_COLUMN ? 0 : fitting;
   const line = (time: string, text: string): string => `${INDENT}${time.padStart(timeWidth)}${INDENT}${text}`.trimEnd();
-  const guides = step === 0 ? '' : '│'.padEnd(step).repeat(columns.length);
   const head = step === 0 ? 'action' : columns.map((name) => name.padEnd(step)).join('');
-  const actions = rows.flatMap(({ time, column, text, source }) => {
+  const actions = rows.flatMap(({ time, column, text, source, open }, row) => {
+    if (column === undefined) return [line(time, style.yellow(`── ${text} `.padEnd(Math.min(room, 60), '─')))];
     const start = column * step;
+    const guides = step === 0 ? '' : columns.map((_, at) => (open.includes(at) ? '┃' : '│').padEnd(step)).join('');
+    const whole = step === 0 ? `${columns[column]}: ${text}` : text;
     const own = [
-      ...wrapped(step === 0 ? `${columns[column]}: ${text}` : text, room - start),
+      ...textLines(whole, all[row]?.statement, { style, width: room - start }),
       ...wrapped(source, room - start - INDENT.length).map((places) => `${INDENT}${style.cyan(places)}`),
     ];
     return own.map((cell, at) => {
@@ -44,6 +51,16 @@ function actionLines({ columns, rows }: Grid, { style, width }: Canvas): readonl
     });
   });
   return [style.dim(line('at (s)', head)), ...actions];
+}
+
+/** The result of a statement gets lines of its own if both do not fit into one. */
+function textLines(text: string, statement: Action['statement'], { style, width }: Canvas): readonly string[] {
+  const result = statement?.result ? `-> ${statement.result}` : '';
+  if (result === '' || !text.endsWith(result)) return wrapped(text, width);
+  const paint = statement?.state === 'done' ? style.bold : statement?.state === 'failed' ? style.red : style.yellow;
+  const head = text.slice(0, -result.length);
+  if (lengthOf(text) <= width) return [`${head}${paint(result)}`];
+  return [...wrapped(head, width), ...wrapped(result, width - INDENT.length).map((part) => `${INDENT}${paint(part)}`)];
 }
 
 /** Places are never wrapped, so that a terminal can open them. */
@@ -61,7 +78,8 @@ function codeLines({ code }: Grid, { style, width }: Canvas): readonly string[] 
 export function interleavingLines(interleaving: Interleaving): readonly string[] {
   const { columns, rows, notes } = gridOf(interleaving);
   const lines = rows.map(
-    ({ time, column, text, source }) => `${time} s, ${columns[column]}: ${text}${source && ` [${source}]`}`,
+    ({ time, column, text, source }) =>
+      `${time} s${column === undefined ? '' : `, ${columns[column]}`}: ${text}${source && ` [${source}]`}`,
   );
   return [...lines, ...notes];
 }

@@ -135,7 +135,7 @@ async function explain(traced: Trace, passes: Passes): Promise<Cause> {
     steps: moments.map(stepOf),
     untold: needed.filter((event) => !chosen.some(({ tells }) => tells.get(event) === 1)).length,
     focus: focusOf(moments, suspicion, traced, sources.again),
-    interleaving: interleavingOf(traced.records),
+    interleaving: interleavingOf(traced.records, traced.states),
     picture: pictureOf(moments, traced),
   };
 }

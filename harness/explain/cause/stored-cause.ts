@@ -122,6 +122,8 @@ const INTERLEAVING: Shape = {
       node: 'text',
       kind: 'text',
       text: 'text',
+      'statement?': { database: 'text', text: 'text', result: 'text', transaction: 'number?', state: 'text' },
+      isBackground: 'flag?',
       source: [{ file: 'text', line: 'number', code: 'text?' }],
     },
   ],

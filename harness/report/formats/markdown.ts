@@ -8,7 +8,7 @@ import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Story } from '../../explain/story-data.ts';
 import { instant } from '../../explain/telling.ts';
 import { stepText } from '../cause.ts';
-import { gridOf, INTRODUCTION } from '../interleaving-grid.ts';
+import { gridOf } from '../interleaving-grid.ts';
 
 interface Summary {
   readonly story: Story;
@@ -103,14 +103,14 @@ export const causeMarkdown = ({ cause, steps, interleaving }: CauseFields): stri
   ].join('\n\n');
 
 function interleavingMarkdown(interleaving: Interleaving): readonly string[] {
-  const { columns, rows, code, notes } = gridOf(interleaving);
+  const { introduction, columns, rows, code, notes } = gridOf(interleaving);
   const cells = rows.map(({ time, column, text, source }) => [
     time,
-    ...columns.map((_, at) => (at === column ? `${text}${source && ` (${source})`}` : '')),
+    ...columns.map((_, at) => (at === (column ?? 0) ? `${text}${source && ` (${source})`}` : '')),
   ]);
   const lines = code.map(({ place, text }) => [place, text]);
   return [
-    escaped([INTRODUCTION, ...notes].join(' ')),
+    escaped([introduction, ...notes].join(' ')),
     table(['at (s)', ...columns.map(escaped)], cells),
     ...(lines.length === 0 ? [] : [table(['line', 'code'], lines)]),
   ];

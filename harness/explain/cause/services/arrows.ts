@@ -5,7 +5,9 @@
 import { decodeSegment } from '../../../environments/sim/process/tcp.ts';
 import { isDatagram } from '../../../environments/sim/process/udp.ts';
 import type { TracedMessage } from '../trace.ts';
-import { protocolOf, textOf, type WireMessage } from './protocols.ts';
+import { type Conversation, chunkFinder } from './databases/conversation.ts';
+import { databaseReader } from './databases/index.ts';
+import { protocolOf, shortened, textOf, type WireMessage } from './protocols.ts';
 
 /** The segments that one side of a connection has sent, by their sequence numbers. Retransmissions share one. */
 type Stream = Map<number, { readonly payload: Uint8Array; readonly copies: TracedMessage[] }>;
@@ -17,6 +19,7 @@ interface Arrow {
 }
 
 const MAX_LABEL_LENGTH = 40;
+const MAX_CONTENT_LENGTH = 300;
 
 /** More arrows would hide the race. */
 const MAX_SEGMENTS = 40;
@@ -67,11 +70,16 @@ function carriedBy(all: readonly TracedMessage[]): ReadonlyMap<TracedMessage, Ca
     stream.segments.set(sequence, { payload, copies: [...(stream.segments.get(sequence)?.copies ?? []), message] });
   }
   const carried = new Map<TracedMessage, Carried>();
-  for (const { back, segments } of streams.values()) {
+  const read = databaseReader([...streams.values()].map(({ segments }) => payloadsOf(segments)));
+  for (const [key, { back, segments }] of streams) {
     const own = [...segments.values()];
-    const messages = messagesIn(payloadsOf(segments), payloadsOf(streams.get(back)?.segments));
+    const [forth, other] = [payloadsOf(segments), payloadsOf(streams.get(back)?.segments)];
+    // The side that sends first is the client of a database.
+    const isCaller = [...streams.keys()].find((one) => one === key || one === back) === key;
+    const conversation = isCaller ? read(forth, other) : read(other, forth);
+    const messages = conversation ? statementsIn(conversation, forth, isCaller) : messagesIn(forth, other);
     for (const [at, { payload, copies }] of own.entries()) {
-      const text = textOf(payload);
+      const text = conversation ? undefined : textOf(payload);
       const whole = messages.find(({ first, last }) => first <= at && at <= last);
       const one = whole ?? (text ? { text } : undefined);
       if (one !== undefined) for (const copy of copies) carried.set(copy, one);
@@ -87,4 +95,26 @@ const payloadsOf = (stream: Stream | undefined): readonly Uint8Array[] =>
 function messagesIn(own: readonly Uint8Array[], other: readonly Uint8Array[]): readonly WireMessage[] {
   const asked = protocolOf(other);
   return protocolOf(own)?.requests(own) ?? asked?.answers(own, asked.requests(other)) ?? [];
+}
+
+/** The statements that the caller has sent in these segments, or else their results. */
+function statementsIn(
+  { statements, pushes }: Conversation,
+  own: readonly Uint8Array[],
+  isCaller: boolean,
+): readonly WireMessage[] {
+  const indexAt = chunkFinder(own);
+  const parts = isCaller ? statements : [...statements.flatMap(({ result }) => result ?? []), ...pushes];
+  const messages: WireMessage[] = [];
+  for (const { text, start, end } of parts.toSorted((a, b) => a.start - b.start)) {
+    const [first, last, before] = [indexAt(start), indexAt(end - 1), messages.at(-1)];
+    if (before === undefined || before.last < first) messages.push({ text: text || 'ok', first, handled: last, last });
+    else
+      messages.splice(-1, 1, {
+        ...before,
+        text: shortened(`${before.text}; ${text || 'ok'}`, MAX_CONTENT_LENGTH),
+        last,
+      });
+  }
+  return messages;
 }

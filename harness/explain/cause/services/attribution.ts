@@ -5,7 +5,8 @@
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
-import { type Exchange, type RequestKey, requestKey, type Write } from './exchanges.ts';
+import { type RequestKey, requestKey, type Write } from './connections.ts';
+import type { Exchange } from './exchange.ts';
 
 export const isClient = (host: NodeId): boolean => /^c\d+$/.test(host);
 
@@ -16,11 +17,13 @@ export class Attribution {
   /** The exchange that each request has come from. */
   readonly #incoming = new Map<RequestKey, Exchange>();
   readonly #outgoing = new Map<RequestKey, Write[]>();
+  readonly #servers = new Set<number>();
   readonly #served = new Map<RequestKey, Set<RequestKey>>();
 
   constructor(exchanges: readonly Exchange[], records: readonly ServiceRecord[]) {
     for (const exchange of exchanges) {
-      const { handler, sent } = exchange;
+      const { handler, sent, received, from, statement } = exchange;
+      if (received !== undefined && from !== HARNESS && !statement?.isPush) this.#servers.add(received.process);
       if (handler !== undefined) this.#incoming.set(handler, exchange);
       if (sent?.context !== undefined) this.#outgoing.set(sent.context, [...this.#writesOf(sent.context), sent]);
     }
@@ -40,6 +43,11 @@ export class Attribution {
     const incoming = write.context === undefined ? undefined : this.#incoming.get(write.context);
     if (write.context === undefined || incoming === undefined) return undefined;
     return this.#isDoubtful(write, write.context, incoming) ? undefined : this.rootOf(incoming);
+  }
+
+  /** Whether the process gets requests at all. A worker does not. */
+  serves(process: number): boolean {
+    return this.#servers.has(process);
   }
 
   incomingOf(request: RequestKey): Exchange | undefined {
@@ -75,4 +83,5 @@ export class Attribution {
 const endOf = ({ answer }: Exchange): number => answer?.sent.order ?? Number.POSITIVE_INFINITY;
 
 /** Only the innermost lines count as one place, because the first round of a loop has other callers than the next. */
-const siteOf = ({ frames: [frame] }: Write): string => (frame === undefined ? '' : `${frame.file}:${frame.line}`);
+const siteOf = ({ frames: [frame], verb = '' }: Write): string =>
+  frame === undefined ? verb : `${frame.file}:${frame.line} ${verb}`;

@@ -2,75 +2,22 @@
  * Joins the records of both ends of each connection to exchanges: a message, when it was sent and received, and its
  * answer. Clients record nothing, so their messages are known from the nodes that read them.
  */
-import type { NodeId } from '../../../../targets/runtime.ts';
-import type { Frame, ServiceRecord } from '../../../environments/service-records.ts';
+import type { ServiceRecord } from '../../../environments/service-records.ts';
+import { bytesOf, type End, endsOf, type Read, type RequestKey, type Written } from './connections.ts';
+import { StatementExchanges } from './databases/statement-exchanges.ts';
+import type { Exchange } from './exchange.ts';
 import { bytesText, protocolOf, type WireMessage, type WireProtocol } from './protocols.ts';
-
-/** An incoming request of one process, among those of all processes. */
-export type RequestKey = string;
-
-export const requestKey = (process: number, request: number): RequestKey => `${process}/${request}`;
-
-export interface Moment {
-  readonly timeNs: number;
-  /** The index of its record, which orders the moments of one time. */
-  readonly order: number;
-  readonly process: number;
-}
-
-export interface Write extends Moment {
-  /** The request in whose context it was written. It may have been written for another one. */
-  readonly context: RequestKey | undefined;
-  readonly frames: readonly Frame[];
-}
-
-export interface Exchange {
-  readonly from: NodeId;
-  readonly to: NodeId;
-  readonly text: string;
-  /** Undefined if a client sent it. */
-  readonly sent: Write | undefined;
-  /** Undefined if no process of the service has read it. */
-  readonly received: Moment | undefined;
-  /** The request that it became there, if that is certain. */
-  readonly handler: RequestKey | undefined;
-  readonly answer: Answer | undefined;
-  /** Its protocol tells which answer belongs to it, so a missing answer was never sent. */
-  readonly isPaired: boolean;
-}
-
-export interface Answer {
-  readonly text: string;
-  readonly sent: Write;
-  /** Undefined for answers to clients. */
-  readonly isRead: boolean | undefined;
-}
-
-interface Read extends Moment {
-  readonly bytes: Uint8Array;
-  readonly requests: RequestKey[];
-}
-
-type Written = Write & { readonly bytes: Uint8Array };
-
-/** One end of a connection. */
-interface End {
-  readonly node: NodeId;
-  peer?: NodeId | undefined;
-  /** The same for both ends. */
-  connection?: string;
-  isAccepted?: boolean;
-  readonly reads: Read[];
-  readonly writes: Written[];
-}
 
 export function exchangesOf(records: readonly ServiceRecord[]): readonly Exchange[] {
   const ends = endsOf(records);
   const accepted = new Map(ends.filter((end) => end.isAccepted).map((end) => [end.connection, end]));
   const callers = ends.filter((end) => !end.isAccepted);
   const called = new Set(callers.map(({ connection }) => connection));
+  const statements = new StatementExchanges(ends, records);
   const between = (caller: End | undefined, server: End | undefined): readonly Exchange[] =>
-    caller === undefined || server === undefined ? [] : exchangesBetween(caller, server);
+    caller === undefined || server === undefined
+      ? []
+      : (statements.between(caller, server) ?? exchangesBetween(caller, server));
   const ofClients = [...accepted.values()].filter(({ connection }) => !called.has(connection));
   return [
     ...callers.flatMap((caller) => between(caller, accepted.get(caller.connection) ?? unrecordedPeer(caller))),
@@ -80,33 +27,6 @@ export function exchangesOf(records: readonly ServiceRecord[]): readonly Exchang
 
 const unrecordedPeer = ({ peer }: End): End | undefined =>
   peer === undefined ? undefined : { node: peer, reads: [], writes: [] };
-
-function endsOf(records: readonly ServiceRecord[]): readonly End[] {
-  const ends = new Map<string, End>();
-  for (const [order, { timeNs, node, process, peer, record }] of records.entries()) {
-    if (!('socket' in record)) continue;
-    const key = `${process}/${record.socket}`;
-    const end = ends.get(key) ?? { node, reads: [], writes: [] };
-    ends.set(key, end);
-    end.peer = peer ?? end.peer;
-    const moment = { timeNs, order, process };
-    if (record.kind === 'connected') {
-      const sides = [`${node}:${record.port}`, `${peer}:${record.peerPort}`];
-      end.isAccepted = record.isAccepted;
-      end.connection = (record.isAccepted ? sides.reverse() : sides).join(' ');
-    }
-    if (record.kind === 'read') end.reads.push({ ...moment, bytes: record.bytes, requests: [] });
-    if (record.kind === 'request') end.reads.at(-1)?.requests.push(requestKey(process, record.request));
-    if (record.kind === 'write') {
-      const context = record.request === undefined ? undefined : requestKey(process, record.request);
-      end.writes.push({ ...moment, bytes: record.bytes, context, frames: record.frames });
-    }
-  }
-  return [...ends.values()];
-}
-
-const bytesOf = (chunks: readonly { readonly bytes: Uint8Array }[]): readonly Uint8Array[] =>
-  chunks.map(({ bytes }) => bytes);
 
 function exchangesBetween(caller: End, server: End): readonly Exchange[] {
   const protocol = protocolOf(bytesOf(caller.writes.length > 0 ? caller.writes : server.reads));

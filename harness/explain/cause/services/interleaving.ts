@@ -1,14 +1,19 @@
 /**
- * Tells what the requests of the clients did inside a Node.js service, in one order: when each arrived, which messages
- * it sent to other nodes, which files it used, where it waited while another one ran, and what it answered, each with its lines of code.
+ * Tells what the requests of the clients did inside a Node.js service, in one order: when each arrived, which messages and
+ * statements it sent to other nodes, which files it used, where it waited while another one ran, and what it answered,
+ * each with its lines of code.
  */
+import type { StateChange } from '../../../../histories/states.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { nsToMs } from '../../../core/time.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
 import { Attribution, isClient } from './attribution.ts';
-import { type Exchange, exchangesOf, type Moment } from './exchanges.ts';
+import type { Moment } from './connections.ts';
+import { statementRows } from './databases/statement-rows.ts';
+import type { Exchange } from './exchange.ts';
+import { exchangesOf } from './exchanges.ts';
 import { type SourceLine, SourceLines } from './source-lines.ts';
-import { type Row, waitRows } from './waits.ts';
+import { type Row, type StatementParts, waitRows } from './waits.ts';
 
 export interface Interleaving {
   /** In the order of time. A message is listed when its receiver reads it, because that order decides a race. */
@@ -23,10 +28,14 @@ export interface Action {
   readonly client?: NodeId | undefined;
   /** The node whose code acts. */
   readonly node: NodeId;
-  /** `request` and `answer` come from the client and go to it. A `call` goes to another node, which sends a `reply`. */
+  /** `request` and `answer` come from the client and go to it. A `call` goes to another node, which sends a `reply`. A `fault` stops or starts the node. */
   readonly kind: Row['kind'];
   /** `n2 to n1: GET /4 -> 200 17` */
   readonly text: string;
+  /** For a statement to a database: the parts of `text`. */
+  readonly statement?: StatementParts | undefined;
+  /** The node does it for no request, as a worker does. */
+  readonly isBackground?: true | undefined;
   /** The line that did it, and then its callers. Empty if it is not known. */
   readonly source: readonly SourceLine[];
 }
@@ -36,30 +45,65 @@ const MAX_ACTIONS = 60;
 const MAX_UNATTRIBUTED = 12;
 
 /** Undefined if no request of a client was recorded. */
-export function interleavingOf(records: readonly ServiceRecord[]): Interleaving | undefined {
+export function interleavingOf(
+  records: readonly ServiceRecord[],
+  states: readonly StateChange[] = [],
+): Interleaving | undefined {
   const exchanges = exchangesOf(records);
   const attribution = new Attribution(exchanges, records);
-  const requests = exchanges.filter(({ from }) => isClient(from));
+  const requests = exchanges.filter(({ from, statement }) => isClient(from) && statement?.role !== 'setup');
   if (requests.length === 0) return undefined;
   const clientOf = (exchange: Exchange): NodeId | undefined => attribution.rootOf(exchange)?.from;
   const calls = exchanges.filter(({ sent, to }) => sent !== undefined && !isClient(to) && to !== 'harness');
-  const attributed = calls.filter((call) => isClient(clientOf(call) ?? ''));
-  const unattributed = calls.filter((call) => clientOf(call) === undefined && isDuring(call, requests));
+  const messages = calls.filter(({ statement }) => statement === undefined);
+  const statements = statementRows(exchanges, { attribution, requests });
+  const attributed = messages.filter((call) => isClient(clientOf(call) ?? ''));
+  const unattributed = messages.filter((call) => clientOf(call) === undefined && isDuring(call, requests));
   const shown = [...attributed, ...(unattributed.length > MAX_UNATTRIBUTED ? [] : unattributed)];
   const arrivals = [...requests, ...shown].flatMap(({ received }) => received ?? []);
   const rows = [
     ...requests.flatMap(requestRows),
     ...exchanges.filter(({ to }) => isClient(to)).flatMap(pushRow),
     ...shown.flatMap((call) => callRows(call, clientOf(call), arrivals)),
+    ...statements.rows,
   ];
-  const all = [...rows, ...waitRows(records, { attribution, rows, calls })].sort((a, b) => a.at.order - b.at.order);
+  const faults = statements.rows.length === 0 ? [] : faultRows(states, records, rows);
+  const all = [...rows, ...faults, ...waitRows(records, { attribution, rows, calls })].sort(
+    (a, b) => a.at.order - b.at.order,
+  );
   const lines = new SourceLines();
   return {
     actions: all.slice(-MAX_ACTIONS).map(({ at, frames, ...row }) => {
       return { timeMs: nsToMs(at.timeNs), ...row, source: lines.of(frames) };
     }),
-    omitted: Math.max(0, all.length - MAX_ACTIONS) + attributed.length + unattributed.length - shown.length,
+    omitted:
+      Math.max(0, all.length - MAX_ACTIONS) +
+      attributed.length +
+      unattributed.length -
+      shown.length +
+      statements.omitted,
   };
+}
+
+/** A crash or a pause explains why a node does not send its next statement. */
+function faultRows(
+  states: readonly StateChange[],
+  records: readonly ServiceRecord[],
+  rows: readonly Row[],
+): readonly Row[] {
+  const firstNs = Math.min(...rows.map(({ at }) => at.timeNs));
+  const last = new Map<NodeId, StateChange>();
+  return states.flatMap((state): readonly Row[] => {
+    const { node, time, up, paused } = state;
+    const before = last.get(node);
+    last.set(node, state);
+    if (before === undefined || time < firstNs || (before.up === up && before.paused === paused)) return [];
+    const text = before.up === up ? (paused ? 'is paused' : 'resumes') : up ? 'starts again' : 'goes down';
+    // What a node does at the same instant comes before it stops, and after it resumes.
+    const next = records.findIndex(({ timeNs }) => (up && !paused ? timeNs >= time : timeNs > time));
+    const at = { timeNs: time, order: (next < 0 ? records.length : next) - 0.5, process: 0 };
+    return [{ at, node, kind: 'fault', text: `${node} ${text}`, frames: [] }];
+  });
 }
 
 /** Whether the message may have been sent for one of the requests: in its context, or while it was open. */

@@ -1,9 +1,11 @@
 /**
  * Divides the bytes of a connection into messages, and puts them into words. To name the messages of another protocol,
- * add it to `PROTOCOLS`. The bytes of all others are shown as text, one message for each write.
+ * add it to `PROTOCOLS`. Databases are read in the folder `databases`. The bytes of all others are shown as text, one
+ * message for each write.
  */
 import { HTTPParser } from 'http-parser-js';
 import { count } from '../../../core/wording.ts';
+import { withoutPasswords } from './passwords.ts';
 
 /** A message within a list of chunks. All numbers are indexes of that list. */
 export interface WireMessage {
@@ -75,12 +77,13 @@ function httpMessages(chunks: readonly Uint8Array[], requests: readonly WireMess
 
 const MAX_TEXT_LENGTH = 100;
 
-/** One line without control characters, so that a message cannot change a terminal. */
-function shortened(text: string): string {
-  const characters = [...text.slice(0, 4 * MAX_TEXT_LENGTH).replaceAll(/\p{C}/gu, '?')];
-  return characters.length <= MAX_TEXT_LENGTH
+/** One line without passwords, and without control characters, so that a message cannot change a terminal. */
+export function shortened(text: string, length = MAX_TEXT_LENGTH): string {
+  const start = text.slice(0, 4 * MAX_TEXT_LENGTH + 2 * length);
+  const characters = [...withoutPasswords(start).replaceAll(/\p{C}/gu, '?')];
+  return characters.length <= length && start === text
     ? characters.join('')
-    : `${characters.slice(0, MAX_TEXT_LENGTH).join('')}…`;
+    : `${characters.slice(0, length).join('')}…`;
 }
 
 /** Undefined if the bytes are binary. */

@@ -4,6 +4,7 @@ import { SourceMap, type SourceMapPayload } from 'node:module';
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Frame } from '../../../environments/service-records.ts';
+import { withoutPasswords } from './passwords.ts';
 
 export interface SourceLine {
   /** Relative to the folder in which the harness ran, if it is in there. */
@@ -83,10 +84,11 @@ const pathOf = (source: string, base: URL): string =>
 
 function lineIn(file: string, line: number, text: string | undefined): SourceLine {
   const near = isAbsolute(file) ? relative(process.cwd(), file) : file;
-  const code = text
+  const written = text
     ?.split(/\r\n|[\r\n\u2028\u2029]/)
     [line - 1]?.replaceAll(/\p{C}/gu, ' ')
     .trim();
+  const code = written && withoutPasswords(written);
   const shown = code !== undefined && code.length > MAX_CODE_LENGTH ? `${code.slice(0, MAX_CODE_LENGTH)}…` : code;
   return { file: near.startsWith('../') ? file : near, line, code: shown };
 }

@@ -4,7 +4,8 @@ import { nsToMs } from '../../../core/time.ts';
 import { duration, printable } from '../../../core/wording.ts';
 import type { Frame, ServiceRecord } from '../../../environments/service-records.ts';
 import { type Attribution, isClient } from './attribution.ts';
-import { type Exchange, type Moment, requestKey, type Write } from './exchanges.ts';
+import { type Moment, requestKey, type Write } from './connections.ts';
+import type { Exchange } from './exchange.ts';
 import { bytesText } from './protocols.ts';
 
 /** An action whose lines are not looked up yet. */
@@ -12,9 +13,22 @@ export interface Row {
   readonly at: Moment;
   readonly client?: NodeId | undefined;
   readonly node: NodeId;
-  readonly kind: 'request' | 'call' | 'reply' | 'file' | 'wait' | 'answer';
+  readonly kind: 'request' | 'call' | 'reply' | 'file' | 'wait' | 'answer' | 'fault';
   readonly text: string;
+  readonly statement?: StatementParts;
+  readonly isBackground?: true;
   readonly frames: readonly Frame[];
+}
+
+/** The parts of the text of an action. */
+export interface StatementParts {
+  readonly database: NodeId;
+  readonly text: string;
+  /** `1 row: (id=7)`, `error 40001: …`, `waits for a lock`. Empty if it has only succeeded. */
+  readonly result: string;
+  /** Transactions are numbered from 1, in the order of their first rows. */
+  readonly transaction?: number | undefined;
+  readonly state: 'done' | 'waiting' | 'failed' | 'unanswered';
 }
 
 interface Known {
@@ -88,7 +102,7 @@ function waitsIn(records: readonly ServiceRecord[]): readonly Wait[] {
   const waits: Wait[] = [];
   const byNumber = new Map<string, Wait>();
   for (const [order, { timeNs, node, process, record }] of records.entries()) {
-    if (!('wait' in record || 'call' in record)) continue;
+    if (record.kind === 'query' || !('wait' in record || 'call' in record)) continue;
     const key = 'wait' in record ? `${process} wait ${record.wait}` : `${process} call ${record.call}`;
     const moment = { timeNs, order, process };
     if (record.kind === 'resumed' || record.kind === 'file result') {

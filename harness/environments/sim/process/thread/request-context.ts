@@ -31,6 +31,9 @@ export const originOf = ({ request, frames }: Context): Origin => ({ request: re
 
 /** These outlive the request that has created them, and serve others. */
 const SHARED_RESOURCE = /^(?:(?:TCP|TLS|UDP|PIPE)\w*WRAP|HTTP2\w+|HTTPINCOMINGMESSAGE|JSSTREAM|MESSAGEPORT)$/;
+/** Their promises wait for a connection or an answer. A request that settles one does no work for its owner. */
+const DRIVER =
+  /\/node_modules\/(?:pg|pg-pool|postgres|tarn|generic-pool|ioredis|iovalkey|@redis\/client|@valkey\/client)\//;
 /** Frameworks put dozens of their own frames between those of the user. */
 const STACK_LIMIT = 100;
 
@@ -38,6 +41,7 @@ export class RequestContexts {
   readonly #kernel: Kernel;
   readonly #programFolder: string;
   readonly #contexts = new WeakMap<object, Context>();
+  readonly #ofDrivers = new WeakSet<object>();
   readonly #handovers = new Set<string>();
   #requests = 0;
   #waits = 0;
@@ -47,11 +51,14 @@ export class RequestContexts {
     this.#programFolder = `${dirname(program)}/`;
     createHook({
       init: (_id, type, _trigger, resource) => {
-        if (!SHARED_RESOURCE.test(type)) this.#contexts.set(resource, this.#suspended(type));
+        if (SHARED_RESOURCE.test(type)) return;
+        const sites = callSites();
+        this.#contexts.set(resource, this.#suspended(type, sites));
+        if (DRIVER.test(callerOf(sites))) this.#ofDrivers.add(resource);
       },
       before: () => this.#resumed(),
     }).enable();
-    promiseHooks.onSettled((promise) => this.serve(this.#contexts.get(promise)?.request));
+    promiseHooks.onSettled((promise) => this.#settled(promise));
   }
 
   record(record: ProcessRecord): void {
@@ -65,10 +72,20 @@ export class RequestContexts {
   }
 
   /** The present request, with the lines that run now. Inside a package, these are the lines that have called it. */
-  here(): Context {
+  here(sites = callSites()): Context {
     const inherited = this.#current;
-    const frames = this.#userFrames();
+    const frames = this.#userFrames(sites);
     return frames === undefined ? inherited : { request: inherited.request, frames };
+  }
+
+  /** The context in which a promise was made. */
+  of(promise: object): Context {
+    return this.#contexts.get(promise) ?? UNKNOWN;
+  }
+
+  /** Whether the user's code has called Node.js itself, without a package in between. */
+  isDirect(): boolean {
+    return this.#isUsers(callerOf(callSites()));
   }
 
   /** The same, but only if the user's code is on the stack, and runs for a request. */
@@ -95,6 +112,11 @@ export class RequestContexts {
     }
   }
 
+  /** Runs a callback of another request. The lines that are on the stack now are not its callers. */
+  continueWith<T>(context: Context, work: () => T): T {
+    return this.run(context, work);
+  }
+
   /** The present code does something for this request. */
   serve(other: IncomingRequest | undefined): void {
     const { request } = this.#current;
@@ -115,8 +137,17 @@ export class RequestContexts {
     return this.#contexts.get(resource) ?? UNKNOWN;
   }
 
-  #suspended(resource: string): Context {
-    const context = this.here();
+  /** `return db.insert(…)` resolves the promise of its function with a query, which begins later in this context. */
+  #settled(promise: object): void {
+    const context = this.#contexts.get(promise);
+    if (context === undefined || this.#ofDrivers.has(promise)) return;
+    this.serve(context.request);
+    const frames = context.request === this.#current.request ? this.#userFrames(callSites()) : undefined;
+    if (frames !== undefined) this.#contexts.set(promise, { ...context, frames });
+  }
+
+  #suspended(resource: string, sites: readonly NodeJS.CallSite[]): Context {
+    const context = this.here(sites);
     const { request, frames } = context;
     if (request === undefined || context === this.#current) return context;
     request.lastFrames = frames;
@@ -136,9 +167,10 @@ export class RequestContexts {
    * Undefined unless the user's code is on the real stack. The functions that only await the present one are callers,
    * but their lines need not contain the call: `const sent = send()` may be awaited much later.
    */
-  #userFrames(): readonly Frame[] | undefined {
-    const sites = callSites();
-    const ownFile = sites[0]?.getFileName();
+  #userFrames(all: readonly NodeJS.CallSite[]): readonly Frame[] | undefined {
+    const ownFile = all[0]?.getFileName();
+    const end = all.findIndex((site) => site.getFileName() === ownFile && site.getFunctionName() === 'continueWith');
+    const sites = end < 0 ? all : all.slice(0, end);
     const own = sites.filter((site) => site.getFileName() !== ownFile && this.#isUsers(site.getFileName() ?? ''));
     if (own[0] === undefined || own[0].isAsync()) return undefined;
     // The line with `new Promise` only wraps the call in its executor.
@@ -155,6 +187,13 @@ export class RequestContexts {
 }
 
 const pathOf = (name: string): string => (name.startsWith('file:') ? fileURLToPath(name) : name);
+
+/** The innermost file on the stack that is neither of Node.js nor of the harness. */
+function callerOf(sites: readonly NodeJS.CallSite[]): string {
+  const own = sites[0]?.getFileName();
+  const site = sites.find((one) => one.getFileName() !== own && !/^node:|^$/.test(one.getFileName() ?? ''));
+  return site?.getFileName() ?? '';
+}
 
 function callSites(): readonly NodeJS.CallSite[] {
   const { stackTraceLimit, prepareStackTrace } = Error;

@@ -6,6 +6,9 @@ import diagnostics from 'node:diagnostics_channel';
 import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
+import type { Call } from '../../../service-records.ts';
+import { bufferOf, isStartup } from '../../../wire/postgres-frames.ts';
+import { DriverRecords } from './driver-records.ts';
 import { recordFiles } from './file-records.ts';
 import type { Kernel } from './kernel.ts';
 import { around } from './replace.ts';
@@ -29,6 +32,8 @@ interface SocketState {
   /** The requests that have opened the socket or written to it. */
   readonly users: Set<IncomingRequest>;
   last: Context;
+  /** The driver of a database uses it for all requests. */
+  isDrivers?: boolean;
   /** The request that undici, which is behind `fetch`, writes now. */
   fetching?: Context | undefined;
 }
@@ -48,6 +53,7 @@ export function recordSockets(kernel: Kernel, program: string): void {
 
 class SocketRecords {
   readonly #contexts: RequestContexts;
+  readonly #drivers: DriverRecords;
   readonly #sockets = new WeakMap<object, SocketState>();
   /** Where outgoing HTTP requests were made. An agent writes them later, often while it serves another request. */
   readonly #origins = new WeakMap<object, Context>();
@@ -56,13 +62,15 @@ class SocketRecords {
 
   constructor(contexts: RequestContexts) {
     this.#contexts = contexts;
+    this.#drivers = new DriverRecords(contexts);
   }
 
   watchSockets(): void {
     const { prototype } = net.Socket;
     for (const name of ['write', 'end']) {
       around(prototype, name, (socket: NodeSocket, [data, encoding], call) => {
-        if (socket.writable) this.#written(socket, bytesOf(data, encoding));
+        const statements = this.#drivers.takeStatements();
+        if (socket.writable) this.#written(socket, bytesOf(data, encoding), statements);
         return call();
       });
     }
@@ -148,13 +156,13 @@ class SocketRecords {
   #read(socket: NodeSocket, bytes: Uint8Array): Context {
     const state = this.#connected(socket);
     this.#contexts.record({ kind: 'read', socket: state.id, bytes });
-    if (!socket.server) return onlyUser(state);
+    if (!socket.server) return state.isDrivers ? UNKNOWN : onlyUser(state);
     if (socket.parser) return UNKNOWN;
     state.last = this.#contexts.newRequest(state.id);
     return state.last;
   }
 
-  #written(socket: NodeSocket, bytes: Uint8Array | undefined): void {
+  #written(socket: NodeSocket, bytes: Uint8Array | undefined, calls: readonly Call[]): void {
     if (bytes === undefined) return;
     const state = this.#connected(socket);
     const message = socket._httpMessage ?? undefined;
@@ -167,7 +175,10 @@ class SocketRecords {
     }
     if (!socket.server) this.#use(state, context);
     else if (state.last.request !== undefined) state.last.request.isAnswered = true;
-    this.#contexts.record({ kind: 'write', socket: state.id, bytes, ...originOf(context) });
+    const statements = calls.length > 0 ? calls : undefined;
+    const isDirect = !socket.server && made === undefined && this.#contexts.isDirect();
+    state.isDrivers ||= statements !== undefined || (!isDirect && isStartup(bufferOf(bytes)));
+    this.#contexts.record({ kind: 'write', socket: state.id, bytes, statements, isDirect, ...originOf(context) });
   }
 }
 

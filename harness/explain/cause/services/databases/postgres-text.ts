@@ -1,0 +1,137 @@
+/** Puts the statements of PostgreSQL and their results into one short line each. */
+import { count } from '../../../../core/wording.ts';
+import { errorFields, Fields, type Frame } from '../../../../environments/wire/postgres-frames.ts';
+import { HIDDEN, namesPassword } from '../passwords.ts';
+import { shortened } from '../protocols.ts';
+import type { WireResult } from './conversation.ts';
+import { isNumber, VOID, valueText } from './postgres-values.ts';
+
+export interface Parameter {
+  readonly value: string | null;
+  readonly type: number | undefined;
+}
+
+export interface Column {
+  readonly name: string;
+  readonly type: number;
+  readonly isBinary: boolean;
+}
+
+const MAX = { statement: 200, cutStatement: 150, parameters: 120, value: 40, rows: 3, result: 180 } as const;
+
+/** Comments, quoted names, the three kinds of strings, and parameters. */
+const TOKEN =
+  /--[^\n]*|\/\*[\s\S]*?\*\/|"[^"]*"|\b[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*(?:''[^']*)*'|(?<![\w$])\$([A-Za-z_]\w*|)\$[\s\S]*?\$\1\$|(?<![\w$])\$(\d+)/g;
+/** Query builders list all columns. */
+const COLUMNS = /\b(select|returning) ((?:[\w".]+, ){2})(?:[\w".]+, ){2,}[\w".]+(?= from\b|$)/gi;
+
+/** Which value is the password is not known then, so all are hidden. Reading such a column does not count. */
+const hasPassword = (sql: string): boolean => namesPassword(sql.replaceAll(/\b(?:select|returning)\s[\w"., ]+/gi, ''));
+
+export function statementText(sql: string, parameters: readonly Parameter[]): string {
+  const isSecret = hasPassword(sql);
+  const values = parameters.map((parameter) => (isSecret ? HIDDEN : literalOf(parameter)));
+  const written = (inserted: readonly string[]): string =>
+    sql
+      .replaceAll(TOKEN, (token, _tag, number: string | undefined) => {
+        if (number !== undefined) return inserted[Number(number) - 1] ?? token;
+        if (/^[-/]/.test(token)) return ' ';
+        return isSecret && !token.startsWith('"') ? HIDDEN : token;
+      })
+      .replaceAll(/\s+/g, ' ')
+      .replace(/[ ;]{1,9}$/, '')
+      .trim();
+  const whole = written(values);
+  const short = whole.length <= MAX.statement / 2 ? whole : whole.replaceAll(COLUMNS, '$1 $2…');
+  if (short.length <= MAX.statement || values.length === 0) return shortened(short, MAX.statement);
+  const list = values.map((value, at) => `$${at + 1} = ${value}`).join(', ');
+  return `${shortened(written([]), MAX.cutStatement)} with ${shortened(list, MAX.parameters)}`;
+}
+
+function literalOf({ value, type }: Parameter): string {
+  if (value === null) return 'null';
+  const text = shortened(value, MAX.value);
+  return isNumber(type) ? text : `'${text.replaceAll("'", "''")}'`;
+}
+
+export function columnsOf(description: Frame): readonly Column[] {
+  const fields = new Fields(description);
+  return fields.list(() => {
+    const [name, , type] = [fields.text(), fields.bytes(6), fields.int32(), fields.bytes(6)];
+    return { name, type, isBinary: fields.int16() === 1 };
+  });
+}
+
+interface Asked {
+  readonly sql: string;
+  readonly verb: string;
+  /** Those that the server has described earlier. */
+  readonly columns: readonly Column[];
+}
+
+const CHANGES: { readonly [tag: string]: string } = {
+  INSERT: 'inserted',
+  UPDATE: 'updated',
+  DELETE: 'deleted',
+  MERGE: 'merged',
+  COPY: 'copied',
+  MOVE: 'skipped',
+};
+
+/** `frames` are all that the server has sent for a statement. A simple query may have several results. */
+export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResult, 'start' | 'end'> {
+  let { columns } = asked;
+  let rows: (readonly (string | null)[])[] = [];
+  let kind: WireResult['kind'] = 'nothing';
+  const [parts, values]: [string[], string[]] = [[], []];
+  for (const frame of frames) {
+    if (frame.type === 'T') columns = columnsOf(frame);
+    if (frame.type === 'D') rows.push(rowOf(frame, columns, asked));
+    if (frame.type === 'E' || frame.type === 'N') parts.push(complaintText(frame, asked));
+    if (frame.type === 'E') kind = 'error';
+    if (frame.type !== 'C' && frame.type !== 's') continue;
+    // A portal that is suspended has more rows, and no tag yet.
+    const words = frame.type === 's' ? ['SELECT', String(rows.length)] : new Fields(frame).text().split(' ');
+    const [tag = '', size] = [words[0], Number(words.at(-1))];
+    const isVoid = columns.length > 0 && columns.every(({ type }) => type === VOID);
+    if (tag === 'COMMIT') parts.push('committed');
+    else if (tag === 'ROLLBACK' && /\brollback\s+to\b/i.test(asked.sql)) parts.push('rolled back to the savepoint');
+    else if (tag === 'ROLLBACK') parts.push(`rolled back${asked.verb === 'COMMIT' ? ', because it had failed' : ''}`);
+    else if (!isVoid && (size >= 0 || rows.length > 0)) {
+      const amount = size >= 0 ? size : rows.length;
+      const head = `${amount === 0 ? 'no rows' : count(amount, 'rows')} ${CHANGES[tag] ?? ''}`.trim();
+      parts.push(rows.length === 0 ? head : `${head}: ${rowsText(rows, columns)}`);
+      if (amount > 0) kind = 'something';
+    }
+    for (const row of rows) for (const value of row) if (value !== null) values.push(value);
+    rows = [];
+  }
+  // An error is the last part, and must not be cut off.
+  const last = kind === 'error' ? parts.splice(-1) : [];
+  const text = [shortened(parts.join('; '), MAX.result), ...last].filter((part) => part !== '').join('; ');
+  return { text, kind, values };
+}
+
+function rowOf(frame: Frame, columns: readonly Column[], { sql }: Asked): readonly (string | null)[] {
+  const fields = new Fields(frame);
+  return fields
+    .list(() => fields.value())
+    .map((bytes, at) => {
+      const { name = sql, isBinary = false, type } = columns[at] ?? {};
+      return bytes && (namesPassword(name) ? HIDDEN : valueText(bytes, isBinary, type));
+    });
+}
+
+function rowsText(rows: readonly (readonly (string | null)[])[], columns: readonly Column[]): string {
+  const cell = (value: string | null, at: number): string =>
+    `${columns[at]?.name ?? at + 1}=${value === null ? 'null' : shortened(value, MAX.value) || "''"}`;
+  const shown = rows.slice(0, MAX.rows).map((row) => `(${row.map(cell).join(', ')})`);
+  return [...shown, ...(rows.length > MAX.rows ? ['…'] : [])].join(' ');
+}
+
+/** A message may quote a value of the statement. */
+function complaintText(frame: Frame, { sql }: Asked): string {
+  const fields = errorFields(frame);
+  const name = frame.type === 'E' ? `error ${fields.get('C')}` : (fields.get('V') ?? 'notice').toLowerCase();
+  return shortened(hasPassword(sql) ? name : `${name}: ${fields.get('M')}`, MAX.result);
+}

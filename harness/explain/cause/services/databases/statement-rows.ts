@@ -1,0 +1,109 @@
+/**
+ * The rows of an explanation for the statements of a service, in the order in which its databases ran them. A statement
+ * that waits while others run has two rows: where it began, and where it ended.
+ */
+import { nsToMs } from '../../../../core/time.ts';
+import { count, duration } from '../../../../core/wording.ts';
+import { type Attribution, isClient } from '../attribution.ts';
+import type { Moment } from '../connections.ts';
+import type { Exchange, Statement } from '../exchange.ts';
+import { shortened } from '../protocols.ts';
+import type { Row, StatementParts } from '../waits.ts';
+import { withoutNoise } from './noise.ts';
+import { canBlock, type Told, toldOf } from './timeline.ts';
+
+interface Known {
+  readonly attribution: Attribution;
+  /** The requests of the clients. */
+  readonly requests: readonly Exchange[];
+}
+
+export function statementRows(exchanges: readonly Exchange[], known: Known) {
+  const all = toldOf(exchanges, known.attribution);
+  const firstOrder = Math.min(...known.requests.flatMap(({ received }) => received?.order ?? []));
+  const ofService = all.filter(({ began, exchange }) => {
+    const root = known.attribution.rootOf(exchange);
+    return (
+      began.order > firstOrder && !isClient(exchange.to) && exchange.sent !== undefined && root?.from !== 'harness'
+    );
+  });
+  const shown = withoutNoise(ofService);
+  const numbers = [...new Set(shown.flatMap(({ statement }) => statement.transaction ?? []))];
+  const numberOf = ({ transaction }: Statement) =>
+    transaction === undefined ? undefined : numbers.indexOf(transaction) + 1;
+  return {
+    rows: shown.flatMap((one) => rowsOf(one, all, numberOf)),
+    omitted:
+      ofService.filter(({ statement }) => statement.role !== 'setup').length -
+      shown.filter(({ statement }) => statement.role !== 'setup').length,
+  };
+}
+
+type NumberOf = (statement: Statement) => number | undefined;
+
+function rowsOf(told: Told, all: readonly Told[], numberOf: NumberOf): readonly Row[] {
+  const { exchange, statement, client, isBackground, began, repeats } = told;
+  const { from, to, sent, received, answer } = exchange;
+  const owner = { client, ...(isBackground && { isBackground }), frames: sent?.frames ?? [] };
+  if (statement.isPush) {
+    const text = `${from} to ${to}: ${exchange.text}${received === undefined ? ` (${to} never reads it)` : ''}`;
+    return [{ ...owner, at: began, node: to, kind: 'reply', text }];
+  }
+  const transaction = numberOf(statement);
+  const row = (at: Moment, kind: Row['kind'], parts: Pick<StatementParts, 'text' | 'result' | 'state'>): Row => {
+    const head = `${from} to ${to}: ${transaction === undefined ? '' : `[T${transaction}] `}${parts.text}`;
+    const text = `${head}${parts.result && ` -> ${parts.result}`}`;
+    return { ...owner, at, node: from, kind, text, statement: { database: to, ...parts, transaction } };
+  };
+  const notes = [
+    ...(repeats === undefined ? [] : [`and ${count(repeats, 'times')} in between`]),
+    ...(answer?.isRead === false ? [`${from} never reads the answer`] : []),
+    ...(isLeftOpen(told, all) ? [`T${transaction} is never committed`] : []),
+  ];
+  const noted = (result: string, ...more: string[]): string =>
+    [result, ...[...more, ...notes].map((note) => `(${note})`)].join(' ').trim();
+  const { text } = exchange;
+  if (answer === undefined) {
+    const result = noted(received === undefined ? `${to} never reads it` : 'no answer');
+    return [row(began, 'call', { text, result, state: 'unanswered' })];
+  }
+  const state = statement.result?.kind === 'error' ? 'failed' : 'done';
+  const ms = nsToMs(answer.sent.timeNs - began.timeNs);
+  const others = all.filter((one) => one.exchange.to === to && one.statement.connection !== statement.connection);
+  const isDuring = (at: Moment | undefined): boolean =>
+    at !== undefined && at.order > began.order && at.order < answer.sent.order;
+  const hasEnded = (one: Told): boolean => statement.system === 'postgres' && isDuring(one.exchange.answer?.sent);
+  if (!others.some((one) => hasEnded(one) || (one.exchange.received !== undefined && isDuring(one.began)))) {
+    const result = noted(answer.text, ...(ms < MIN_TOLD_MS ? [] : [`takes ${duration(ms)}`]));
+    return [row(began, 'call', { text, result, state })];
+  }
+  const waits = waitOf(statement, exchange);
+  const [holder, another] = others.filter((one) => one.statement.endsTransaction && hasEnded(one));
+  const ended =
+    waits === LOCK && holder !== undefined && another === undefined && state === 'done' && numberOf(holder.statement);
+  const after = `after ${duration(ms)}${ended ? `, when T${ended} has ended` : ''}`;
+  return [
+    row(began, 'call', { text, result: waits, state: 'waiting' }),
+    row(answer.sent, 'reply', { text: shortened(text, 40), result: noted(answer.text || 'done', after), state }),
+  ];
+}
+
+/** A shorter time is usual for a write to the disk. */
+const MIN_TOLD_MS = 20;
+const LOCK = 'waits for a lock';
+
+/** A statement that commits waits for the disk, so nothing shows whether it has also waited for a lock. */
+function waitOf(statement: Statement, { text, answer }: Exchange): string {
+  const { system, verb, transaction, endsTransaction, isBatched } = statement;
+  if (system === 'redis') return canBlock(statement) ? 'blocks' : 'in progress';
+  if (/^error (?:40P01|55P03)/.test(answer?.text ?? '')) return LOCK;
+  const mayCommit = transaction === undefined ? !/^select pg_advisory/i.test(text) : endsTransaction;
+  return mayCommit || isBatched || verb === 'COPY' || /pg_sleep/i.test(text) ? 'in progress' : LOCK;
+}
+
+/** The last statement of a transaction whose end is never sent. */
+function isLeftOpen({ statement }: Told, all: readonly Told[]): boolean {
+  if (statement.transaction === undefined || statement.endsTransaction) return false;
+  const own = all.filter((one) => one.statement.transaction === statement.transaction);
+  return own.at(-1)?.statement === statement && own.every((one) => !one.statement.endsTransaction);
+}
