@@ -111,12 +111,14 @@ const trigger: Trigger = {
       halts: isVictim && faultOf(op) !== 'pause',
     };
   },
-  decide(op, { action, kind, node, skip, leadMs }, { up, paused }) {
-    const fault = faultOf(op);
+  decide(op, { action, kind, node, skip, leadMs }, { up, paused, realDisks = [] }) {
+    const drawn = faultOf(op);
     // Nodes that another fault has stopped stay stopped until that one ends.
     const nodes = (fieldsOf(op).nodes === undefined ? [node] : nodesOf(op)).filter(
-      (one) => up.includes(one) && !(fault === 'pause' && paused.includes(one)),
+      (one) => up.includes(one) && !(drawn === 'pause' && paused.includes(one)),
     );
+    // These disks lose nothing, so the crash is recorded as the kill that it is.
+    const fault = drawn !== 'pause' && nodes.some((one) => realDisks.includes(one)) ? 'kill' : drawn;
     const event = { node, after: action, kind, ...(skip > 0 && { skip }) };
     const value = { nemesis: textOf(op, 'nemesis'), fault, nodes, ...event, downMs: numberOf(op, 'downMs'), leadMs };
     return { f: op.f, value };

@@ -123,7 +123,8 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS): Nemesi
       const fault = random.pick(kinds);
       // Only running nodes: a power failure of a stopped node would be counted but have no effect.
       const spec = fault.endsWith('+all') ? 'all' : drawNodeSpec(view, random);
-      const nodes = drawVictims(spec, view, view.up, random);
+      const possible = view.up.filter((node) => fault === 'slow-sync' || !view.realDisks?.includes(node));
+      const nodes = drawVictims(spec, view, possible, random);
       return { f: 'start-disk', value: { nemesis: name, fault, nodes, ...FAULTS[fault].draw(random) } };
     },
     invoke(faults, op) {

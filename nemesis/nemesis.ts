@@ -35,6 +35,8 @@ export interface ClusterView {
   readonly members?: readonly NodeId[];
   /** The named services, without those that have run once. If missing, all nodes are alike. */
   readonly services?: readonly NamedService[];
+  /** Nodes whose syncs can be slow, but whose disks have no other faults: database servers in the simulation. */
+  readonly realDisks?: readonly NodeId[];
   /** The zones of the run. If missing, it has none. */
   readonly zones?: readonly Zone[];
   /** The link effects that the environment supports. If missing, all are supported. */

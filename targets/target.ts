@@ -278,8 +278,10 @@ export interface Target {
   watchErrors?(listener: (error: ClientError) => void, mode?: { readonly detectLoops?: boolean }): () => void;
   /** The definition, if it has no functions. Threads of the simulation use it in place of the file. */
   readonly data?: object | undefined;
-  /** Whether the nodes run Node.js programs, so that the service can also run in the simulation. */
+  /** Whether the nodes run Node.js programs or database servers, so that the service can also run in the simulation. */
   readonly isNodeService?: boolean;
+  /** Whether they run only servers. Such a test is about the servers, so it uses real processes by default. */
+  readonly hasOnlyServers?: boolean;
   /** If they do not: a clause that names a node and its command, such as `n1 runs postgres, which is no Node.js program`. */
   readonly simulationObstacle?: string | undefined;
   /** Only for targets of users: what no run of their local commands can try, in short clauses. */

@@ -130,10 +130,10 @@ export async function shrinkFailure(
   const { history } = openRun(run).history();
   const shrunk = await shrink({ plan, history, failure }, { budget, signal });
   if (shrunk === undefined) return undefined;
-  storeReproduction(join(run, reproductionFile), shrunk.plan);
+  storeReproduction(join(run, reproductionFile), shrunk.plan, shrunk.answers);
   await explain(run, shrunk.plan, signal);
   const regression = join(regressions, `${nameOf(plan, failure.checker, failure.shape)}.json`);
-  if (!existsSync(regression)) storeReproduction(regression, shrunk.plan);
+  if (!existsSync(regression)) storeReproduction(regression, shrunk.plan, shrunk.answers);
   return { shrunk: `from ${eventsText(shrunk.before)} to ${eventsText(shrunk.after)}`, regression };
 }
 

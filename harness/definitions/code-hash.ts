@@ -13,6 +13,7 @@ import { candidatePaths, isExecutable } from '../environments/executables.ts';
 import { ANY_IMPORT, findPackage, importedBy, sourceOf } from '../environments/launch/imports.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
 import { FOLDER, fill, wordsOf } from '../environments/launch/placeholders.ts';
+import { serverOf } from '../environments/launch/server-command.ts';
 import { localCommands, programOf, writtenLaunch } from './service.ts';
 import { schemaFiles, partsOf as servicePartsOf } from './services.ts';
 import { TARGET_FILES } from './target-files.ts';
@@ -43,11 +44,11 @@ export function commandFiles(
     }
     const found = nodeStepsOf(writtenLaunch(part, [first, ...words], folder));
     for (const step of 'steps' in found ? found.steps : []) {
-      if (step.workingDirectory === undefined) continue;
+      if ('server' in step || step.workingDirectory === undefined) continue;
       const path = resolve(step.workingDirectory, step.program);
       files.set(relative(folder, path) || '.', sourceOf(path));
     }
-    if (!isAbsolute(program) && !('steps' in found)) {
+    if (!isAbsolute(program) && (!('steps' in found) || serverOf(program) !== undefined)) {
       files.set(program, candidatePaths(program, process.env.PATH ?? '').find(isExecutable));
     }
   }

@@ -21,6 +21,7 @@ import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } fro
 import { runningNodeOf, sessionOf } from '../environments/launch/contexts.ts';
 import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
 import { placeholdersIn, wordsOf } from '../environments/launch/placeholders.ts';
+import { serverOf } from '../environments/launch/server-command.ts';
 import { blindSpotsOf } from './blind-spots.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
@@ -89,10 +90,15 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     ...(origin && {
       blindSpots: (chosen) => blindSpotsOf(commandFiles(definition, folder, chosen).map(([, file]) => file)),
     }),
-    isNodeService: parts.every(({ local }) => local !== undefined) && obstacle === undefined,
+    // Built-in targets test the replication of their servers.
+    isNodeService: origin !== undefined && parts.every(({ local }) => local !== undefined) && obstacle === undefined,
+    hasOnlyServers: parts.flatMap(localCommands).every((command) => isServer(wordsOf(command)[0])),
     ...(origin && { simulationObstacle: obstacle }),
   };
 }
+
+/** A missing `prepare` is an empty command. */
+const isServer = (program: string | undefined): boolean => program === undefined || serverOf(program) !== undefined;
 
 /** Whether a definition has no functions, so that other threads can receive it. */
 function isData(value: unknown): boolean {

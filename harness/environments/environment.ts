@@ -233,6 +233,8 @@ export interface ClusterReport {
   readonly notReached?: readonly string[];
   /** Those of the cluster after its end. The verdict is then unknown. The runner adds this. */
   readonly lostMachines?: readonly string[] | undefined;
+  /** For each node with a database server in the simulation, a hash of all that it has answered. */
+  readonly answers?: { readonly [node: NodeId]: string };
   /** No node has ever reported that it leads. The runner adds this. */
   readonly isLeaderless?: boolean;
   /** Why a cluster that did not recover may be correct all the same, in sentences. */

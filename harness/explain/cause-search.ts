@@ -123,7 +123,7 @@ export async function shrinkStored(
     if (other !== failure.checker) context.warn(`this replaces the ${reproductionFile} of checker ${other}`);
   }
   removeCause(run.path);
-  storeReproduction(join(run.path, reproductionFile), shrunk.plan);
+  storeReproduction(join(run.path, reproductionFile), shrunk.plan, shrunk.answers);
   return shrunk;
 }
 

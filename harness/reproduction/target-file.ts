@@ -5,6 +5,7 @@ import { writeReproduction } from '../../histories/runs/opened-run.ts';
 import { filesNamed, type Places, placesOf } from '../../histories/runs/places.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import type { Versions } from '../core/versions.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { withVersions } from '../made-with.ts';
 import type { ReproductionPlan } from '../plan.ts';
@@ -12,10 +13,14 @@ import { targetIn } from '../test.ts';
 import { formatReproduction } from './reproduction.ts';
 import { targetFileIn } from './stored-plan.ts';
 
-export function storeReproduction(file: string, plan: ReproductionPlan): void {
+/** `answers` are those of the result of a run with this plan. */
+export function storeReproduction(file: string, plan: ReproductionPlan, answers?: Versions): void {
   const { location } = targetIn(plan);
   const targetFile = plan.targetFile && location && { ...plan.targetFile, ...placesOf(location, file) };
-  writeReproduction(file, formatReproduction({ ...withVersions(plan), ...(targetFile && { targetFile }) }));
+  writeReproduction(
+    file,
+    formatReproduction({ ...withVersions(plan), ...(targetFile && { targetFile }), ...(answers && { answers }) }),
+  );
 }
 
 export interface OwnTarget {

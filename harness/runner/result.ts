@@ -68,6 +68,8 @@ export interface TestResult {
   readonly nearby?: Nearby;
   /** If a replay has repeated a failure of real processes. */
   readonly repeats?: Repeats;
+  /** For each node with a database server in the simulation, a hash of all that it has answered. */
+  readonly answers?: { readonly [node: string]: string };
   /** The versions of the harness and of what it tested. Only stored runs have them. */
   readonly madeWith?: MadeWith;
   readonly plan: TestPlan;

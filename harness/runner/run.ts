@@ -117,6 +117,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       ...(plan.reproduction && {
         reproduction: { failed: failsAs(judged.checkers, plan.reproduction.failure), misfits: mismatches ?? [] },
       }),
+      ...(report.answers && { answers: report.answers }),
       ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
     };

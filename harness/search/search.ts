@@ -136,7 +136,7 @@ export async function repeated(plan: ReproductionPlan, signal: AbortSignal | und
   return result ?? { valid: 'unknown', checkers: {}, counts: {}, virtualMs: 0 };
 }
 
-type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction'>;
+type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction' | 'answers'>;
 
 /** What a run has cost, in events of a program. */
 export function costOf(plan: TestPlan, { counts: { events = 0 } }: Pick<TestResult, 'counts'>): number {

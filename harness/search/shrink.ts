@@ -23,6 +23,7 @@ import {
 } from '../reproduction/reproduction.ts';
 import { contactOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
+import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { targetIn } from '../test.ts';
@@ -74,6 +75,8 @@ export interface Shrunk {
   readonly before: Size;
   readonly after: Size;
   readonly runs: number;
+  /** The hashes of what the databases have answered in the run of this plan. */
+  readonly answers?: TestResult['answers'] | undefined;
   /** Whether the search ended early, because its budget was used up or the user interrupted it. */
   readonly cutShort: boolean;
   /** Whether the result passes without the planted bug; undefined if none is planted, and after an abort. */
@@ -151,6 +154,7 @@ export async function shrink(
     before: sizeOf(complete.reproduction),
     after: sizeOf(search.reproduction),
     runs: search.runs,
+    answers: search.result.answers,
     cutShort: search.isFinished,
     passesWithoutBug: plan.bug === null ? undefined : await passesWithoutBug(search),
   };

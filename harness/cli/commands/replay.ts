@@ -21,6 +21,7 @@ import { type Canvas, labelled, labelledPath, verdictWord } from '../../report/l
 import { replayRealRun, replayReproduction } from '../../report/reported-replay.ts';
 import { runAndReport } from '../../report/reported-run.ts';
 import { detailsText, verdictText } from '../../report/summary.ts';
+import { changedAnswers } from '../../reproduction/changed-answers.ts';
 import type { Failure } from '../../reproduction/reproduction.ts';
 import { changesBetween, planIn, planOfRun, replayLineOf } from '../../reproduction/stored-plan.ts';
 import { loadTargetOfPlan, loadTargetOfRun } from '../../reproduction/target-file.ts';
@@ -120,8 +121,11 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
   const { stored, original } = replay;
   const outputs = await CiOutputs.prepare(values, session);
   let compared: ComparedRun | undefined;
+  let answered: readonly string[] = [];
   const result = await runAgain(replay, values, session, (repeated) => {
-    compared = original && compareWith(original, repeated, changesBetween(stored, repeated), session);
+    answered = changedAnswers(original === undefined ? stored : original.results, repeated);
+    const changes = [...changesBetween(stored, repeated), ...answered];
+    compared = original && compareWith(original, repeated, changes, session);
   });
   session.print(`${verdictText(result, session)}\n`);
   const isNew = result.nearby?.foundBy !== undefined || replay.realFailure !== undefined;
@@ -129,7 +133,7 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
   const cause = isNew ? await causes.find(result) : undefined;
   if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
   session.print(detailsText(result, session, { hasReport: isReported(result) }));
-  const changed = changesBetween(stored, result);
+  const changed = [...changesBetween(stored, result), ...answered];
   if (compared !== undefined) session.print(`\n${compared.text}`);
   for (const [i, text] of changed.entries()) session.print(labelled(i === 0 ? 'Changed' : '', text, session));
   if (compared?.difference !== undefined) session.print(`\n${compared.difference}`);

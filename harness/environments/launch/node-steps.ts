@@ -1,12 +1,14 @@
 /**
- * Finds the Node.js programs that a command runs one after the other. It follows `npm start` and its relatives into the
- * scripts of package.json, because the simulation has neither a shell nor child processes.
+ * Finds the Node.js programs and database servers that a command runs one after the other. It follows `npm start` and its
+ * relatives into the scripts of package.json, because the simulation has neither a shell nor child processes.
  */
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { machineObstacle } from '../sim/server/programs.ts';
 import { isRuntime, type NodeCommand, nodeCommandOf, TSCONFIG_VARIABLES } from './node-command.ts';
 import { wordsOf } from './placeholders.ts';
 import { findTool, findUp, type Launch, PACKAGE_MANAGERS, withoutNpxOptions } from './project.ts';
+import { replicationOption, type ServerStep, serverOf } from './server-command.ts';
 import { ASSIGNMENT, commandsIn, NeedsShell, shellWords } from './shell-words.ts';
 
 export interface NodeStep extends NodeCommand {
@@ -15,8 +17,10 @@ export interface NodeStep extends NodeCommand {
   readonly workingDirectory?: string | undefined;
 }
 
+export type Step = NodeStep | ServerStep;
+
 /** `obstacle` goes on after the command in a sentence: `which is no Node.js program`. */
-export type NodeSteps = { readonly steps: readonly NodeStep[] } | { readonly obstacle: string };
+export type NodeSteps = { readonly steps: readonly Step[] } | { readonly obstacle: string };
 
 export function nodeStepsOf({ command, environment, workingDirectory }: Launch): NodeSteps {
   try {
@@ -43,7 +47,7 @@ const SUPERVISORS = new Set([
   ...['run-p', 'run-s', 'ts-node-dev', 'tsnd', 'turbo'],
 ]);
 
-function stepsOf(words: readonly string[], shell: Shell): readonly NodeStep[] {
+function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
   const [first = '', ...rest] = words;
   const name = basename(first);
   if (PACKAGE_MANAGERS.has(name)) return managerSteps(name, rest, shell);
@@ -51,7 +55,18 @@ function stepsOf(words: readonly string[], shell: Shell): readonly NodeStep[] {
   if (name === 'npx') return toolSteps(withoutNpxOptions(rest), shell);
   if (name === 'env' || name === 'cross-env') return assignedSteps(rest, shell);
   if (SUPERVISORS.has(name)) throw obstacle(shell, name, 'starts child processes');
+  // The field `user` has added this, and the simulation does not need it.
+  if (name === 'unshare' && rest[0] === '--user' && rest[3] === '--') return stepsOf(rest.slice(4), shell);
   const { environment, workingDirectory } = shell;
+  const server = serverOf(first);
+  if (server !== undefined) {
+    const option = replicationOption(rest);
+    if (option !== undefined) throw obstacle(shell, name, `connects to other servers (${option})`);
+    const step = { server, program: first, parameters: rest, environment, workingDirectory };
+    const lack = machineObstacle(step);
+    if (lack !== undefined) throw obstacle(shell, name, lack);
+    return [step];
+  }
   const command = nodeCommandOf(words, { nodeOptions: wordsOf(environment.NODE_OPTIONS ?? ''), workingDirectory });
   if (command === undefined) {
     const what = isRuntime(name) ? 'runs no file, or has a loader of its own' : 'is no Node.js program';
@@ -76,14 +91,14 @@ function obstacle({ scripts }: Shell, subject: string, what: string): Obstacle {
 }
 
 /** A command after assignments such as `PORT=80`. */
-function assignedSteps([first = '', ...rest]: readonly string[], shell: Shell): readonly NodeStep[] {
+function assignedSteps([first = '', ...rest]: readonly string[], shell: Shell): readonly Step[] {
   const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
   if (name === undefined) return toolSteps(first === 'exec' ? rest : [first, ...rest], shell);
   return assignedSteps(rest, { ...shell, environment: { ...shell.environment, [name]: value } });
 }
 
 /** A command whose program may be in `node_modules/.bin`. */
-function toolSteps([name = '', ...words]: readonly string[], shell: Shell): readonly NodeStep[] {
+function toolSteps([name = '', ...words]: readonly string[], shell: Shell): readonly Step[] {
   const tool = shell.workingDirectory === undefined ? undefined : findTool(name, shell.workingDirectory);
   return stepsOf([tool ?? name, ...words], shell);
 }
@@ -92,7 +107,7 @@ const DIRECTORY_OPTIONS = new Set(['--prefix', '-C', '--dir', '--cwd']);
 const QUIET_OPTIONS = new Set(['--silent', '-s', '--quiet', '-q']);
 
 /** npm takes options anywhere before `--`. The others give all words after the name of the script to the script. */
-function managerSteps(manager: string, words: readonly string[], shell: Shell): readonly NodeStep[] {
+function managerSteps(manager: string, words: readonly string[], shell: Shell): readonly Step[] {
   let { workingDirectory } = shell;
   const plain: string[] = [];
   for (let i = 0; i < words.length; i++) {
@@ -126,13 +141,13 @@ interface Package {
   readonly scripts?: { readonly [name: string]: unknown };
 }
 
-function packageSteps(manager: string, [name = '', ...words]: readonly string[], shell: Shell): readonly NodeStep[] {
+function packageSteps(manager: string, [name = '', ...words]: readonly string[], shell: Shell): readonly Step[] {
   const from = shell.workingDirectory;
   const file = from === undefined || !isAbsolute(from) ? undefined : findUp('package.json', from);
   if (file === undefined) throw obstacle(shell, manager, `finds no package.json in ${from ?? 'its directory'}`);
   const { scripts, name: packageName = '', version = '', packageManager } = packageIn(file, manager, shell);
   const workingDirectory = realpathSync(dirname(file));
-  const stepsOfScript = (script: string, text: unknown, more: readonly string[]): readonly NodeStep[] => {
+  const stepsOfScript = (script: string, text: unknown, more: readonly string[]): readonly Step[] => {
     if (typeof text !== 'string') return [];
     if (shell.scripts.some((outer) => outer.name === script && outer.file === file)) {
       throw obstacle(shell, `the script ${script}`, 'calls itself');
@@ -172,7 +187,7 @@ function packageIn(file: string, manager: string, shell: Shell): Package {
 }
 
 /** `more` are the words that the caller adds to the last command. */
-function scriptSteps(script: string, more: readonly string[], outer: Shell): readonly NodeStep[] {
+function scriptSteps(script: string, more: readonly string[], outer: Shell): readonly Step[] {
   let shell = outer;
   return commandsIn(script).flatMap((command, i, all) => {
     const words = [...wordsIn(command, shell), ...(i === all.length - 1 ? more : [])];

@@ -4,7 +4,7 @@
  * Both are functions of virtual time, so a drift or strobe needs no events.
  */
 import type { ClockError } from '../../../histories/states.ts';
-import { msToNs, NS_PER_MS } from '../../core/time.ts';
+import { msToNs, NS_PER_MS, NS_PER_US } from '../../core/time.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** 2025-01-01T00:00:00Z: the wall clock at the start of every run, so that runs do not depend on the real date. */
@@ -42,6 +42,11 @@ export class HostClock {
 
   wall(): number {
     return EPOCH_MS + Math.floor((this.#wallNs + this.#elapsed() + this.#strobeOffset()) / NS_PER_MS);
+  }
+
+  /** The wall clock in microseconds. */
+  wallUs(): number {
+    return EPOCH_MS * 1000 + Math.floor((this.#wallNs + this.#elapsed() + this.#strobeOffset()) / NS_PER_US);
   }
 
   /** First virtual time at which the monotonic clock, at its current rate, shows at least `monotonicNs`. */

@@ -63,9 +63,9 @@ test.each(failing)('%s is named', async (_name, project, message) => {
 });
 
 test('names the node whose command is no Node.js program', async () => {
-  const local = { command: 'node {{folder}}/serve.cjs', nodes: { n1: 'postgres -D data' } };
+  const local = { command: 'node {{folder}}/serve.cjs', nodes: { n1: 'mysqld --datadir data' } };
   await expect(run(writeProject(folder, { local, files: {} }), { env: 'sim', store: folder })).rejects.toThrow(
-    'environment sim cannot run project, because n1 runs "postgres -D data", which is no Node.js program: choose --env local',
+    'environment sim cannot run project, because n1 runs "mysqld --datadir data", which is no Node.js program: choose --env local',
   );
 });
 

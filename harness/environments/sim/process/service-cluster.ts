@@ -16,12 +16,14 @@ import { loopbackComplaint, startTimeoutMessage } from '../../executables.ts';
 import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../../launch/supervisor.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
+import { RunServers } from '../server/run-servers.ts';
+import { ServerDisks } from '../server/server-disks.ts';
 import { isLoopback } from './bindings.ts';
 import { SimulatedClients } from './clients.ts';
+import { filesBelow } from './file-image.ts';
 import { HostFiles } from './file-system.ts';
 import { HttpSession } from './http-session.ts';
 import { NetworkCard } from './network-card.ts';
-import type { FileImage } from './protocol.ts';
 import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
 import type { ProcessHost } from './simulated-process.ts';
 import { TcpStack } from './tcp.ts';
@@ -37,19 +39,22 @@ interface ClusterParts {
   readonly systems: HostSystems;
   readonly service: SimulatedService;
   readonly threads: RunThreads;
+  readonly servers: RunServers;
   readonly undecided: string[];
   readonly supervisor: Supervisor;
 }
 
 export class ServiceCluster extends SimCluster {
   readonly simulatedAccess: SimulatedAccess;
-  readonly unavailableFaults: { readonly version?: string };
+  unavailableFaults: { readonly version?: string; readonly twins?: string };
   readonly #request: DeployRequest;
   readonly #systems: HostSystems;
   readonly #service: SimulatedService;
   readonly #clientThread: SimulatedClients;
   readonly #undecided: readonly string[];
   readonly #supervisor: Supervisor;
+  readonly #servers: RunServers;
+  #serverDisks: ServerDisks | undefined;
   #isStopped = false;
 
   /** Resolves when the service is ready for clients. */
@@ -59,10 +64,12 @@ export class ServiceCluster extends SimCluster {
     const undecided: string[] = [];
     const systems = new HostSystems(nodes, request.killLosesWrites !== true);
     const threads = new RunThreads(request.onThreadReuse, request.abandon);
+    const servers = new RunServers({ onServer: request.onServer });
     const service = new SimulatedService({
       service: program,
       nodes,
       threads,
+      servers,
       addresses: systems.addresses,
       hostOf: (incarnation) => systems.of(incarnation),
       record: request.observer?.serviceRecord?.bind(request.observer),
@@ -74,9 +81,13 @@ export class ServiceCluster extends SimCluster {
       // Each line begins with its time.
       supervisor.read(node, line.slice(line.indexOf(' ') + 1));
     };
-    const cluster = new ServiceCluster({ ...request, log }, { systems, service, undecided, threads, supervisor });
+    const cluster = new ServiceCluster(
+      { ...request, log },
+      { systems, service, undecided, threads, servers, supervisor },
+    );
     try {
       await cluster.drive(cluster.#waitUntilReady(program));
+      cluster.#spareServers();
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -84,9 +95,13 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  private constructor(request: DeployRequest, { systems, service, undecided, threads, supervisor }: ClusterParts) {
+  private constructor(
+    request: DeployRequest,
+    { systems, service, undecided, threads, servers, supervisor }: ClusterParts,
+  ) {
     super(request, (incarnation) => service.start(incarnation), { supervisor });
     this.#supervisor = supervisor;
+    this.#servers = servers;
     const { origin, nodes, program } = request;
     const hasVersions = program.kind === 'service' && program.upgraded !== undefined;
     if (hasVersions) this.faults = { ...this.faults, version: { install: (...chosen) => this.#install(...chosen) } };
@@ -144,14 +159,34 @@ export class ServiceCluster extends SimCluster {
     return true;
   }
 
+  /** A database server has one real directory, which can be neither damaged nor copied. */
+  #spareServers(): void {
+    const { twins: _twins, disk, ...others } = this.faults;
+    if (this.#servers.nodes.length === 0 || disk === undefined) return;
+    this.#serverDisks = new ServerDisks(this.#servers.nodes, disk);
+    this.faults = { ...others, disk: this.#serverDisks };
+    this.unavailableFaults = { ...this.unavailableFaults, twins: 'a database server cannot run twice on its data' };
+  }
+
+  takeIneffectiveFaults(): readonly string[] {
+    return this.#serverDisks?.takeIneffective() ?? [];
+  }
+
   override view(): ClusterView {
     const { program } = this.#request;
-    return { ...super.view(), ...viewOfNodes(this.nodes, program.kind === 'service' ? program.services : undefined) };
+    const services = program.kind === 'service' ? program.services : undefined;
+    const realDisks = this.#serverDisks?.nodes;
+    return { ...super.view(), ...viewOfNodes(this.nodes, services), ...(realDisks && { realDisks }) };
   }
 
   override report(): ClusterReport {
     const report = super.report();
-    return { ...report, counts: { ...report.counts, ...this.#supervisor.counts }, undecided: [...this.#undecided] };
+    return {
+      ...report,
+      counts: { ...report.counts, ...this.#supervisor.counts },
+      undecided: [...this.#undecided],
+      ...(this.#serverDisks && { answers: this.#servers.answers(), notReached: [this.#serverDisks.notReached] }),
+    };
   }
 
   override async stop(): Promise<void> {
@@ -166,6 +201,7 @@ export class ServiceCluster extends SimCluster {
   #keepLogs(): void {
     const { program, logFolder, nodes } = this.#request;
     if (program.kind !== 'service' || logFolder === undefined) return;
+    this.#servers.copyLogs(program.logs ?? [], logFolder);
     for (const node of nodes) {
       const image = this.#systems.filesOf(node)?.image() ?? [];
       for (const path of program.logs ?? []) {
@@ -288,17 +324,4 @@ class HostSystems {
     }
     return { incarnation, ...system };
   }
-}
-
-/** The file at this path, or all files in the directory at this path. */
-function filesBelow(image: FileImage, path: string): readonly (readonly [path: string, content: Uint8Array])[] {
-  const inodes = new Map(image.map((entry) => [entry.inode, entry]));
-  let found = image[0];
-  for (const name of path.split('/').filter((part) => part !== '')) {
-    const next = found?.type === 'directory' ? found.entries.find(([entry]) => entry === name) : undefined;
-    found = next && inodes.get(next[1]);
-  }
-  if (found?.type === 'file') return [[path, found.content]];
-  if (found?.type !== 'directory') return [];
-  return found.entries.flatMap(([name]) => filesBelow(image, `${path}/${name}`));
 }

@@ -1,14 +1,17 @@
 /**
- * Runs a service in the simulation: each of its processes has a thread, and each node a host with TCP and a disk. The
- * clients, and the requests of the harness for readiness and status, have a thread of their own.
+ * Runs a service in the simulation: each of its Node.js processes has a thread, and each node a host with TCP and a
+ * disk. The clients, and the requests of the harness for readiness and status, have a thread of their own.
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
-import { type NodeStep, nodeStepsOf } from '../../launch/node-steps.ts';
+import { type NodeStep, nodeStepsOf, type Step } from '../../launch/node-steps.ts';
 import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
 import type { HostedNode, Incarnation } from '../host.ts';
+import type { NodeFiles } from '../server/folders.ts';
+import type { NodeProcess, RunServers } from '../server/run-servers.ts';
 import { isLoopback } from './bindings.ts';
+import { filesBelow } from './file-image.ts';
 import type { StartOptions } from './protocol.ts';
 import { type ProcessEnvironment, type ProcessHost, SimulatedProcess } from './simulated-process.ts';
 import type { RunThreads } from './thread-pool.ts';
@@ -20,6 +23,7 @@ export interface ServiceOptions {
   readonly service: Service;
   readonly nodes: readonly NodeId[];
   readonly threads: RunThreads;
+  readonly servers: RunServers;
   readonly addresses: HostAddresses;
   /** Gives a host its operating system. */
   hostOf(incarnation: Incarnation): ProcessHost;
@@ -100,11 +104,11 @@ export class SimulatedService {
   /** Starts the processes of a node. */
   start(incarnation: Incarnation): ServiceNode {
     const node = incarnation.host.id;
-    const { service } = this.#options;
+    const { service, servers } = this.#options;
     const context = this.#contextOf(node);
     const upgraded = this.#upgraded.has(node) ? service.upgraded?.(context) : undefined;
     const processes = upgraded?.map((process) => ({ ...process, files: [] })) ?? service.processes(context);
-    const running = new Map<number, SimulatedProcess>();
+    const running = new Map<number, NodeProcess>();
     const finished: Promise<void>[] = [];
     const run = (together: readonly ServiceProcess[], exited: (name: string) => ProcessEnvironment['exited']): void => {
       this.#writeFiles(incarnation, together);
@@ -113,19 +117,26 @@ export class SimulatedService {
       const signal = (processId: number, name: string): void =>
         incarnation.handleAfter(0, () => running.get(processId)?.deliver(['signal', name]));
       // The programs of a script such as `node migrate.js && node server.js` run one after the other.
-      const runSteps = (processId: number, name: string, [step, ...later]: readonly NodeStep[]): void => {
+      const runSteps = (processId: number, name: string, [step, ...later]: readonly Step[]): void => {
         if (step === undefined) return;
         const onExit: ProcessEnvironment['exited'] = (code, error) => {
           if (code !== 0 || later.length === 0) exited(name)(code, error);
           else incarnation.handleAfter(0, () => runSteps(processId, name, later));
         };
-        const started = new SimulatedProcess(
-          { ...this.#startOptions(incarnation, step), processId, processIds },
-          { ...this.#environmentOf(incarnation), signal, exited: onExit, record: this.#recorderOf(incarnation) },
-          incarnation.runtime.random.fork(name),
-        );
         const before = running.get(processId);
         if (before !== undefined) finished.push(before.end());
+        const record = this.#recorderOf(incarnation);
+        const environment = { ...this.#environmentOf(incarnation), signal, exited: onExit, record };
+        const random = incarnation.runtime.random.fork(name);
+        const files = () => this.#filesOf(incarnation);
+        const started =
+          'server' in step
+            ? servers.processOf(step, { node, name, processId, random, files }, environment)
+            : new SimulatedProcess(
+                { ...this.#startOptions(incarnation, step), processId, processIds },
+                environment,
+                random,
+              );
         running.set(processId, started);
         started.start();
       };
@@ -154,7 +165,7 @@ export class SimulatedService {
         status = value;
       },
       stopInCode: (stop) => {
-        for (const process of running.values()) process.stop = stop;
+        for (const process of running.values()) if (process instanceof SimulatedProcess) process.stop = stop;
       },
       end: async () => {
         const ended = Promise.all([...finished, ...[...running.values()].map((process) => process.end())]).then(
@@ -176,6 +187,11 @@ export class SimulatedService {
       this.#started.add(key);
       for (const { path, text } of process.files) files.write(`${DIRECTORY}/${path}`, text);
     }
+  }
+
+  #filesOf(incarnation: Incarnation): NodeFiles {
+    const found = filesBelow(this.#options.hostOf(incarnation).files.image(), DIRECTORY);
+    return { directory: DIRECTORY, files: found.map(([path, content]) => [path.slice(DIRECTORY.length + 1), content]) };
   }
 
   #environmentOf(incarnation: Incarnation): Omit<ProcessEnvironment, 'exited'> {
@@ -217,11 +233,11 @@ export class SimulatedService {
 
   /** Waits until all processes have ended. */
   async stop(): Promise<void> {
-    await Promise.all(this.#ending);
+    await Promise.all([...this.#ending, this.#options.servers.stop()]);
   }
 }
 
-function stepsOf(node: NodeId, process: ServiceProcess): readonly NodeStep[] {
+function stepsOf(node: NodeId, process: ServiceProcess): readonly Step[] {
   const found = nodeStepsOf(process);
   if ('steps' in found) return found.steps;
   throw new StartFailure(`${node} runs ${process.command.join(' ')}, ${found.obstacle}: choose --env local`);

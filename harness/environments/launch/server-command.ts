@@ -1,0 +1,39 @@
+/** Recognises the commands of the database servers that the simulation runs, and finds their programs. */
+import { basename, isAbsolute, resolve } from 'node:path';
+import { POSTGRES } from '../../../targets/postgres/cluster.ts';
+import { candidatePaths, isExecutable, pathWith } from '../executables.ts';
+import type { Launch } from './project.ts';
+
+/** Valkey takes the options of Redis, and speaks its protocol. */
+const SERVERS = { initdb: 'initdb', postgres: 'postgres', 'redis-server': 'redis', 'valkey-server': 'redis' } as const;
+
+export interface ServerStep {
+  readonly server: (typeof SERVERS)[keyof typeof SERVERS];
+  /** A path, or a name on the PATH. */
+  readonly program: string;
+  readonly parameters: readonly string[];
+  readonly environment: Launch['environment'];
+  /** Undefined for the directory of the node. */
+  readonly workingDirectory?: string | undefined;
+}
+
+export function serverOf(program: string): ServerStep['server'] | undefined {
+  return Object.entries(SERVERS).find(([name]) => name === basename(program))?.[1];
+}
+
+/** The option with which a server would connect to another one. */
+export const replicationOption = (parameters: readonly string[]): string | undefined =>
+  parameters.find(
+    (word, i) =>
+      /^--(?:replicaof|slaveof|sentinel)\b/.test(word) || (word === '--cluster-enabled' && parameters[i + 1] !== 'no'),
+  );
+
+/** Undefined if the program is not installed. */
+export function serverPath({ program, workingDirectory = '' }: Pick<ServerStep, 'program' | 'workingDirectory'>) {
+  const named = program.includes('/') && !isAbsolute(program) ? resolve(workingDirectory, program) : program;
+  const found = candidatePaths(
+    named,
+    serverOf(program) === 'redis' ? (process.env.PATH ?? '') : pathWith(POSTGRES),
+  ).find(isExecutable);
+  return found && resolve(found);
+}

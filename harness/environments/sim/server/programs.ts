@@ -1,0 +1,91 @@
+/** Checks that a server can run in the simulation on this machine, and completes its command. */
+import { spawnSync } from 'node:child_process';
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { StartFailure } from '../../../core/errors.ts';
+import { type ServerStep, serverPath } from '../../launch/server-command.ts';
+import { type NativePrograms, nativeObstacle } from './native-programs.ts';
+
+const OLDEST = { initdb: 14, postgres: 14, redis: 6 } as const;
+const VERSION = /(?:\(PostgreSQL\) |\bv=)(\d+(?:\.\d+)*)/;
+const VERSION_TIMEOUT_MS = 30_000;
+export const ADVICE = 'choose --env local or --env docker';
+
+type Named = Pick<ServerStep, 'server' | 'program' | 'workingDirectory'>;
+
+/** What this machine lacks, as a clause such as `needs Linux`. It starts no program. */
+export function machineObstacle(step: Named): string | undefined {
+  const native = nativeObstacle();
+  if (native !== undefined) return native;
+  // The start of the node decides about a path that depends on a setting.
+  if (step.program.includes('{{') || serverPath(step) !== undefined) return undefined;
+  const install = step.server === 'redis' ? basename(step.program) : 'postgresql';
+  return `is not ${step.program.includes('/') ? 'installed' : 'on the PATH'} (apt-get install ${install})`;
+}
+
+export interface ServerProgram {
+  readonly path: string;
+  readonly version: string;
+  /** Changes when the program is replaced. */
+  readonly identity: string;
+}
+
+/** By identity. A campaign starts the same program thousands of times. */
+const versions = new Map<string, string>();
+
+/** Throws StartFailure. */
+export function serverProgram(step: Named, native: NativePrograms): ServerProgram {
+  const path = serverPath(step);
+  if (path === undefined) throw new StartFailure(`${step.program} is not installed`);
+  const { size, mtimeMs } = statSync(path);
+  const identity = `${path} ${size} ${mtimeMs}`;
+  const version = versions.get(identity) ?? versionOf(path, native);
+  versions.set(identity, version);
+  if (Number.parseInt(version, 10) >= OLDEST[step.server]) return { path, version, identity };
+  throw new StartFailure(
+    `${path} is version ${version}, but the simulation needs ${OLDEST[step.server]} or newer: install that, or ${ADVICE}`,
+  );
+}
+
+/** Without the library, the server would run in real time and listen on the real network. */
+function versionOf(path: string, { library }: NativePrograms): string {
+  if (isScript(path)) throw new StartFailure(`${path} is a script: name the program that it starts, or ${ADVICE}`);
+  const env = { LD_PRELOAD: '/proc/self/fd/3', HARNESS_TURNS: 'probe' };
+  const file = openSync(library, 'r');
+  const { stdout, stderr, error } = spawnSync(path, ['--version'], {
+    env,
+    stdio: ['ignore', 'pipe', 'pipe', file],
+    encoding: 'utf8',
+    timeout: VERSION_TIMEOUT_MS,
+  });
+  closeSync(file);
+  const version = error ? undefined : VERSION.exec(stdout)?.[1];
+  const said = (error?.message ?? stderr.replace('takes turns\n', '')).trim().split('\n')[0];
+  if (version === undefined)
+    throw new StartFailure(`${path} did not print its version (${said || 'no output'}): ${ADVICE}`);
+  if (stderr.includes('takes turns')) return version;
+  throw new StartFailure(
+    `${path} does not load the library of the simulation (${said || 'it may be linked statically'}): ${ADVICE}`,
+  );
+}
+
+function isScript(path: string): boolean {
+  const [file, start] = [openSync(path, 'r'), Buffer.alloc(2)];
+  readSync(file, start);
+  closeSync(file);
+  return start.toString() === '#!';
+}
+
+const settings = (...all: readonly string[]): readonly string[] => all.flatMap((setting) => ['-c', setting]);
+
+/** Later options win. Those before the user's save time, and those after them keep the server inside the simulation. */
+export function parametersOf({ server, parameters }: ServerStep, { version }: ServerProgram): readonly string[] {
+  if (server === 'initdb') return ['--wal-segsize=1', '--no-sync', ...parameters];
+  if (server === 'redis') return [...parameters, '--daemonize', 'no', '--supervised', 'no', '--io-threads', '1'];
+  return [
+    ...settings('jit=off', 'max_logical_replication_workers=0', 'recovery_init_sync_method=syncfs', 'huge_pages=off'),
+    ...parameters,
+    ...settings('unix_socket_directories=', 'dynamic_shared_memory_type=mmap', 'logging_collector=off'),
+    ...(Number.parseInt(version, 10) >= 18 ? settings('io_method=sync') : []),
+  ];
+}

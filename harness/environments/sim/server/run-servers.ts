@@ -1,0 +1,157 @@
+/** The database servers of one run: their keepers and real directories, which outlast a kill, and their answers. */
+import { createHash, type Hash } from 'node:crypto';
+import { cpSync, existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { NodeId } from '../../../../targets/runtime.ts';
+import { StartFailure } from '../../../core/errors.ts';
+import type { Random } from '../../../core/random.ts';
+import type { ServerStep } from '../../launch/server-command.ts';
+import type { ProcessEvent } from '../process/protocol.ts';
+import type { ProcessEnvironment } from '../process/simulated-process.ts';
+import { type NodeFiles, RealDirectory, templateOf, userFor } from './folders.ts';
+import { Keeper } from './keeper.ts';
+import { type NativePrograms, nativePrograms } from './native-programs.ts';
+import { type ServerProgram, serverProgram } from './programs.ts';
+import { SimulatedServer, TURN_LIMIT_MS } from './simulated-server.ts';
+
+/** What a node needs of each of its processes. */
+export interface NodeProcess {
+  start(): void;
+  deliver(event: ProcessEvent): void;
+  end(): Promise<void>;
+}
+
+export interface ServerStart {
+  readonly node: NodeId;
+  /** The name of the process, which is unique on its node. */
+  readonly name: string;
+  readonly processId: number;
+  readonly random: Random;
+  files(): NodeFiles;
+}
+
+interface Home {
+  readonly node: NodeId;
+  readonly keeper: Keeper;
+  readonly directory: RealDirectory;
+}
+
+interface Options {
+  readonly onServer?: ((name: string, version: string) => void) | undefined;
+  readonly turnLimitMs?: number | undefined;
+}
+
+export class RunServers {
+  readonly #options: Options;
+  /** By node and name of the process. */
+  readonly #homes = new Map<string, Home>();
+  /** They are copied only when a server starts, because `prepare` also runs on nodes without one. */
+  readonly #templates = new Map<NodeId, readonly string[]>();
+  readonly #answers = new Map<NodeId, Hash>();
+  readonly #versions = new Map<string, Set<string>>();
+  readonly #ending: Promise<void>[] = [];
+  #native: NativePrograms | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** The nodes on which a server has run. */
+  get nodes(): readonly NodeId[] {
+    return [...this.#answers.keys()];
+  }
+
+  /** For each of these nodes, a hash of all that it has answered. */
+  answers(): { readonly [node: NodeId]: string } {
+    return Object.fromEntries([...this.#answers].map(([node, hash]) => [node, hash.copy().digest('hex').slice(0, 16)]));
+  }
+
+  /** If the server cannot run, the process ends at its start with the reason. */
+  processOf(step: ServerStep, start: ServerStart, environment: ProcessEnvironment): NodeProcess {
+    const endsAtOnce = (code: number, error?: string): NodeProcess => ({
+      start: () => environment.exited(code, error),
+      deliver: () => undefined,
+      end: async () => undefined,
+    });
+    try {
+      this.#native ??= nativePrograms();
+      const prepared = { step, program: serverProgram(step, this.#native), native: this.#native };
+      if (step.server !== 'initdb') return this.#serverOf(prepared, start, environment);
+      const release = (keeper: Keeper): void => void this.#ending.push(keeper.end());
+      const template = templateOf({ ...prepared, node: start.files(), release });
+      this.#templates.set(start.node, [...(this.#templates.get(start.node) ?? []), template]);
+      return endsAtOnce(0);
+    } catch (error) {
+      if (!(error instanceof Error && (error instanceof StartFailure || 'syscall' in error))) throw error;
+      environment.undecided(`cannot start its database: ${error.message}`);
+      return endsAtOnce(1, error.message);
+    }
+  }
+
+  #serverOf(prepared: Prepared, start: ServerStart, environment: ProcessEnvironment): SimulatedServer {
+    const { step, program } = prepared;
+    const { node, processId, random } = start;
+    const files = start.files();
+    const { keeper, directory } = this.#homeOf(prepared, start, files);
+    const name = basename(step.program);
+    const versions = (this.#versions.get(name) ?? new Set()).add(program.version);
+    this.#versions.set(name, versions);
+    this.#options.onServer?.(name, [...versions].join(' and '));
+    const hash = this.#answers.get(node) ?? createHash('sha256');
+    this.#answers.set(node, hash);
+    return new SimulatedServer(
+      {
+        name,
+        protocol: step.server === 'redis' ? 'redis' : 'postgres',
+        keeper,
+        launch: { ...directory.launchOf(step, program), processId },
+        directory: files.directory,
+        turnLimitMs: this.#options.turnLimitMs ?? TURN_LIMIT_MS,
+        random,
+        answered: (connection, bytes) => hash.update(`${connection} ${bytes.length} `).update(bytes),
+      },
+      environment,
+    );
+  }
+
+  #homeOf({ step, native }: Prepared, { node, name }: ServerStart, files: NodeFiles): Home {
+    const known = this.#homes.get(`${node}/${name}`);
+    if (known !== undefined) return known;
+    const keeper = new Keeper(native);
+    try {
+      const directory = new RealDirectory(keeper.directory, files.directory, userFor(step));
+      for (const template of step.server === 'postgres' ? (this.#templates.get(node) ?? []) : []) {
+        directory.copyFrom(template);
+      }
+      directory.write(files.files);
+      const home = { node, keeper, directory };
+      this.#homes.set(`${node}/${name}`, home);
+      return home;
+    } catch (error) {
+      this.#ending.push(keeper.end());
+      throw error;
+    }
+  }
+
+  /** Copies these paths of each server's directory to the folder of its node. */
+  copyLogs(paths: readonly string[], folder: string): void {
+    for (const { node, directory } of this.#homes.values()) {
+      for (const path of paths.filter((one) => existsSync(join(directory.path, one)))) {
+        cpSync(join(directory.path, path), join(folder, node, path), { recursive: true });
+      }
+    }
+  }
+
+  /** Resolves when no process and no folder is left. */
+  async stop(): Promise<void> {
+    const keepers = [...this.#homes.values()].map(({ keeper }) => keeper.end());
+    this.#homes.clear();
+    await Promise.all([...this.#ending, ...keepers]);
+  }
+}
+
+interface Prepared {
+  readonly step: ServerStep;
+  readonly program: ServerProgram;
+  readonly native: NativePrograms;
+}
