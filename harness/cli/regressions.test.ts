@@ -82,6 +82,25 @@ test('recoveries of epaxos end although their timeout is shorter than a round tr
   expect(checkers.liveness?.valid).toBe(true);
 });
 
+/** Its reproduction has 48 faults. */
+test('pbft keeps a committed request if all nodes crash while a traitor begins its view', async () => {
+  const plan = planOf({
+    ...DEFAULTS,
+    target: 'pbft',
+    nemesis: 'partition:shifting@0.29,traitor@0.54,crash:kill@1.33',
+    nodes: 4,
+    concurrency: '5',
+    rate: 3,
+    timeLimitSeconds: 17,
+    keyCount: 3,
+    opsPerKey: 50,
+    opTimeoutSeconds: 2,
+    seed: 463_838_779,
+  });
+  const { checkers } = await runTest(plan, { store: null });
+  expect([checkers.invariants?.valid, checkers.linearizable?.valid]).toEqual([true, true]);
+});
+
 test('a search does not wait for the end of a run, and takes it for no failure', async () => {
   const plan = regression('multi-paxos-gap-left-open');
   const whole = await repeated(plan, undefined);

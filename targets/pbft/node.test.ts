@@ -8,6 +8,7 @@ import type { NodeId } from '../runtime.ts';
 import { SigningCodec } from './client.ts';
 import { Codec, type PeerMessage, propose, type SignedRequest, signedText } from './messages.ts';
 import { PbftNode } from './node.ts';
+import { signViewChange } from './proofs.ts';
 import { PBFT_RULES } from './rules.ts';
 import { Signer } from './signatures.ts';
 
@@ -124,6 +125,23 @@ test('a restarted node repeats its vote, and accepts no other proposal for the n
   for (let round = 0; round < 2; round++)
     runtime.deliver('n3', { type: 'status', view: 0, isActive: true, executed: 0 });
   expect(said()).toEqual([{ type: 'prePrepare', proposal: first }, prepare('n2', first)]);
+});
+
+test('a node that crashes while it enters a view keeps to the proposals with which the view began', () => {
+  const request = requestOf('c1');
+  const first = proposal(request);
+  const prepares = ['n3', 'n4'].map((node) => ({ node, signature: prepare(node, first).signature }));
+  const content = { view: 2, stable: { number: 0, digest: '', votes: [] }, prepared: [{ proposal: first, prepares }] };
+  const viewChanges = ['n1', 'n3', 'n4'].map((node) => signViewChange(new Signer(node), { ...content, node }));
+  const [again, other] = [request, requestOf('c2')].map((one) => propose(new Signer('n3'), 2, 1, one));
+  const before = backup();
+  before.runtime.deliver('n3', { type: 'newView', view: 2, viewChanges, proposals: [again] });
+  // Only the first record survives, which is that of the view.
+  const { disk, node, runtime, said } = backup(before.disk.afterCrash(1));
+  expect(node.status().term).toBe(2);
+  runtime.deliver('n3', { type: 'prePrepare', proposal: other });
+  disk.finishSyncs();
+  expect(said()).toEqual([prepare('n2', again)]);
 });
 
 test('a restarted node answers reads at once only when it has executed again what it had executed before', () => {

@@ -96,6 +96,7 @@ export class PbftNode<O extends ServiceTypes = ServiceTypes> implements RunningN
     this.#executed = place;
     this.#executedBefore = Math.max(place, ...this.#log.certificates.map(({ proposal }) => proposal.number));
     if (place > 0) this.#state.load(state);
+    this.#completeBeginning();
     runtime.network.receive((from, bytes) => this.#receive(from, bytes));
     runtime.timers.after(0, () => {
       this.#resume();
@@ -442,6 +443,18 @@ export class PbftNode<O extends ServiceTypes = ServiceTypes> implements RunningN
   }
 
   // ---- what got lost
+
+  /**
+   * A crash can keep the record of a new view, and lose those of its proposals. Their numbers would then be free, and
+   * the primary could replace a committed request.
+   */
+  #completeBeginning(): void {
+    const { newView, slots, stable } = this.#log;
+    const message = newView.length === 0 ? undefined : this.#codec.decode(newView);
+    if (message?.type !== 'newView') return;
+    const isLost = ({ number: place }: Proposal) => place > stable.number && slots.get(place)?.proposal === undefined;
+    this.#accept(message.proposals.filter(isLost));
+  }
 
   /** After a restart: repeats the votes that are on the disk. */
   #resume(): void {
