@@ -12,6 +12,7 @@ import { UserError } from '../core/errors.ts';
 import { withoutOpenService } from '../deprecated/files.ts';
 import { firstProblem } from './checks.ts';
 import { maelstromTargetOf } from './maelstrom-file.ts';
+import { secretsOf, type TargetWithSecrets } from './needed-secrets.ts';
 import { errorAt, type Source } from './problems.ts';
 import { checkShape } from './schema.ts';
 import { schemaProblem } from './service-checks.ts';
@@ -42,14 +43,14 @@ export async function loadTarget({ file, cwd, harness }: LoadOptions): Promise<T
 }
 
 /** Checks a definition and returns its target. Throws a UserError with the first mistake. */
-export function checkedTarget(source: DefinitionSource, folder: string): Target {
+export function checkedTarget(source: DefinitionSource, folder: string): TargetWithSecrets {
   if (Object.hasOwn(Object(source.value), 'protocol')) return maelstromTargetOf(source, folder);
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
   const definition = withoutOpenService(checked.definition, source);
   const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);
-  return targetOf(definition, { folder, source, code: source.code });
+  return { ...targetOf(definition, { folder, source, code: source.code }), secrets: secretsOf(definition) };
 }
 
 interface DefinitionSource extends Source {

@@ -64,7 +64,7 @@ const MAX_NAME_LENGTH = 40;
 
 function* nameProblems(definition: AnyDefinition): Generator<Problem> {
   const shapes = [...Object.keys(pause.shapes), ...Object.keys(partition.shapes), 'any'];
-  const placeholders = [...new NodePlaceholders({ ports: 1 }, '').names, 'settings'];
+  const placeholders = [...new NodePlaceholders({ ports: 1 }, '').names, 'settings', 'secret'];
   const taken = new Set<string>();
   let count = 0;
   for (const [name, fields] of serviceEntries(definition)) {

@@ -328,11 +328,11 @@ function readiness(
 
 /** Why one node is not ready, such as `answers GET ... with 503`. Undefined if it is ready. */
 async function readyProblem(
-  { http, status = '2xx', tcp, answer = '' }: ReadyCheck = {},
+  { http, status = '2xx', tcp, answer = '', headers }: ReadyCheck = {},
   endpoint: Parameters<typeof connectionProblem>[0],
   timeoutMs: number,
 ): Promise<string | undefined> {
-  if (http !== undefined) return httpProblem({ endpoint, path: http, timeoutMs }, status);
+  if (http !== undefined) return httpProblem({ endpoint, path: http, headers, timeoutMs }, status);
   if (tcp === undefined) return connectionProblem(endpoint, timeoutMs);
   const text = await tcpAnswer({ endpoint, text: tcp, timeoutMs });
   if (text === undefined) return `does not answer ${JSON.stringify(tcp)}`;
@@ -422,7 +422,7 @@ const statusBy =
     const { timeoutMs } = inquiry;
     let valueIn: (path: string) => unknown;
     if (check.tcp === undefined) {
-      const answer = await httpAnswer({ endpoint, path: check.http ?? '/', timeoutMs });
+      const answer = await httpAnswer({ endpoint, path: check.http ?? '/', headers: check.headers, timeoutMs });
       valueIn = (path) => answer && valueAt(answer, path);
     } else {
       const text = await tcpAnswer({ endpoint, text: check.tcp, timeoutMs });

@@ -2,6 +2,7 @@
  * Splits a definition into one definition for each of its named services, and joins what service.ts makes of them to
  * one system. A definition without `services` is its own only part.
  */
+import { isSecret } from '../core/secret-variables.ts';
 import { resolve } from 'node:path';
 import type { AnyDefinition, Deployment, OwnService } from '../../targets/definition.ts';
 import type { NamedService } from '../../targets/named-service.ts';
@@ -37,7 +38,7 @@ function partOf(definition: AnyDefinition, name: string, fields: ServiceFields):
   // `PORT: "{{port}}"` for all services says nothing to a worker.
   const known = new NodePlaceholders({ ...base, lists: fields.lists }, '').names;
   const shared = Object.entries(environment).filter(([, value]) =>
-    placeholdersIn(String(value)).every((placeholder) => known.includes(placeholder)),
+    placeholdersIn(String(value)).every((placeholder) => known.includes(placeholder) || isSecret(placeholder)),
   );
   return { ...base, ...ownDeployment(fields), environment: { ...Object.fromEntries(shared), ...fields.environment } };
 }

@@ -13,6 +13,8 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { type ClientError, isService, type NodeStatus } from '../../targets/target.ts';
 import { stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
+import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
+import { requireSecrets } from '../definitions/needed-secrets.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { Coverage } from '../coverage.ts';
 import type { Cluster, ClusterReport, MessageOverrides, RunClock } from '../environments/environment.ts';
@@ -97,6 +99,7 @@ export class LiveRun {
   static async deploy(test: Test, options: LiveOptions, writer: RunWriter, steps: DeploymentSteps): Promise<LiveRun> {
     const { plan, target, environment, nemeses } = test;
     const { bug, settings, fabric } = plan;
+    requireSecrets(target, plan.env, [settings, plan.addresses]);
     const zones = zonesOf(plan, nodeNames(plan));
     const program = withOtherVersion(target.run({ bug: bug ?? undefined, settings, zones }), plan.upgradeTo);
     const nameOf = messageNameOf(program);
@@ -109,7 +112,7 @@ export class LiveRun {
     const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
     const onStatus = (node: NodeId, status: NodeStatus): void => {
       leaders.see(node, status);
-      if (status.version) writer.addReportedVersion(target.name, String(status.version));
+      if (status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
     };
     const deployment = environment.deploy({
       program,
@@ -126,7 +129,8 @@ export class LiveRun {
       logFolder: logs.folder,
       step: steps.step,
       onServer: (name, version) => writer.addServer(name, version),
-      log(node, line) {
+      log(node, written) {
+        const line = hideSecrets(written);
         writer.log(node, line);
         logs.read(node, line);
       },
@@ -148,6 +152,7 @@ export class LiveRun {
       return new LiveRun(test, options, writer, { cluster, faults, script, coverage, leaders, logs });
     } catch (error) {
       await cluster?.stop();
+      await logs.hideSecrets(nodeNames(plan));
       logs.discard();
       throw error;
     }
@@ -277,7 +282,7 @@ export class LiveRun {
   /** Runs all phases, stops the cluster, and returns what it reports, with the verdicts on its logs. */
   async complete(): Promise<ClusterReport> {
     try {
-      const report = await this.#runAndStop();
+      const report = hideSecretsIn(await this.#runAndStop().finally(() => this.#logs.hideSecrets(this.#cluster.nodes)));
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;

@@ -14,7 +14,9 @@ import { UserError } from '../../core/errors.ts';
 import { changesSince, harnessVersions } from '../../core/versions.ts';
 import { shellWord } from '../../core/wording.ts';
 import { loadTargetFile } from '../../definitions/loaded.ts';
-import { environmentNamed } from '../../names.ts';
+import { requireSecrets } from '../../definitions/needed-secrets.ts';
+import { environmentNamed, targetNamed } from '../../names.ts';
+import { settingsOf } from '../../settings.ts';
 import { CampaignProgress } from '../../report/campaign/progress.ts';
 import { addReport } from '../../report/reported-run.ts';
 import { runPool } from '../../search/run-pool.ts';
@@ -101,6 +103,7 @@ export const campaign: Command = {
   async run(input, session) {
     const startedAt = new Date();
     const fresh = input.values.text('resume') === undefined ? await newCampaign(input, session, startedAt) : undefined;
+    if (fresh !== undefined) requireAllSecrets(fresh);
     const store = fresh === undefined ? storeOf(input.values) : writableStoreOf(input.values);
     const finishOptions = { limits: await limitsOf(input.values, session), session, store };
     const jobs = jobsOf(input.values);
@@ -110,12 +113,20 @@ export const campaign: Command = {
     const journal = fresh === undefined ? await resumeJournal(input, session.io.cwd) : startJournal(fresh, store);
     warnOfChanges([journal], session);
     try {
+      requireAllSecrets(journal.campaign);
       return await runCampaign(journal, { ...finishOptions, jobs });
     } finally {
       journal.close();
     }
   },
 };
+
+function requireAllSecrets({ entries }: Campaign): void {
+  for (const { target: name, env, settings, options } of entries) {
+    const target = targetNamed(name);
+    requireSecrets(target, env, [{ ...settingsOf(target, {}), ...settings }, options]);
+  }
+}
 
 /** A journal has only the numbers of its runs. Another version may draw other runs from them. */
 function warnOfChanges(journals: readonly { readonly campaign: Campaign }[], session: Session): void {

@@ -23,6 +23,7 @@ import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../launch/supervisor.t
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
 import { tcpSockets } from './reach.ts';
+import { fabricAdvice, thisPlatform } from '../platform.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 const POLL_MS = 20;
@@ -52,7 +53,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
       ...(service.sharesAddresses && fabric.name === 'proxy'
         ? {
             network:
-              'its nodes connect to each other directly and not through the proxies: use --fabric netns or --fabric rootless',
+              `its nodes connect to each other directly and not through the proxies: ${fabricAdvice(thisPlatform())}`,
           }
         : {}),
     }),
