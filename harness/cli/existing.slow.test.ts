@@ -170,14 +170,18 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
 
   test('tls:// is for other protocols', async () => {
     const server = createTlsServer(certificates.server(), (socket) => {
-      socket.on('error', () => undefined).on('data', (line) => socket.end(String(line) === `AUTH ${TOKEN}\n` ? 'OK' : 'NO'));
+      socket
+        .on('error', () => undefined)
+        .on('data', (line) => socket.end(String(line) === `AUTH ${TOKEN}\n` ? 'OK' : 'NO'));
     });
     sandbox.write(
       'tcp.ts',
       `export default { name: 'tcp', ports: 1, workloads: ['rw-register'], open: () => ({ invoke() {} }),
         ready: { tcp: 'AUTH {{secret.TOKEN}}', answer: 'OK' }, setup() { throw new Error('reached'); } };`,
     );
-    const { err } = await sandbox.run(`test ${existing(`tls://127.0.0.1:${await listen(server)}`, certificates.flags(), './tcp.ts')}`);
+    const { err } = await sandbox.run(
+      `test ${existing(`tls://127.0.0.1:${await listen(server)}`, certificates.flags(), './tcp.ts')}`,
+    );
     expect(err).toMatch(/^the cluster is ready, but .*reached/);
   });
 
@@ -206,7 +210,11 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
     const stored = `--store ${sandbox.path('store')}`;
     await Promise.all([1, 2].map((i) => sandbox.run(`campaign plans/night.yaml --seed 1 --shard ${i}/2 ${stored}`)));
     const { code, result } = await sandbox.json<CampaignReport>(`campaign merge store ${stored}`);
-    expect({ code, runs: result.totals.runs, failures: result.totals.failures }).toEqual({ code: 0, runs: 4, failures: [] });
+    expect({ code, runs: result.totals.runs, failures: result.totals.failures }).toEqual({
+      code: 0,
+      runs: 4,
+      failures: [],
+    });
   });
 
   test.skipIf(!canExecute('etcd'))('etcd with client certificates', { timeout: 180_000 }, async () => {
@@ -227,7 +235,10 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
     });
     const flags = existing(client, certificates.flags(), 'etcd');
     expect(await sandbox.run(`test ${flags} ${SHORT}`)).toMatchObject({ code: 0 });
-    expectRefusal(await sandbox.run(`test ${existing(client, certificates.flags('ca', 'stranger'), 'etcd')}`), '--tls-cert');
+    expectRefusal(
+      await sandbox.run(`test ${existing(client, certificates.flags('ca', 'stranger'), 'etcd')}`),
+      '--tls-cert',
+    );
     const { result } = await sandbox.json<CampaignReport>(
       `campaign ${flags} --real-runs 3 --time-limit 1 --rate 40 --reads linearizable --seed 2 --store ${sandbox.path('store')}`,
     );
@@ -240,10 +251,13 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
 describe('a service that the harness starts', () => {
   beforeAll(build, 300_000);
 
-  test.each(['sim', 'local'])('in %s, its secret is in no log, explanation or reproduction', { timeout: 300_000 }, async (env) => {
-    sandbox.write(
-      'server.cjs',
-      `const { TOKEN, ADDRESS } = process.env;
+  test.each(['sim', 'local'])(
+    'in %s, its secret is in no log, explanation or reproduction',
+    { timeout: 300_000 },
+    async (env) => {
+      sandbox.write(
+        'server.cjs',
+        `const { TOKEN, ADDRESS } = process.env;
       const { appendFileSync } = require('node:fs');
       const values = new Map();
       require('node:http').createServer(async (request, response) => {
@@ -255,31 +269,38 @@ describe('a service that the harness starts', () => {
         if (request.method === 'PUT') values.set(request.url, JSON.parse(body).value);
         response.end(JSON.stringify({ token: TOKEN, value: values.get(request.url) ?? null }));
       }).listen(ADDRESS.split(':')[1], ADDRESS.split(':')[0]);`,
-    );
-    const request = `/{{secret.TOKEN}}/{{key}}', headers: { x-token: '{{secret.TOKEN}}' }`;
-    sandbox.write(
-      'target.yaml',
-      `name: apart\nports: 8080\nlocal: { command: 'node {{folder}}/server.cjs' }\nlogs: [access.log]
+      );
+      const request = `/{{secret.TOKEN}}/{{key}}', headers: { x-token: '{{secret.TOKEN}}' }`;
+      sandbox.write(
+        'target.yaml',
+        `name: apart\nports: 8080\nlocal: { command: 'node {{folder}}/server.cjs' }\nlogs: [access.log]
 environment: { TOKEN: '{{secret.TOKEN}}', ADDRESS: '{{address}}' }
 operations:
   read: { request: 'GET ${request}, value: body.value }
   write: { request: 'PUT ${request}, body: { token: '{{secret.TOKEN}}', value: '{{value}}' } }`,
-    );
-    const harness = async (typed: string) => {
-      const options = { cwd: sandbox.path(), reject: false };
-      const { exitCode: code = -1, stdout: out, stderr } = await execa('node', [join(root, 'bin/harness.js'), ...typed.split(' ')], options);
-      return { code, out, err: `${stderr}\n` };
-    };
-    const first = await harness(`test --target ./target.yaml --env ${env} --nodes 2 --key-count 1 ${SHORT}`);
-    expect(first).toMatchObject({ code: 1 });
-    expect(filesWith(sandbox.path('store'), '{{secret.TOKEN}}').join()).toMatch(env === 'sim' ? /cause\.json/ : /access\.log/);
-    expectHidden(first);
-    const reproduction = sandbox.path('store', 'latest', 'reproduction.json');
-    expect(existsSync(reproduction)).toBe(env === 'sim');
-    if (env !== 'sim') return;
-    vi.stubEnv('TOKEN', 'another value');
-    expect(await harness(`replay ${reproduction} --store other`)).toMatchObject({ code: 1 });
-    vi.stubEnv('TOKEN', undefined);
-    expectRefusal(await harness(`replay ${reproduction}`), 'needs the environment variable TOKEN');
-  });
+      );
+      const harness = async (typed: string) => {
+        const options = { cwd: sandbox.path(), reject: false };
+        const {
+          exitCode: code = -1,
+          stdout: out,
+          stderr,
+        } = await execa('node', [join(root, 'bin/harness.js'), ...typed.split(' ')], options);
+        return { code, out, err: `${stderr}\n` };
+      };
+      const first = await harness(`test --target ./target.yaml --env ${env} --nodes 2 --key-count 1 ${SHORT}`);
+      expect(first).toMatchObject({ code: 1 });
+      expect(filesWith(sandbox.path('store'), '{{secret.TOKEN}}').join()).toMatch(
+        env === 'sim' ? /cause\.json/ : /access\.log/,
+      );
+      expectHidden(first);
+      const reproduction = sandbox.path('store', 'latest', 'reproduction.json');
+      expect(existsSync(reproduction)).toBe(env === 'sim');
+      if (env !== 'sim') return;
+      vi.stubEnv('TOKEN', 'another value');
+      expect(await harness(`replay ${reproduction} --store other`)).toMatchObject({ code: 1 });
+      vi.stubEnv('TOKEN', undefined);
+      expectRefusal(await harness(`replay ${reproduction}`), 'needs the environment variable TOKEN');
+    },
+  );
 });

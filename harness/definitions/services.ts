@@ -2,13 +2,14 @@
  * Splits a definition into one definition for each of its named services, and joins what service.ts makes of them to
  * one system. A definition without `services` is its own only part.
  */
-import { isSecret } from '../core/secret-variables.ts';
+
 import { resolve } from 'node:path';
 import type { AnyDefinition, Deployment, OwnService } from '../../targets/definition.ts';
 import type { NamedService } from '../../targets/named-service.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Inquiry, Service, ServiceContainer, ServiceContext, ServiceStart } from '../../targets/target.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
+import { isSecret } from '../core/secret-variables.ts';
 import { clusterContext, nodeContext } from '../environments/launch/contexts.ts';
 import {
   portsOfService,

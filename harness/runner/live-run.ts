@@ -14,9 +14,9 @@ import { type ClientError, isService, type NodeStatus } from '../../targets/targ
 import { stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
 import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
-import { requireSecrets } from '../definitions/needed-secrets.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { Coverage } from '../coverage.ts';
+import { requireSecrets } from '../definitions/needed-secrets.ts';
 import type { Cluster, ClusterReport, MessageOverrides, RunClock } from '../environments/environment.ts';
 import { optionsIn } from '../environments/options.ts';
 import { withOtherVersion } from '../environments/other-version.ts';

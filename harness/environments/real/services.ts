@@ -20,10 +20,10 @@ import { StartFailure, UserError } from '../../core/errors.ts';
 import type { DeployRequest } from '../environment.ts';
 import { findBinary, loopbackComplaint, problemWith, startTimeoutMessage } from '../executables.ts';
 import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../launch/supervisor.ts';
+import { fabricAdvice, thisPlatform } from '../platform.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
 import { tcpSockets } from './reach.ts';
-import { fabricAdvice, thisPlatform } from '../platform.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 const POLL_MS = 20;
@@ -52,8 +52,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
       ...(service.upgraded === undefined ? { version: 'the target file has no field upgrade' } : {}),
       ...(service.sharesAddresses && fabric.name === 'proxy'
         ? {
-            network:
-              `its nodes connect to each other directly and not through the proxies: ${fabricAdvice(thisPlatform())}`,
+            network: `its nodes connect to each other directly and not through the proxies: ${fabricAdvice(thisPlatform())}`,
           }
         : {}),
     }),

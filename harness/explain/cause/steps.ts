@@ -2,7 +2,9 @@
  * Tells why a run failed, in a few steps. The story goes back from the violation along the causes that the simulation
  * has recorded. The reproduction runs again without each of its events, to see which ones the failure needs.
  */
+
 import type { NodeId } from '../../../targets/runtime.ts';
+import { hideSecretsIn } from '../../core/secrets.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { ReproductionPlan } from '../../plan.ts';
 import { type Reproduction, sizeOf } from '../../reproduction/reproduction.ts';
@@ -97,7 +99,7 @@ export async function causeOf(plan: ReproductionPlan, signal?: AbortSignal): Pro
     return reproduction?.failed !== true;
   };
   const cause = await explain(traced, passes);
-  return signal?.aborted === true ? undefined : cause;
+  return signal?.aborted === true ? undefined : hideSecretsIn(cause);
 }
 
 /** Whether the failure is gone after a change of the reproduction. */

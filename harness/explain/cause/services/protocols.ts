@@ -4,6 +4,7 @@
  * message for each write.
  */
 import { HTTPParser } from 'http-parser-js';
+import { hideSecrets } from '../../../core/secrets.ts';
 import { count } from '../../../core/wording.ts';
 import { withoutPasswords } from './passwords.ts';
 
@@ -80,7 +81,7 @@ const MAX_TEXT_LENGTH = 100;
 /** One line without passwords, and without control characters, so that a message cannot change a terminal. */
 export function shortened(text: string, length = MAX_TEXT_LENGTH): string {
   const start = text.slice(0, 4 * MAX_TEXT_LENGTH + 2 * length);
-  const characters = [...withoutPasswords(start).replaceAll(/\p{C}/gu, '?')];
+  const characters = [...withoutPasswords(hideSecrets(start)).replaceAll(/\p{C}/gu, '?')];
   return characters.length <= length && start === text
     ? characters.join('')
     : `${characters.slice(0, length).join('')}…`;
