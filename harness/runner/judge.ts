@@ -48,12 +48,13 @@ export async function judgeRun(
   if (undecided !== undefined) return undecidedRun(history, undecided);
   const workloadCheckers = workload.checkers({ ...plan, ...levelOf(test), bounds });
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
-  const adjusted = general.map((checker) => workload.adjust?.(checker) ?? checker);
+  const adjusted = general.map((checker) => workload.adjust?.(checker, plan) ?? checker);
   const all = [...workloadCheckers, ...adjusted].filter(({ name }) => only === undefined || name === only);
   const { verdicts: allVerdicts } = await checkAll(all, history, signal);
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
   const ops = Object.fromEntries(countsToJudge(history));
+  const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const lost = report && hasLostNode(plan, report) ? failedNodes(report.crashes) : undefined;
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
@@ -66,6 +67,8 @@ export async function judgeRun(
             plan,
             counts: report.counts,
             ops,
+            operations,
+            checkers: verdicts,
             availability: verdicts.availability ?? (await availabilityOf(test).check(history, signal)),
           }),
         }),
@@ -78,7 +81,7 @@ export async function judgeRun(
     checkers: lost ? { nodes: lost } : isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
     ops,
     nemesis: Object.fromEntries(nemeses.map(({ name, bites }) => [name, nemesisCounts(history, name, bites)])),
-    operations: history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length,
+    operations,
   };
 }
 

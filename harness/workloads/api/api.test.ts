@@ -82,7 +82,10 @@ async function run({ requests, rules = {}, serve, reply, hasFault, keyPrefix }: 
     await companion.finish();
   };
   await new Driver(scheduler, new Counts()).drive(phases());
-  const checkers = [...workload.checkers({ ...options, bounds: {} }), workload.adjust?.(liveness({ concurrency: 6 }))];
+  const checkers = [
+    ...workload.checkers({ ...options, bounds: {} }),
+    workload.adjust?.(liveness({ concurrency: 6 }), options),
+  ];
   const all = checkers.filter((checker) => checker !== undefined);
   const { valid, verdicts } = await checkAll(all, history, new AbortController().signal);
   const sent = history.flatMap(({ type, f, process, time, value }) =>

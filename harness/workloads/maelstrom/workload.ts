@@ -51,7 +51,7 @@ export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): Maelst
       ...workload.checkers(options),
       okFraction(Number(settingOf(options.settings, 'availability'))),
     ],
-    adjust(checker, { nodes } = { nodes: 1 }) {
+    adjust(checker, { nodes }) {
       if (checker.name === 'liveness') return withFollowers(checker, nodes, needsEveryNode);
       return checker.name === 'nemesis' ? withSilentNodes(checker) : checker;
     },
