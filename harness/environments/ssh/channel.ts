@@ -49,6 +49,7 @@ interface RunningJob {
 const SILENCE_SECONDS = HEALS_AFTER_SECONDS - 5;
 const DEADLINE_SECONDS = 60;
 const LOGIN_SECONDS = 30;
+const HEALED_ITSELF = `it has healed itself, as it does if it shuts down or the runner is silent for ${HEALS_AFTER_SECONDS} s`;
 
 /** The first value of an option counts, so no configuration file overrides these. */
 const SSH_OPTIONS = [
@@ -258,6 +259,7 @@ export class Channel {
     for (const stream of [ssh.stdin, ssh.stdout, ssh.stderr]) stream.destroy();
     if (end instanceof Error) this.#lose(`ssh cannot be started (${end.message}): install OpenSSH's client`);
     else if (end === NOT_HEALED) this.#lose(`it could not undo everything: look at ${this.#folder} there`);
+    else if (end === 0 && this.#state === 'ready') this.#lose(HEALED_ITSELF);
     else if (end !== 0 || this.#state !== 'closing') this.#lose(reasonIn(this.#errors, this.name));
     this.#endJobs();
   }

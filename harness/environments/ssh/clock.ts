@@ -22,10 +22,24 @@ export async function clockObstacle(
   return /^\d{13}$/.test(now) ? undefined : `date on ${channel.name} knows no milliseconds: install GNU's coreutils`;
 }
 
+const UNDO = '"$folder/undo-clock"';
+
+/** Notes the true time for the agent, and sets the clock to it on trial. Resolves with the reason if that fails. */
+export async function takeOverClock({ channel }: RemoteMachine): Promise<string | undefined> {
+  const trial = `echo "set_clock $(($(date +%s%3N) - $(uptime_ms)))" >${UNDO} && . ${UNDO}`;
+  try {
+    await channel.run(`${trial} || { rm -f ${UNDO}; false; }`);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ScriptFailed) return `the clock of ${channel.name} cannot be set: ${error.message}`;
+    throw error;
+  }
+}
+
 /** Stands for all processes of the machine. The method below does not use it. */
 const WHOLE_MACHINE = Number.NaN;
 
-/** It belongs to the machine, so it stays wrong while the processes of the node come and go. */
+/** Needs `takeOverClock`. It belongs to the machine, so it stays wrong while the processes of the node come and go. */
 export class HostClock extends MachineClock {
   constructor(channel: Channel, onFailure: (why: string) => void) {
     const writer = new DateWriter(channel, onFailure);
@@ -37,9 +51,6 @@ export class HostClock extends MachineClock {
 
   override detach(): void {}
 }
-
-/** The true time is noted once, before the first change. */
-const NOTE_TRUE_TIME = `[ -s "$folder/undo-clock" ] || echo "set_clock $(($(date +%s%3N) - $(uptime_ms)))" >"$folder/undo-clock"`;
 
 class DateWriter implements ClockWriter {
   readonly #channel: Channel;
@@ -68,9 +79,7 @@ class DateWriter implements ClockWriter {
     try {
       while (this.#sentMs !== this.#wantedMs && !this.#hasFailed) {
         this.#sentMs = this.#wantedMs;
-        await this.#channel.run(
-          `{ ${NOTE_TRUE_TIME}; } && read -r _ boot_ms <"$folder/undo-clock" && set_clock $((boot_ms + ${this.#sentMs}))`,
-        );
+        await this.#channel.run(`read -r _ boot_ms <${UNDO} && set_clock $((boot_ms + ${this.#sentMs}))`);
       }
     } catch (error) {
       this.#hasFailed = true;

@@ -1,22 +1,23 @@
 /**
- * Deploys a service on other machines: a channel to each, checks of what they can do, and the nodes. Nothing has to be
- * recorded here for a later clean-up, because a machine heals itself when its channel ends (agent.ts).
+ * Deploys a service on other machines: a channel to each, checks of what they can do, and the nodes. A machine heals
+ * itself when its channel ends (agent.ts), so `harness clean` has nothing to do there.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { randomUUID } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service } from '../../../targets/target.ts';
+import { StartFailure } from '../../core/errors.ts';
 import type { ClusterReport, DeployRequest, RunStep } from '../environment.ts';
-import { RealCluster } from '../real/cluster.ts';
+import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
+import { RunEntry } from '../real/leftovers.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { serviceSoftware } from '../real/services.ts';
 import type { DeploymentBase } from '../real/site.ts';
 import { MachineLost } from './channel.ts';
-import { clockObstacle } from './clock.ts';
+import { clockObstacle, takeOverClock } from './clock.ts';
 import { parseHosts } from './hosts.ts';
 import { closeAll, connectAll, type RemoteMachine } from './machines.ts';
-import { HostNetwork, refuseUsedPorts } from './network.ts';
+import { checkPorts, HostNetwork } from './network.ts';
 import { requirePrograms } from './programs.ts';
 import { machineSetupOf, type RemoteNode } from './site.ts';
 import { download, ProjectCopy } from './transfer.ts';
@@ -69,7 +70,9 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
   const machines = nodes.map((node) =>
     software.createMachine(deployment, machineSetupOf(deployment, node, noClocks === undefined)),
   );
-  const directory = mkdtempSync(join(tmpdir(), 'harness-clients-'));
+  // Only for the folder of the clients.
+  const entry = new RunEntry(randomUUID());
+  const release = cleanUpOnExit(entry, () => undefined);
   const cluster = new SshCluster(all, {
     deployment,
     software: {
@@ -83,41 +86,56 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     machines: new Map(machines.map((machine) => [machine.id, machine])),
     clocks: noClocks === undefined ? { ok: true } : { ok: false, reason: noClocks },
     disks: { ok: false, reason: 'the disks of other machines cannot lose writes' },
-    directory,
+    directory: entry.folder,
     keepLogs: async () => void (await Promise.all(nodes.map((node) => keepLogs(node, service, deployment)))),
     async close() {
       for (const { clock } of machines) clock?.reset();
       await network.close();
       await closeAll(all);
-      rmSync(directory, { recursive: true, force: true });
+      entry.close();
+      release();
     },
   });
-  return { cluster, start: () => software.startAll(machines, deployment) };
+  return { cluster, start: () => software.startAll(machines, deployment).catch((error) => explain(error, nodes)) };
+}
+
+/** Adds the most frequent reason why a node that works on one machine is not reached on another. */
+async function explain(error: unknown, nodes: readonly CheckedNode[]): Promise<never> {
+  if (!(error instanceof StartFailure)) throw error;
+  const complaints = await Promise.all(nodes.map(({ loopbackComplaint }) => loopbackComplaint()));
+  const complaint = complaints.find((one) => one !== undefined);
+  throw complaint === undefined ? error : new StartFailure(error.message, [complaint]);
 }
 
 async function whyNoClocks(
   all: readonly RemoteMachine[],
-  { sshSetClocks }: DeployRequest,
+  { sshSetClocks, neededFaults }: DeployRequest,
 ): Promise<string | undefined> {
   if (sshSetClocks !== true) return '--ssh-set-clocks is not given';
-  const obstacles = await Promise.all(all.map((machine) => clockObstacle(machine, all)));
-  return obstacles.find((obstacle) => obstacle !== undefined);
+  if (neededFaults?.has('clock') === false) return 'no nemesis of this run needs them';
+  const first = async (find: (machine: RemoteMachine) => Promise<string | undefined>) =>
+    (await Promise.all(all.map(find))).find((obstacle) => obstacle !== undefined);
+  return (await first((machine) => clockObstacle(machine, all))) ?? first(takeOverClock);
+}
+
+interface CheckedNode extends RemoteNode {
+  loopbackComplaint(): Promise<string | undefined>;
 }
 
 async function checkedNode(
   { id, machine }: Pick<RemoteNode, 'id' | 'machine'>,
   { folder, ports, binaries, services }: Service,
   { sshCopy }: DeployRequest,
-): Promise<RemoteNode> {
+): Promise<CheckedNode> {
   const named = services?.find(({ nodes }) => nodes.includes(id));
-  await refuseUsedPorts(machine, named?.ports ?? ports);
+  const loopbackComplaint = await checkPorts(id, machine, named?.ports ?? ports);
   // Of named services only the built-in ones require programs, such as redis-server for `redis`.
   const needed = binaries.filter(({ name }) => named === undefined || name.split('-')[0] === named.use);
   const copy = new ProjectCopy(machine.channel, {
     folder,
     listed: sshCopy?.map((path) => resolve(folder ?? '', path)),
   });
-  return { id, machine, copy, programs: await requirePrograms(machine, needed, copy) };
+  return { id, machine, copy, loopbackComplaint, programs: await requirePrograms(machine, needed, copy) };
 }
 
 async function keepLogs(

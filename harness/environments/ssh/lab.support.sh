@@ -4,7 +4,8 @@
 #   LAB     an empty folder, which gets the keys and the file `config` for ssh
 #   HIDDEN  a folder that the machines must not see
 #
-# The users root and `tester` can log in, and only the latter needs sudo. `stranger` may not use sudo.
+# The users root and `tester` can log in, and only the latter needs sudo. `stranger` may not use sudo. On c, `sh` is
+# Bash, as on Red Hat.
 set -eu
 if [ -z "${IN_LAB:-}" ]; then
   IN_LAB=1 exec setpriv --pdeathsig KILL --bounding-set -sys_time \
@@ -34,7 +35,8 @@ printf '%s\n' "HostKey $LAB/host" "AuthorizedKeysFile $LAB/user.pub" 'StrictMode
 printf '%s\n' "IdentityFile $LAB/user" 'IdentitiesOnly yes' 'IdentityAgent none' "UserKnownHostsFile $LAB/known" \
   'GlobalKnownHostsFile /dev/null' >"$LAB/config"
 # The machines share the real clock, so their `date` only records its arguments.
-printf '%s\n' '#!/bin/sh' 'echo "$*" >>/var/tmp/date.calls' 'echo 1800000000000' >"$LAB/date"
+printf '%s\n' '#!/bin/sh' 'echo "$*" >>/var/tmp/date.calls' 'echo 1800000000000' \
+  '[ "$1" != -u ] || [ ! -e /var/tmp/date.refuses ] || { echo "date: not permitted" >&2; exit 1; }' >"$LAB/date"
 chmod 755 "$LAB/date"
 
 ip link set lo up
@@ -54,6 +56,7 @@ for name in a b c; do
     hostname $0
     mount --bind "$LAB/date" "$(command -v date)"
     mount --bind "$LAB/$0.boot" /proc/sys/kernel/random/boot_id
+    [ $0 != c ] || mount --bind /bin/bash /bin/sh
     for folder in /var/tmp "$LAB/work" "$HIDDEN"; do mount -t tmpfs lab "$folder"; done
     cd /
     "$(command -v sshd)" -D -f "$LAB/sshd" -E "$LAB/$0.log" &

@@ -9,6 +9,7 @@ import type { Cluster, DeployRequest } from '../environment.ts';
 import { faultsOf } from '../environments.support.ts';
 import { ssh } from './index.ts';
 import { ADDRESSES, eventually, HOSTS, Lab, titled, whyNoLab } from './lab.support.ts';
+import { ownBootId } from './machines.ts';
 import { probeHosts } from './probe.ts';
 
 const reason = whyNoLab({ sudo: 'sudo', python3: 'python3' });
@@ -66,7 +67,7 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
   const statesOf = async (name: string, host = 'a') => lab.on(host, `ps -C ${name} -o state= | tr -d '\\n'`);
   const run = (cluster: Cluster, node: string, ...command: string[]) => cluster.run?.(node, command);
 
-  test('words, variables and files arrive as they are', async () => {
+  test.each(['a', 'c'])('words, variables and files arrive as they are on %s', async (host) => {
     const words = [
       'a b',
       '',
@@ -88,6 +89,7 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
     const text = `${words.join('|')}\n\n`;
     const print = 'import os,sys,json; print(json.dumps([sys.argv[1:], os.environ["ODD"], open("a dir/$f\'").read()]))';
     await deploy('', {
+      hosts: [host],
       process: {
         command: ['python3', '-u', '-c', `${print}; print("ready"); os.execvp("sleep", ["sleep", "1000"])`, ...words],
         environment: { ODD: text },
@@ -97,15 +99,15 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
     expect(JSON.parse(lines[0]?.replace('n1 x: ', '') ?? '')).toEqual([words, text, text]);
   });
 
-  test('a node has only its own variables, and no file of the agent is open', async () => {
-    const cluster = await deploy(IDLE);
+  test.each(['a', 'c'])('a node on %s has only its own variables, and no file of the agent', async (host) => {
+    const cluster = await deploy(IDLE, { hosts: [host] });
     expect(await run(cluster, 'n1', 'env')).toMatch(/^PATH=.*\nHARNESS_NODE=n1$/);
     expect(await run(cluster, 'n1', 'ls', '/proc/self/fd')).toBe('0\n1\n2\n3');
     await expect(run(cluster, 'n1', 'no-such-program')).rejects.toThrow(/^exit code 127: .*no-such-program/);
   });
 
-  test('long lines of commands that run at the same time stay whole', async () => {
-    const cluster = await deploy(IDLE);
+  test.each(['a', 'c'])('long lines of commands that run at the same time stay whole on %s', async (host) => {
+    const cluster = await deploy(IDLE, { hosts: [host] });
     const letters = ['a', '€', 'c'];
     const outputs = letters.map((one) =>
       run(cluster, 'n1', 'python3', '-c', `print(("${one}" * 5000 + "\\n") * 9, end="!")`),
@@ -299,12 +301,33 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     const cluster = await deploy(IDLE, { sshSetClocks: true });
     const clock = faultsOf(cluster, 'clock');
     await clock.bump('n1', 3_600_000);
-    await eventually(async () => (await offsetsInHours()).length === 1);
+    await eventually(async () => (await offsetsInHours()).length === 2);
     await faultsOf(cluster, 'process').kill('n1');
     await clock.bump('n1', -3 * 3_600_000);
-    await eventually(async () => (await offsetsInHours()).length === 2);
+    await eventually(async () => (await offsetsInHours()).length === 3);
     await stop();
-    expect((await offsetsInHours()).join()).toMatch(/^1,-2(,0)+$/);
+    expect((await offsetsInHours()).join()).toMatch(/^0,1,-2(,0)+$/);
+  });
+
+  test('a clock that is shared or cannot be set is refused before the start', async () => {
+    await lab.on('b', 'touch /var/tmp/date.refuses');
+    const refusal = async (hosts: readonly string[]) => {
+      const { unavailableFaults } = await deploy(IDLE, { hosts, sshSetClocks: true });
+      await stop();
+      return unavailableFaults?.clock;
+    };
+    expect(await refusal(['b'])).toBe('the clock of b cannot be set: date: not permitted');
+    await lab.on('b', 'rm /var/tmp/date.refuses');
+    writeFileSync(join(lab.folder, 'b.boot'), ownBootId() ?? '');
+    expect(await refusal(['b'])).toBe('b has the same kernel as this machine, and so the same clock');
+    writeFileSync(join(lab.folder, 'b.boot'), 'boot-of-a');
+    expect(await refusal(['a', 'b'])).toBe('a has the same kernel as b, and so the same clock');
+    writeFileSync(join(lab.folder, 'b.boot'), 'boot-of-b');
+  });
+
+  test('a node that listens only on its loopback address is told so', async () => {
+    const service = { startsWithinSeconds: 0, ready: () => eventually(() => lines.length > 0).then(() => false) };
+    await expect(deploy(ECHO.replace('""', '"127.0.0.1"'), { service })).rejects.toThrow('n1 listens on 127.0.0.1:7000');
   });
 
   test('the next run heals a machine whose agent was killed', async () => {

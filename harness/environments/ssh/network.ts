@@ -6,10 +6,11 @@ import { isIPv4 } from 'node:net';
 import type { Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
+import { loopbackComplaint } from '../executables.ts';
 import type { ClusterNetwork, Endpoint, LinkEffect } from '../real/fabric.ts';
 import { NODE_RULES, NodeRules, type RuleSite } from '../real/node-rules.ts';
 import { tcCommands } from '../real/packet-rules.ts';
-import { parseTcpTable } from '../real/reach.ts';
+import { parseTcpTable, type TcpSocket } from '../real/reach.ts';
 import { quoted, quotedAll } from './agent.ts';
 import { ScriptFailed, unlessLost } from './channel.ts';
 import { notRoot, type RemoteMachine } from './machines.ts';
@@ -142,10 +143,25 @@ function siteOf(machine: RemoteMachine, device: string | undefined, sshPorts: re
   };
 }
 
-/** Otherwise clients could take another server for the node, and write to it. */
-export async function refuseUsedPorts({ channel }: RemoteMachine, ports: readonly number[]): Promise<void> {
+async function serversOn({ channel }: RemoteMachine, ports: readonly number[]): Promise<readonly TcpSocket[]> {
   const table = await channel.run(`echo sockets; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A"'`);
-  const used = parseTcpTable(table).find(({ localPort, loopback }) => ports.includes(localPort) && !loopback);
-  if (used === undefined) return;
-  throw new UserError(`a server listens on port ${used.localPort} of ${channel.name} already: stop it first`);
+  return parseTcpTable(table).filter(({ localPort }) => ports.includes(localPort));
+}
+
+/**
+ * Throws UserError if another server has a port of the node, because clients would write to it. Otherwise resolves with
+ * a function that tells later whether the node listens only on a loopback address.
+ */
+export async function checkPorts(node: NodeId, machine: RemoteMachine, ports: readonly number[]) {
+  const before = await serversOn(machine, ports);
+  const used = before.find(({ loopback }) => loopback === undefined);
+  if (used !== undefined) {
+    throw new UserError(`a server listens on port ${used.localPort} of ${machine.channel.name} already: stop it first`);
+  }
+  return async (): Promise<string | undefined> => {
+    const all = await unlessLost(serversOn(machine, ports), []);
+    const own = all.filter(({ holder }) => !before.some((other) => other.holder === holder));
+    const hidden = own.find((one) => own.every(({ localPort, loopback }) => localPort !== one.localPort || loopback));
+    return hidden?.loopback && loopbackComplaint(node, hidden.loopback, hidden.localPort);
+  };
 }

@@ -86,7 +86,7 @@ operations:
 `,
     });
     for (const first of ['a', 'tester@a']) {
-      const flags = '--target shop/target.yaml --nemesis kill:api@2,pause:db@1 --time-limit 6 --rate 20 --seed 1';
+      const flags = '--target shop/target.yaml --nemesis kill:db@2,pause:cache@1 --time-limit 6 --rate 20 --seed 1';
       const { all, exitCode } = await lab.harness('test', flags, [first, 'b', 'c']);
       expect(exitCode, all).toBe(0);
       expect(lab.stored('nodes/db.log')).toContain('ready to accept connections');
