@@ -14,7 +14,7 @@ const FOLDERS = ['harness', 'targets', 'checkers', 'nemesis', 'histories', 'benc
 const NOT_MODULES = [
   /\.(?:test|support|d)\.ts$/,
   /\/fixtures\//,
-  /^harness\/generators\/(?:testing|simulate)\.ts$/,
+  /^harness\/generators\/testing\.ts$/,
   /^harness\/(?:report|serve)\/app\//,
   /^checkers\/linearizable\/core\//,
 ];
