@@ -327,7 +327,9 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
 
   test('a node that listens only on its loopback address is told so', async () => {
     const service = { startsWithinSeconds: 0, ready: () => eventually(() => lines.length > 0).then(() => false) };
-    await expect(deploy(ECHO.replace('""', '"127.0.0.1"'), { service })).rejects.toThrow('n1 listens on 127.0.0.1:7000');
+    await expect(deploy(ECHO.replace('""', '"127.0.0.1"'), { service })).rejects.toThrow(
+      'n1 listens on 127.0.0.1:7000',
+    );
   });
 
   test('the next run heals a machine whose agent was killed', async () => {

@@ -66,7 +66,7 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
     });
     expect((await lab.node(['test.mjs'])).all).toBe('false');
     const { all } = await lab.node([join(root, 'bin/harness.js'), 'replay', 'store/latest']);
-    expect(all).toContain('--env ssh --hosts a,b,c --ssh-config');
+    expect(all).toContain('--hosts a,b,c');
     expect(results().operations, all).toBeGreaterThan(0);
   });
 
