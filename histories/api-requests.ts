@@ -3,7 +3,7 @@
  * the numbers of the earlier requests that it uses, and not their answers, because a server makes other ids in a shorter
  * run.
  */
-import type { Json } from '../harness/core/json.ts';
+import { type Json, stringifyJson } from '../harness/core/json.ts';
 
 export type RequestInput = {
   /** Counted from 1 in each run. A second copy and a retry have the number of the original. */
@@ -41,6 +41,14 @@ export function requestDetails({ inputs, uses = {} }: RequestInput, valueText: (
   return `${earlier.length === 0 ? '' : ` for ${earlier.join(' and ')}`}${drawn.length === 0 ? '' : ` (${drawn.join(', ')})`}`;
 }
 
-/** `201 {"id":7}` */
-export const answerText = ({ status, body }: RequestAnswer, valueText: (value: Json) => string): string =>
-  body === '' ? String(status) : `${status} ${valueText(body)}`;
+const MAX_WHOLE_BODY = 60;
+
+/** `201 {"id":7}`. Of a long answer it shows the ids, because they tell two answers apart. */
+export function answerText({ status, body }: RequestAnswer, valueText: (value: Json) => string): string {
+  if (body === '') return String(status);
+  const fields = isFields(body) && stringifyJson(body).length > MAX_WHOLE_BODY ? Object.entries(body) : [];
+  const ids = fields.filter(([name]) => /(?:^|_)id$|Id$/.test(name));
+  if (ids.length === 0 || ids.length === fields.length) return `${status} ${valueText(body)}`;
+  const shown = ids.some(([name]) => name === 'id') ? ids.filter(([name]) => name === 'id') : ids;
+  return `${status} ${valueText(Object.fromEntries(shown) as Json).slice(0, -1)},...}`;
+}

@@ -67,12 +67,7 @@ export function exchange(request: ExchangeRequest & Destination): Promise<Exchan
       response.on('error', fail);
       response.on('end', () => {
         clearTimeout(timer);
-        const answer = answerOf(
-          response.statusCode ?? 0,
-          chunks,
-          response.headers['content-encoding'],
-          response.headers.location,
-        );
+        const answer = answerOf(response.statusCode ?? 0, chunks, response.rawHeaders, request.keptHeaders);
         if (answer instanceof Error) reject(answer);
         else resolve(answer);
       });
@@ -95,13 +90,22 @@ export function contentOf({ headers, body }: ExchangeRequest) {
   };
 }
 
-/** `encoding` is the header Content-Encoding. A request without Accept-Encoding allows any (RFC 9110, section 12.5.3). */
+/** In `headers`, names and values alternate. Repeated lines are joined, as one list. */
+export function headerOf(headers: readonly string[], name: string): string | undefined {
+  const values = headers.filter((_value, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === name);
+  return values.length === 0 ? undefined : values.join(', ');
+}
+
+/** A request without Accept-Encoding allows any encoding (RFC 9110, section 12.5.3). */
 export function answerOf(
   status: number,
   chunks: readonly Uint8Array[],
-  encoding = '',
-  location?: string,
+  headers: readonly string[],
+  keptHeaders: readonly string[] = [],
 ): ExchangeAnswer | Error {
+  const encoding = headerOf(headers, 'content-encoding') ?? '';
+  const location = headerOf(headers, 'location');
+  const kept = keptHeaders.map((name) => [name, headerOf(headers, name)]).filter(([, value]) => value !== undefined);
   const text = decoded(Buffer.concat(chunks), encoding)?.toString();
   if (text === undefined) {
     const advice = 'send the header accept-encoding: identity';
@@ -109,7 +113,14 @@ export function answerOf(
   }
   const isRedirect = status >= 300 && status < 400 && location !== undefined;
   // Many answers are empty, and the error of the parser would cost more than all the rest.
-  return { status, text, body: text === '' ? undefined : parsedJson(text), ...(isRedirect && { location }) };
+  const body = text === '' ? undefined : parsedJson(text);
+  return {
+    status,
+    text,
+    body,
+    ...(isRedirect && { location }),
+    ...(kept.length > 0 && { headers: Object.fromEntries(kept) }),
+  };
 }
 
 const MAX_DECODED = { maxOutputLength: 64 * 2 ** 20 };

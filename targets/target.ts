@@ -9,6 +9,7 @@ import type { AnyWorkload } from '../harness/workloads/workload.ts';
 import type { Finding } from '../histories/finding.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
 import type { NemesisFamily } from '../nemesis/nemesis.ts';
+import type { Inspector } from './api-definition.ts';
 import type { AnyClient, ClientError } from './client.ts';
 import type { NamedService } from './named-service.ts';
 import type { Addresses, Endpoint, Endpoints, NodeId, Runtime, Zone } from './runtime.ts';
@@ -375,6 +376,8 @@ export interface Service extends NodeStart {
   readonly container?: ServiceContainer;
   /** Opens a client whose requests the environment sends. Undefined if the client is code and not data. */
   httpClient?(opening: HttpOpening): AnyClient;
+  /** Reads the databases and the API, for the rules of a target file. */
+  inspector?(inquiry: Inquiry): Inspector;
 }
 
 /** A named service as environments start it. */
@@ -411,6 +414,8 @@ export interface ExchangeRequest {
   readonly headers?: { readonly [name: string]: string };
   /** Text is sent unchanged, any other value as JSON. Undefined sends no body. */
   readonly body?: unknown;
+  /** The headers of the answer that the caller needs, in lower case. */
+  readonly keptHeaders?: readonly string[];
   readonly timeoutMs: number;
 }
 
@@ -421,6 +426,8 @@ export interface ExchangeAnswer {
   readonly body: Json | undefined;
   /** The header `Location` of a redirect. */
   readonly location?: string;
+  /** Those of `keptHeaders` that it has. */
+  readonly headers?: { readonly [name: string]: string };
 }
 
 /**

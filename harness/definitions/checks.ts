@@ -23,6 +23,7 @@ import {
   placeholdersIn,
   portsOf,
 } from '../environments/launch/placeholders.ts';
+import { apiProblems } from './api-checks.ts';
 import { NEEDED_OPERATIONS } from './http-client.ts';
 import type { FieldPath, Problem } from './problems.ts';
 import { patternsOf } from './questions.ts';
@@ -40,7 +41,7 @@ export function firstProblem(definition: AnyDefinition): Problem | undefined {
 const RESERVED_NAMES = ['raft', 'locks', 'quorum', 'etcd', 'redis'];
 
 function* problems(definition: AnyDefinition): Generator<Problem> {
-  const { name, start, operations, open } = definition;
+  const { name, start, operations, open, requests } = definition;
   if (RESERVED_NAMES.includes(name)) {
     yield { path: ['name'], text: `${name} is the name of a built-in target: choose another name` };
   }
@@ -51,8 +52,15 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     if (/^n[1-9]\d*$/.test(node)) continue;
     yield { path: ['contacts', i], text: `expected a node such as n2, got ${excerptOf(node)}` };
   }
-  if (operations === undefined && open === undefined) {
-    yield { path: [], text: 'there is no client: add operations (HTTP requests) or the function open' };
+  yield* apiProblems(definition);
+  for (const [request, fields] of Object.entries(requests ?? {})) {
+    yield* unknownPort(['requests', request, 'port'], fields.port, definition);
+    yield* ambiguousStatuses(['requests', request], fields);
+  }
+  if (operations === undefined && open === undefined && requests === undefined) {
+    const text =
+      'there is no client: add operations (HTTP requests) or the function open, or for your own API requests';
+    yield { path: [], text };
   }
   if (operations !== undefined && open !== undefined) {
     yield { path: [], text: 'there are two clients: remove either operations or the function open' };
@@ -91,6 +99,7 @@ const SERVICE_FIELDS = [
   'setup',
   'status',
   'operations',
+  'requests',
   'upgrade',
 ] as const;
 

@@ -17,6 +17,7 @@ import { didYouMean } from '../core/input.ts';
 import { strictFields } from '../core/strict-fields.ts';
 import { workloads } from '../workloads/index.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
+import { apiFields } from './api-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
 
 const text = z.string('expected text');
@@ -410,6 +411,7 @@ export const definitionSchema = strictFields({
     environment: environment.optional(),
   }).optional(),
   operations: operationsSchema.optional(),
+  ...apiFields(request),
   open: code<Code<'open'>>().optional(),
   openService: code<Code<'openService'>>().optional(),
   start: code<Code<'start'>>().optional(),

@@ -22,6 +22,9 @@ import { runningNodeOf, sessionOf } from '../environments/launch/contexts.ts';
 import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
 import { placeholdersIn, wordsOf } from '../environments/launch/placeholders.ts';
 import { serverOf } from '../environments/launch/server-command.ts';
+import { accessOfApi, workloadOfApi } from './api.ts';
+import { foreignDatabase } from './api-checks.ts';
+import { ApiClient } from './api-client.ts';
 import { blindSpotsOf } from './blind-spots.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
@@ -42,9 +45,12 @@ interface Origin {
 }
 
 export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
-  const { name, operations } = definition;
+  const { name, operations, requests } = definition;
   const code = origin?.code;
-  const workloads = definition.workloads ?? (operations === undefined ? [] : workloadsFor(operations));
+  const ofApi = requests === undefined ? [] : [workloadOfApi(definition, requests, origin)];
+  const workloads = definition.workloads ?? (operations === undefined ? ofApi : workloadsFor(operations));
+  // The runner calls the functions of rules, so other threads do not need them.
+  const { rules: _rules, ...portable } = definition;
   const settings = settingsOf(definition, workloads);
   const folder = origin?.folder ?? '';
   const parts = partsOf(definition);
@@ -81,11 +87,12 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
       ...(definition.start === undefined
         ? systemOf(definition, { folder, code, settings: options.settings })
         : programOf(definition, options)),
+      ...accessOfApi(definition, options.settings),
       ...(definition.toleratesDuplicates && { toleratesDuplicates: true }),
     }),
     open: (opening) => clientOf(definition, opening, origin),
     ...(code && { watchErrors: (listener, mode) => code.watch(listener, mode) }),
-    ...(isData(definition) && { data: withSchemaPaths(definition, folder) }),
+    ...(isData(portable) && { data: withSchemaPaths(portable, folder) }),
     ...(origin && { commandHashes: (chosen) => commandHashes(definition, folder, chosen) }),
     ...(origin && {
       blindSpots: (chosen) => blindSpotsOf(commandFiles(definition, folder, chosen).map(([, file]) => file)),
@@ -155,9 +162,13 @@ function programOf(definition: AnyDefinition, options: RunOptions): Program {
 }
 
 function clientOf(definition: AnyDefinition, opening: Opening, origin: Origin | undefined): AnyClient {
-  const { operations } = definition;
+  const { operations, requests } = definition;
+  const { endpoints, node, timeoutMs } = opening;
+  if (requests !== undefined) {
+    if (endpoints === undefined) throw new Error(`${definition.name} has no addresses`);
+    return new ApiClient(endpoints, node, { definition, requests, timeoutMs });
+  }
   if (operations !== undefined) {
-    const { endpoints, node, timeoutMs } = opening;
     if (endpoints === undefined) throw new Error(`${definition.name} has no addresses`);
     return new HttpClient(endpoints, node, { definition, operations, timeoutMs });
   }
@@ -193,6 +204,8 @@ function memberProblem(
 /** Why the definition cannot run in this environment, and what to do. Undefined if it can. */
 function environmentProblem(definition: AnyDefinition, env: string, origin: Origin): string | undefined {
   if (definition.start !== undefined) return undefined;
+  const foreign = foreignDatabase(definition, env);
+  if (foreign !== undefined) return errorAt(origin.source, foreign).message;
   return partsOf(definition)
     .map((part) => partProblem(part, env, origin))
     .find((problem) => problem !== undefined);

@@ -3,14 +3,7 @@ import type { Invocation } from '../../histories/op.ts';
 import type { AccessFaults } from '../../nemesis/faults.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { Endpoints, NodeId, Runtime } from '../../targets/runtime.ts';
-import {
-  type AnyClient,
-  type Inquiry,
-  isService,
-  type Program,
-  type Service,
-  type Target,
-} from '../../targets/target.ts';
+import { type AnyClient, isService, type Target } from '../../targets/target.ts';
 import { ClientMistake } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import type { Cluster, Isolation, ProgramOrigin } from '../environments/environment.ts';
@@ -178,9 +171,7 @@ const INSPECTOR_TIMEOUT_MS = 5_000;
 /** Reads the databases and the API of a service, from the endpoint of the nemeses. */
 export function openInspector(cluster: Cluster, { plan, target }: Test): Inspector {
   if (cluster.inspector !== undefined) return cluster.inspector;
-  const program: (Program | Service) & { inspector?(inquiry: Inquiry): Inspector } = target.run({
-    settings: plan.settings,
-  });
+  const program = target.run({ settings: plan.settings });
   const endpoints = cluster.endpoints?.(NEMESIS);
   if (program.kind !== 'service' || program.inspector === undefined || endpoints === undefined) {
     throw new Error(`${target.name} has no databases and no API that can be read`);

@@ -41,7 +41,7 @@ import {
   renumberNodes,
   weakenFaults,
 } from './passes/parts.ts';
-import { mergeReferences, renumberRequests } from './passes/references.ts';
+import { mergeReferences } from './passes/references.ts';
 import {
   endAtFailure,
   endSoonAfterFailure,
@@ -115,7 +115,6 @@ const FINAL_PASSES: readonly Pass[] = [
   ['faults', removeFaults],
   ['operations', removeOperations],
   ['messages', removeMessages],
-  ['gaps in request numbers', renumberRequests],
   ['decimals', roundTimes],
 ];
 const MAX_ROUNDS = 6;

@@ -8,6 +8,7 @@ import type { Endpoint } from '../runtime.ts';
 interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   readonly queryTimeoutMs: number;
+  readonly database?: string | undefined;
 }
 
 /** Rejects if the connection fails. Then no query was sent. */
@@ -20,7 +21,7 @@ export async function connect(endpoint: Endpoint, options: ConnectionOptions): P
     port,
     user,
     password,
-    database: 'postgres',
+    database: options.database ?? 'postgres',
     // Otherwise `pg` takes these from PGSSLMODE and PGOPTIONS of the user's shell. An empty text counts as missing.
     ssl: tls === undefined ? false : { ...tls },
     options: ' ',

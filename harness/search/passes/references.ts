@@ -1,4 +1,4 @@
-/** Shrinking passes for named requests, which refer to earlier ones by their numbers. */
+/** A shrinking pass for named requests, which refer to earlier ones by their numbers. */
 import { isRequestInput, type RequestInput } from '../../../histories/api-requests.ts';
 import type { ScriptedOperation } from '../../reproduction/reproduction.ts';
 import type { Search } from '../search.ts';
@@ -20,29 +20,14 @@ export async function mergeReferences(search: Search): Promise<void> {
     const kept = requests.find(({ f, value }) => f === removed.f && value.request < request)?.value.request;
     if (kept === undefined || search.isFinished) continue;
     const rest = operations.filter((one) => !isRequest(one) || one.value.request !== request);
-    if (await search.try({ operations: rest.map((one) => withNumbers(one, new Map([[request, kept]]))) })) {
+    if (await search.try({ operations: rest.map((one) => redirected(one, request, kept)) })) {
       return mergeReferences(search);
     }
   }
 }
 
-/** Numbers the remaining requests from 1. The numbers are not sent, so the run stays the same. */
-export async function renumberRequests(search: Search): Promise<void> {
-  const { operations } = search.reproduction;
-  const all = operations.filter(isRequest).flatMap(({ value }) => [value.request, ...Object.values(value.uses ?? {})]);
-  const old = [...new Set(all)].sort((a, b) => a - b);
-  if (old.every((request, index) => request === index + 1)) return;
-  const numbers = new Map(old.map((request, index) => [request, index + 1]));
-  await search.try({ operations: operations.map((one) => withNumbers(one, numbers)) }, { budgetFactor: 0 });
-}
-
-function withNumbers(operation: ScriptedOperation, numbers: ReadonlyMap<number, number>): ScriptedOperation {
-  if (!isRequest(operation)) return operation;
-  const { value } = operation;
-  const changed = (request: number): number => numbers.get(request) ?? request;
-  const uses = value.uses && Object.entries(value.uses).map(([name, request]) => [name, changed(request)]);
-  return {
-    ...operation,
-    value: { ...value, request: changed(value.request), ...(uses && { uses: Object.fromEntries(uses) }) },
-  };
+function redirected(operation: ScriptedOperation, from: number, to: number): ScriptedOperation {
+  if (!isRequest(operation) || operation.value.uses === undefined) return operation;
+  const uses = Object.entries(operation.value.uses).map(([name, request]) => [name, request === from ? to : request]);
+  return { ...operation, value: { ...operation.value, uses: Object.fromEntries(uses) } };
 }

@@ -10,6 +10,7 @@ import { type AnyClient, ClientDefect, DidNotHappen } from '../../../targets/cli
 import type { Settings } from '../../../targets/settings.ts';
 import { excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
+import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
@@ -71,7 +72,8 @@ async function send(client: AnyClient, { f, value }: Invocation, { shapes, ledge
     earlier[name] = answer;
   }
   const values: { [placeholder: string]: Json } = {};
-  for (const placeholder of shape.placeholders) {
+  // Secrets are filled in where the request is sent.
+  for (const placeholder of shape.placeholders.filter((one) => !isSecret(one))) {
     const [head = '', name = ''] = placeholder.split('.');
     const found = head === 'settings' ? settings[name] : placeholderValue({ inputs, earlier }, placeholder);
     if (found === undefined) {

@@ -4,6 +4,7 @@
  * cut it off, and a nemesis can pause it.
  */
 import type { FaultOp, FaultOutcome } from '../../../../nemesis/nemesis.ts';
+import type { Question, Reply } from '../../../../targets/api-definition.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import {
   type AnyClient,
@@ -117,6 +118,14 @@ export class SimulatedClients {
 
   async status(node: NodeId): Promise<NodeStatus | undefined> {
     return (await this.#call({ do: 'status', node })) as NodeStatus | undefined;
+  }
+
+  async ask(question: Question): Promise<Reply> {
+    try {
+      return (await this.#call({ do: 'ask', question })) as Reply;
+    } catch (error) {
+      return { problem: 'outage', error: error instanceof Error ? error.message : String(error) };
+    }
   }
 
   async invokeNemesis(name: string, { f, value }: FaultOp): Promise<FaultOutcome> {

@@ -4,7 +4,13 @@
  * the same outcomes.
  */
 import { HTTPParser } from 'http-parser-js';
-import { answerOf, contentOf, type ExchangeAnswer, type ExchangeRequest } from '../../../../targets/exchange.ts';
+import {
+  answerOf,
+  contentOf,
+  type ExchangeAnswer,
+  type ExchangeRequest,
+  headerOf,
+} from '../../../../targets/exchange.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { DidNotHappen } from '../../../../targets/target.ts';
 import { msToNs } from '../../../core/time.ts';
@@ -88,13 +94,13 @@ class HttpConnection {
     return this.#pending === undefined && this.#runtime.clock.monotonic() < this.#usableUntilNs;
   }
 
-  send(bytes: Uint8Array, { method, timeoutMs }: ExchangeRequest): Promise<ExchangeAnswer> {
+  send(bytes: Uint8Array, { method, timeoutMs, keptHeaders }: ExchangeRequest): Promise<ExchangeAnswer> {
     return new Promise((resolve, reject) => {
       const timer = this.#runtime.timers.after(timeoutMs, () =>
         this.close(new Error(`no answer within ${timeoutMs} ms`)),
       );
       this.#pending = {
-        reader: new AnswerReader(method !== 'HEAD'),
+        reader: new AnswerReader(method !== 'HEAD', keptHeaders),
         settle: (outcome) => {
           timer.cancel();
           this.#pending = undefined;
@@ -135,15 +141,13 @@ class AnswerReader {
   readonly #parser = new HTTPParser(HTTPParser.RESPONSE);
   #outcome: ExchangeAnswer | Error | undefined;
 
-  constructor(hasBody: boolean) {
+  constructor(hasBody: boolean, keptHeaders: ExchangeRequest['keptHeaders']) {
     const chunks: Buffer[] = [];
     let status = 0;
-    let encoding: string | undefined;
-    let location: string | undefined;
+    let all: readonly string[] = [];
     this.#parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, headers, shouldKeepAlive }) => {
       status = statusCode;
-      encoding = headerOf(headers, 'content-encoding');
-      location = headerOf(headers, 'location');
+      all = headers;
       this.maxIdleMs = shouldKeepAlive ? maxIdleMsOf(headers) : 0;
       // 1 tells the parser that no body follows, whatever the headers say.
       return hasBody && status !== 204 && status !== 304 ? 0 : 1;
@@ -151,7 +155,7 @@ class AnswerReader {
     this.#parser[HTTPParser.kOnBody] = (chunk) => void chunks.push(chunk);
     this.#parser[HTTPParser.kOnMessageComplete] = () => {
       // A status such as 103 only announces the answer.
-      if (status >= 200) this.#outcome ??= answerOf(status, chunks, encoding, location);
+      if (status >= 200) this.#outcome ??= answerOf(status, chunks, all, keptHeaders);
     };
   }
 
@@ -166,10 +170,6 @@ class AnswerReader {
     return this.#outcome;
   }
 }
-
-/** In `headers`, names and values alternate. */
-const headerOf = (headers: readonly string[], name: string): string | undefined =>
-  headers.find((_value, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === name);
 
 function maxIdleMsOf(headers: readonly string[]): number {
   const hint = headerOf(headers, 'keep-alive');

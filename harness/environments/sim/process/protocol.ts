@@ -2,6 +2,7 @@
  * The messages between the simulation and the thread of a simulated process. The simulation sends a turn: the events
  * that the process handles now. The thread answers with everything that the process did in this turn, as effects.
  */
+import type { Question } from '../../../../targets/api-definition.ts';
 import type { Json } from '../../../core/json.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import type { EnvironmentFile, TypeScriptTool } from '../../launch/node-command.ts';
@@ -262,6 +263,7 @@ export type ClientCall =
   | { readonly do: 'open'; readonly node: string; readonly timeoutMs: number; readonly model?: string }
   | { readonly do: 'invoke'; readonly f: string; readonly value: Json }
   | { readonly do: 'close' }
+  | { readonly do: 'ask'; readonly question: Question }
   /** `ready` answers with true, or with the reason why the named service or the whole cluster is not ready. */
   | { readonly do: 'ready' | 'setup'; readonly service?: string | undefined }
   | { readonly do: 'status'; readonly node: string }

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../../nemesis/services.ts';
+import type { Inspector } from '../../../../targets/api-definition.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, type ClientError, type Service } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
@@ -46,6 +47,8 @@ interface ClusterParts {
 
 export class ServiceCluster extends SimCluster {
   readonly simulatedAccess: SimulatedAccess;
+  /** Its connections end with the thread of the clients. */
+  readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
   unavailableFaults: { readonly version?: string; readonly twins?: string };
   readonly #request: DeployRequest;
   readonly #systems: HostSystems;

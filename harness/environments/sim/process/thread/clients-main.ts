@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AccessFaults } from '../../../../../nemesis/faults.ts';
 import type { Nemesis } from '../../../../../nemesis/nemesis.ts';
+import type { Inspector } from '../../../../../targets/api-definition.ts';
 import type { AnyDefinition } from '../../../../../targets/definition.ts';
 import type { AnyClient, Endpoints, Inquiry, Service, Target } from '../../../../../targets/target.ts';
 import type { Json } from '../../../../core/json.ts';
@@ -28,6 +29,7 @@ class Clients {
   readonly #inquiry: Inquiry;
   readonly #clients = new Map<string, AnyClient>();
   #access: AccessFaults | undefined;
+  #inspector: Inspector | undefined;
 
   constructor(target: Target, kernel: ProcessKernel, options: StartOptions, { origin, nodes }: TargetReference) {
     const service = target.run({ settings: origin.settings });
@@ -64,6 +66,9 @@ class Clients {
       case 'setup':
         await (call.service === undefined ? this.#service : this.#named(call.service))?.setup?.(this.#inquiry);
         return undefined;
+      case 'ask':
+        this.#inspector ??= this.#service.inspector?.(this.#inquiry);
+        return this.#inspector?.ask(call.question);
       case 'status':
         return (await this.#service.status?.(this.#inquiry, call.node)) as Json | undefined;
       case 'invokeNemesis':

@@ -1,0 +1,139 @@
+/** Tests target files with named requests and rules through the commands: in the simulation, and with real servers. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { programFor } from '../core/optional.support.ts';
+import type { Shrunk } from '../search/shrink.ts';
+import { expectRefusal, Sandbox } from './cli.support.ts';
+
+const sandbox = new Sandbox();
+const SHOP = fileURLToPath(new URL('../workloads/api/shop.mjs', import.meta.url));
+
+const IN_MEMORY = `
+import { defineTarget } from 'consistency-harness';
+const repeated = (groups) => groups.filter(({ length }) => length > 1);
+export default defineTarget({
+  name: 'shop',
+  settings: { mistake: ['none', 'double-charge', 'over-refund', 'lost-update'] },
+  services: { api: { command: ['node', ${JSON.stringify(SHOP)}], port: 8080 } },
+  environment: { HOST: '{{host}}', PORT: '{{port}}', MISTAKE: '{{settings.mistake}}' },
+  requests: {
+    pay: { request: 'POST /payments', headers: { 'idempotency-key': '{{key}}' }, twice: 0.3, retry: 1 },
+    refund: { request: 'POST /payments/{{pay.body.id}}/refunds', fail: 409 },
+    edit: { request: 'PUT /payments/{{pay.body.id}}', headers: { 'if-match': '{{pay.headers.etag}}' }, fail: 412 },
+  },
+  rules: {
+    'one charge': {
+      never: ({ ok, groupBy }) =>
+        groupBy(ok.pay, ({ inputs }) => inputs.key).filter((all) => groupBy(all, ({ body }) => body.id).length > 1),
+    },
+    'one refund': { never: ({ ok, groupBy }) => repeated(groupBy(ok.refund, ({ earlier }) => earlier.pay.body.id)) },
+    'one edit of a version': {
+      never: ({ ok, groupBy }) => repeated(groupBy(ok.edit, ({ earlier: { pay } }) => [pay.body.id, pay.headers.etag])),
+    },
+    'payments are counted': {
+      never: async ({ ok, get }) => ((await get('/health')).body.payments === 0 ? ok.pay : []),
+    },
+  },
+});`;
+
+describe('an API that makes its ids', () => {
+  const testOf = (flags: string) => `test --target ${sandbox.write('shop.ts', IN_MEMORY)} --time-limit 2 ${flags}`;
+
+  test('passes with faults, and the same seed gives the same verdicts', async () => {
+    const flags = '--nemesis pause --nemesis-interval 0.4 --op-timeout 0.2 --failover 0.1';
+    const { code, result } = await sandbox.json(testOf(flags));
+    expect([code, result.checkers['rule:one-refund']?.evidence?.checks]).toEqual([0, 6]);
+    expect((await sandbox.json(testOf(flags))).result.checkers).toEqual(result.checkers);
+  });
+
+  test.each([
+    ['double-charge', 'rule:one-charge', ['pay', 'pay']],
+    ['over-refund', 'rule:one-refund', ['pay', 'refund', 'refund']],
+    ['lost-update', 'rule:one-edit-of-a-version', ['pay', 'edit', 'edit']],
+  ])('%s is found, judged again, shrunk and replayed', async (mistake, checker, requests) => {
+    const { code, result } = await sandbox.json(testOf(`--mistake ${mistake}`));
+    expect([code, result.checkers[checker]?.valid]).toEqual([1, false]);
+    expect((await sandbox.json(`check ${result.run}`)).result.checkers[checker]).toEqual(result.checkers[checker]);
+    const { result: shrunk } = await sandbox.json<Shrunk & { file: string }>(`shrink ${result.run}`);
+    expect(shrunk.plan.reproduction.operations.map(({ f }) => f)).toEqual(requests);
+    expect((await sandbox.json(`replay ${shrunk.file}`)).result.reproduction?.failed).toBe(true);
+  });
+
+  test('passes twice on an existing server, which keeps the data of the first run', async () => {
+    const server = spawn(process.execPath, [SHOP], { env: { HOST: '127.0.0.1', PORT: '0' } });
+    onTestFinished(() => void server.kill());
+    const port = Number(String(await once(server.stdout, 'data')));
+    for (const _run of [1, 2]) {
+      const { code, result } = await sandbox.json(testOf(`--env existing --addresses 127.0.0.1:${port}`));
+      expect([code, Number(result.ops.refund?.ok) > 0]).toEqual([0, true]);
+    }
+  });
+});
+
+const withDatabases = (rules: string) => `
+import { defineTarget } from 'consistency-harness';
+export default defineTarget({
+  name: 'shop',
+  settings: { mistake: ['none', 'double-charge', 'forgets'] },
+  services: { db: 'postgres', cache: 'redis', api: { command: ['node', ${JSON.stringify(SHOP)}], port: 8080 } },
+  environment: {
+    HOST: '{{host}}', PORT: '{{port}}', MISTAKE: '{{settings.mistake}}', DATABASE_URL: '{{db.url}}', REDIS_URL: '{{cache.url}}',
+  },
+  requests: {
+    pay: {
+      request: 'POST /payments',
+      headers: { 'idempotency-key': '{{key}}' },
+      body: { note: '{{note}}' },
+      inputs: { note: ["'); drop table payments; --", '\\0', '$1 {{key}}'] },
+      twice: true,
+    },
+  },
+  rules: { ${rules} },
+});`;
+
+const RULES = `
+  'one charge': { never: 'select key, count(*), max(at) from payments group by key having count(*) > 1;' },
+  stored: { never: "select body->>'id', key from {{pay}} except select id::text, key from payments" },
+  'not invented': { never: 'select key from payments except select key from {{pay.sent}}' },
+  'notes are text': { never: "select request from {{pay}} where note not in ('''); drop table payments; --', U&'\\\\FFFD') and note not like '$1 {_key}}'" },
+  mailed: {
+    when: 'in the end',
+    within: 2,
+    async never({ sql, redis }) {
+      const rows = await sql('select id from payments where key <> $1', ['']);
+      const mailed = await redis('smembers', 'mailed');
+      return rows.filter(({ id }) => !mailed.includes(id));
+    },
+  },`;
+
+const hasServers = [['pg_ctl', 'pg_ctlcluster'], ['redis-server']].every((names) => programFor('local', names));
+
+describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis in %s', (env) => {
+  const testOf = (rules: string, flags = '') =>
+    `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env} --time-limit 1 --rate 40 ${flags}`;
+
+  test.each([
+    ['none', []],
+    ['double-charge', ['rule:one-charge']],
+    ['forgets', ['rule:mailed']],
+  ])('%s breaks %j', async (mistake, broken) => {
+    const { result } = await sandbox.json(testOf(RULES, `--mistake ${mistake}`));
+    const problems = Object.entries(result.checkers).filter(([, { valid }]) => valid !== true);
+    expect(problems.map(([name]) => name)).toEqual(broken);
+    for (const [, verdict] of problems) {
+      expect(verdict).toMatchObject({
+        valid: false,
+        finding: { operations: expect.arrayContaining([expect.anything()]) },
+      });
+    }
+  });
+
+  test.runIf(env === 'sim').each([
+    ['select kee from payments', 'column "kee" does not exist'],
+    ['select id from payments for update', 'is not allowed'],
+  ])('refuses %s', async (query, message) => {
+    expectRefusal(await sandbox.run(testOf(`wrong: { never: '${query}' }`)), 'shop.ts:', 'rule "wrong"', message);
+  });
+});

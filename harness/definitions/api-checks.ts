@@ -1,0 +1,164 @@
+/**
+ * Checks of `requests`, `rules` and `databases` that the schema cannot express: placeholders without a value, requests that
+ * wait for each other, and rules without a database. PostgreSQL checks the queries themselves, at the start of a run.
+ */
+import { kindNamed } from '../../histories/finding.ts';
+import type { AnyRule, ApiRequests } from '../../targets/api-definition.ts';
+import type { AnyDefinition } from '../../targets/definition.ts';
+import { didYouMean } from '../core/input.ts';
+import { isSecret } from '../core/secret-variables.ts';
+import { servicesOf } from '../environments/launch/named-services.ts';
+import { hasInvalidPlaceholder, NodePlaceholders, placeholdersIn } from '../environments/launch/placeholders.ts';
+import { COLUMNS, tablesIn } from '../workloads/api/rule-query.ts';
+import { BUILT_IN_INPUTS, type RequestShape, shapeOf, shapesOf, textsOf } from '../workloads/api/shapes.ts';
+import { isHeaderText } from './api-client.ts';
+import { databaseFor, databasesOf } from './inspector.ts';
+import type { Problem } from './problems.ts';
+
+/** Placeholders and tables of requests have these names already. */
+const RESERVED = [...Object.keys(COLUMNS), 'headers', 'settings', 'secret'];
+
+export function* apiProblems(definition: AnyDefinition): Generator<Problem> {
+  const { requests, rules = {} } = definition;
+  if (requests === undefined) {
+    const field = (['rules', 'databases'] as const).find((name) => definition[name] !== undefined);
+    if (field !== undefined)
+      yield { path: [field], text: `${field} needs requests: add the requests that clients send` };
+    return;
+  }
+  for (const field of ['operations', 'open', 'workloads'] as const) {
+    if (definition[field] === undefined) continue;
+    yield { path: [field], text: `requests has its own client and workload: remove either requests or ${field}` };
+  }
+  const shapes = Object.entries(requests).map(([name, request]) => shapeOf(name, request, requests));
+  for (const shape of shapes) yield* nameProblems(shape, requests);
+  for (const shape of shapes) {
+    yield* textProblems(shape, definition, shapes);
+    yield* serviceProblems(shape, definition);
+  }
+  const ordered = shapesOf(requests).map(({ name }) => name);
+  const stuck = shapes.find(({ name }) => !ordered.includes(name));
+  if (stuck !== undefined) {
+    const awaited = stuck.uses.filter((name) => !ordered.includes(name)).join(' and ');
+    const text = `it waits for an answer to ${awaited}, which can never be sent first: remove one of the placeholders`;
+    yield { path: ['requests', stuck.name], text };
+  }
+  if (Object.keys(rules).length === 0) {
+    const text =
+      'without a rule, no answer can be wrong: add rules, such as one row for each key: { never: select ... }';
+    yield { path: ['requests'], text };
+  }
+  yield* databaseProblems(definition);
+  for (const [name, rule] of Object.entries(rules)) yield* ruleProblems(name, rule, definition);
+}
+
+function* nameProblems({ name, definition, placeholders }: RequestShape, requests: ApiRequests): Generator<Problem> {
+  const path = ['requests', name];
+  if (RESERVED.includes(name) || BUILT_IN_INPUTS.has(name)) {
+    yield { path, text: `the name ${name} is reserved: choose another one` };
+  }
+  for (const input of Object.keys(definition.inputs ?? {})) {
+    const at = [...path, 'inputs', input];
+    if (RESERVED.includes(input)) yield { path: at, text: `the name ${input} is reserved: choose another one` };
+    if (Object.hasOwn(requests, input)) yield { path: at, text: `${input} is also a request: rename one of them` };
+    if (placeholders.some((one) => one.split('.')[0] === input)) continue;
+    yield { path: at, text: `the request does not use it: write {{${input}}} into its path, headers or body` };
+  }
+}
+
+function* textProblems(
+  shape: RequestShape,
+  { settings = {} }: AnyDefinition,
+  shapes: readonly RequestShape[],
+): Generator<Problem> {
+  const others = shapes.filter((other) => other !== shape).map(({ name }) => `${name}.body.FIELD`);
+  const ofSettings = Object.keys(settings).map((name) => `settings.${name}`);
+  const known = [...new Set([...shape.inputs.keys(), ...BUILT_IN_INPUTS.keys(), ...ofSettings])];
+  for (const [place, text] of textsOf(shape.definition)) {
+    const path = ['requests', shape.name, ...place];
+    if (hasInvalidPlaceholder(text)) {
+      yield { path, text: 'invalid placeholder: write a name between {{ and }}, such as {{key}}' };
+    }
+    if (place[0] === 'headers' && !(isHeaderText(text) && /^[\w!#$%&'*+.^`|~-]+$/.test(place[1] ?? ''))) {
+      yield { path, text: 'expected a header with a name such as x-user, and one line of plain ASCII' };
+    }
+    for (const placeholder of placeholdersIn(text)) {
+      const [head = '', ...steps] = placeholder.split('.');
+      if (known.includes(placeholder) || isSecret(placeholder) || Array.isArray(shape.inputs.get(head))) continue;
+      const earlier = shapes.find(({ name }) => name === head);
+      const problem =
+        earlier === undefined
+          ? `${didYouMean(placeholder, known)}; available: ${[...known, ...others].join(', ')}`
+          : referenceProblem(earlier, steps, shapes);
+      if (problem !== undefined) yield { path, text: `unknown placeholder {{${placeholder}}}${problem}` };
+    }
+  }
+}
+
+/** `steps` follow the name of the earlier request: `body`, `id`. */
+function referenceProblem(
+  earlier: RequestShape,
+  [step = '', ...rest]: readonly string[],
+  shapes: readonly RequestShape[],
+): string | undefined {
+  const { name, inputs, uses } = earlier;
+  if (step === 'body' || (step === 'headers' && rest.length === 1)) return undefined;
+  if (inputs.has(step) && (rest.length === 0 || Array.isArray(inputs.get(step)))) return undefined;
+  const next = uses.includes(step) ? shapes.find((shape) => shape.name === step) : undefined;
+  if (next !== undefined) return referenceProblem(next, rest, shapes);
+  const fields = ['body.FIELD', 'headers.NAME', ...inputs.keys(), ...uses.map((used) => `${used}.body.FIELD`)];
+  return `; available: ${fields.map((field) => `${name}.${field}`).join(', ')}`;
+}
+
+function* serviceProblems({ name, definition: { service } }: RequestShape, definition: AnyDefinition) {
+  const servers = (servicesOf(definition) ?? []).filter(({ role }) => role === 'server').map((one) => one.name);
+  if (service === undefined ? servers.length < 2 : servers.includes(service)) return;
+  const text =
+    service === undefined
+      ? `clients contact ${servers.join(' and ')}: say which one gets this request, such as service: ${servers[0]}`
+      : `clients contact no service ${service}${didYouMean(service, servers)}; available: ${servers.join(', ') || 'none'}`;
+  yield { path: ['requests', name, ...(service === undefined ? [] : ['service'])], text };
+}
+
+function* databaseProblems(definition: AnyDefinition): Generator<Problem> {
+  const known = new NodePlaceholders(definition, '').names.filter(
+    (name) => name === 'first' || /^first\.|^settings\.|\.(?:address|host|port)$/.test(name),
+  );
+  for (const [name, url] of Object.entries(definition.databases ?? {})) {
+    const unknown = placeholdersIn(url).find((one) => !known.includes(one) && !isSecret(one));
+    if (unknown === undefined && !hasInvalidPlaceholder(url)) continue;
+    yield {
+      path: ['databases', name],
+      text: `unknown placeholder {{${unknown ?? ''}}}; available: ${known.join(', ')}`,
+    };
+  }
+}
+
+/** Rules would pass on a database that the run does not write to. */
+export function foreignDatabase({ databases = {} }: AnyDefinition, env: string): Problem | undefined {
+  const isOfRun = (url: string) => placeholdersIn(url).some((name) => /^first\b|\.(?:address|host)$/.test(name));
+  const [name] = Object.entries(databases).find(([, url]) => !isOfRun(url)) ?? [];
+  if (name === undefined || env === 'existing') return undefined;
+  const text = `environment ${env} starts its own database: write {{first}} or {{SERVICE.address}} in place of the address`;
+  return { path: ['databases', name], text };
+}
+
+function* ruleProblems(name: string, { never, database }: AnyRule, definition: AnyDefinition): Generator<Problem> {
+  const path = ['rules', name];
+  const first = Object.keys(definition.rules ?? {}).find((other) => kindNamed(other) === kindNamed(name));
+  if (first !== name) yield { path, text: `its name has the same words as "${first}": rename one of them` };
+  const databases = databasesOf(definition);
+  const names = databases.filter(({ kind }) => kind === 'sql' || typeof never !== 'string').map((one) => one.name);
+  if (database !== undefined && !names.includes(database)) {
+    const text = `unknown database ${database}${didYouMean(database, names)}; available: ${names.join(', ') || 'none'}`;
+    yield { path: [...path, 'database'], text };
+  }
+  if (typeof never !== 'string') return;
+  const found = databaseFor(databases, 'sql', database);
+  if (typeof found === 'string') yield { path, text: found };
+  const tables = Object.keys(definition.requests ?? {}).flatMap((request) => [request, `${request}.sent`]);
+  for (const table of tablesIn(never).filter((one) => !tables.includes(one))) {
+    const text = `unknown table {{${table}}}${didYouMean(table, tables)}; available: ${tables.join(', ')}`;
+    yield { path: [...path, 'never'], text };
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * The client of definitions with `requests`. It sends a named request with the values that it is given, and derives the
+ * outcome from the status. The workload draws these values, and sends copies and retries.
+ */
+import type { RequestAnswer } from '../../histories/api-requests.ts';
+import type { Invocation } from '../../histories/op.ts';
+import type { ApiRequest, ApiRequests } from '../../targets/api-definition.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { type Addresses, type AnyClient, DidNotHappen } from '../../targets/target.ts';
+import { excerptOf, UNEXPLAINED } from '../core/errors.ts';
+import { nodesNamed } from '../environments/launch/named-services.ts';
+import { fill } from '../environments/launch/placeholders.ts';
+import type { FilledRequest } from '../workloads/api/index.ts';
+import { usedHeaders } from '../workloads/api/shapes.ts';
+import { HttpSender, pathOf, type SenderOptions, textOf, throwUnlessOk } from './http-sender.ts';
+import { meaningOf } from './questions.ts';
+
+interface ApiClientOptions extends SenderOptions {
+  readonly requests: ApiRequests;
+}
+
+export class ApiClient implements AnyClient {
+  readonly #sender: HttpSender;
+  readonly #node: NodeId;
+  readonly #options: ApiClientOptions;
+  readonly #keptHeaders: ReadonlyMap<string, readonly string[]>;
+
+  constructor(endpoints: Pick<Addresses, 'route' | 'nodes'>, node: NodeId, options: ApiClientOptions) {
+    this.#sender = new HttpSender(endpoints, node, options);
+    this.#node = node;
+    this.#options = options;
+    const { requests } = options;
+    this.#keptHeaders = new Map(Object.keys(requests).map((name) => [name, usedHeaders(name, requests)]));
+  }
+
+  get answeredBy(): NodeId {
+    return this.#sender.answeredBy;
+  }
+
+  async invoke({ f, value }: Invocation): Promise<RequestAnswer> {
+    const request = this.#options.requests[f];
+    if (request === undefined) throw new TypeError(`there is no request ${f}`);
+    const { values, timeoutMs } = value as FilledRequest;
+    refuseUnsendable(request, values);
+    const keptHeaders = this.#keptHeaders.get(f);
+    const answer = await this.#sender.send(request, values, { timeoutMs, keptHeaders, node: this.#nodeFor(request) });
+    const { ok = '2xx', fail, unknown } = request;
+    const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
+    throwUnlessOk(answer, meaningOf(answer.status, { fail, ok, unknown }), advice);
+    const { status, text, body = text, headers } = answer;
+    return { status, body, ...(headers && { headers }) };
+  }
+
+  /** Nothing to close: `node:http` keeps connections for later requests. */
+  close(): void {}
+
+  /** A client of another service takes the replica with its own number, so that two copies still go to different ones. */
+  #nodeFor({ service }: ApiRequest): NodeId {
+    if (service === undefined) return this.#node;
+    const replicas = nodesNamed(this.#options.definition, service);
+    if (replicas.includes(this.#node)) return this.#node;
+    const [, number = 1] = /-(\d+)$/.exec(this.#node) ?? [];
+    return replicas[(Number(number) - 1) % replicas.length] ?? service;
+  }
+}
+
+export const isHeaderText = (text: string): boolean => /^[\t -~]*$/.test(text);
+
+/** A line break would begin another header, and `..` would lead to another path, even if it is escaped. */
+function refuseUnsendable({ request, headers = {} }: ApiRequest, values: FilledRequest['values']): void {
+  const refuse = (text: string): never => {
+    throw new DidNotHappen(`${UNEXPLAINED} not sent, because ${text}: send this value in the body`);
+  };
+  for (const [name, template] of Object.entries(headers)) {
+    const text = fill(template, (placeholder) => textOf(values[placeholder]));
+    if (!isHeaderText(text)) refuse(`the header ${name} cannot be ${excerptOf(text)}`);
+  }
+  const [path = ''] = pathOf(request, values).split('?');
+  if (/\/\.\.?(?:\/|$)/.test(path)) refuse(`${path} would lead to another path`);
+}

@@ -1,0 +1,90 @@
+/** The schema of the fields `requests`, `rules` and `databases`. api-checks.ts has the checks that it cannot express. */
+import { z } from 'zod';
+import { strictFields } from '../core/strict-fields.ts';
+import { rangeOf } from '../workloads/api/shapes.ts';
+
+const number = (low: number, high: number, what: string) => {
+  const expected = `expected ${what} from ${low} to ${high}`;
+  return z.number(expected).min(low, expected).max(high, expected);
+};
+
+/** Names become columns in PostgreSQL, whose names have at most 63 bytes. */
+const NAME = /^[A-Za-z][\w-]{0,49}$/;
+
+function named<T extends z.ZodType>(value: T, expected: string) {
+  return z.record(z.string(), value, expected).superRefine((all, context) => {
+    for (const name of Object.keys(all).filter((one) => !NAME.test(one) || one in Object.prototype)) {
+      const message = 'choose another name, of at most 50 letters, digits and dashes, such as cancel-order';
+      context.addIssue({ code: 'custom', path: [name], message });
+    }
+  });
+}
+
+function isInput(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length > 0 && z.json().safeParse(value).success;
+  const [low, high] = rangeOf(value) ?? [1, 0];
+  return low <= high || value === 'unique' || value === 'uuid' || value === 'pool';
+}
+
+const input = z.custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool');
+const TWICE = 'expected true, or a share from 0 to 1';
+
+const rule = strictFields({
+  never: z
+    .custom(
+      (value) => typeof value === 'function' || (typeof value === 'string' && value.trim() !== ''),
+      'expected a SQL query that must return no row, or in TypeScript a function that must return an empty list',
+    )
+    .describe('What must not exist: a SQL query that must return no row, or a function that must return an empty list'),
+  when: z
+    .enum(['always', 'in the end'], 'expected always, or: in the end')
+    .optional()
+    .describe('always (the default): during the run and at its end; in the end: tried until it holds'),
+  within: number(0, 86_400, 'seconds')
+    .optional()
+    .describe(
+      'Seconds after the last request that "in the end" may take without progress, or that "always" is watched',
+    ),
+  database: z.string('expected a name').optional().describe('The database that it reads, if there are several'),
+});
+
+/** `http` are the fields that every HTTP request of a definition has. */
+export const apiFields = (http: z.ZodRawShape) => ({
+  requests: named(
+    strictFields({
+      ...http,
+      inputs: named(input, 'expected inputs such as { amount: 1..100 }')
+        .optional()
+        .describe('Drawn values of placeholders: a range such as 1..100, a list, unique, uuid or pool'),
+      service: z.string('expected a name').optional().describe('The service that gets it, if clients contact several'),
+      weight: number(0.001, 1_000_000, 'a number').optional().describe('How often it is drawn; default: 1'),
+      twice: z
+        .union([z.boolean(), z.number().min(0, TWICE).max(1, TWICE)], { error: TWICE })
+        .optional()
+        .describe('Sends it to two replicas at the same time: true, or a share such as 0.3'),
+      retry: number(0, 10, 'a whole number')
+        .int('expected a whole number')
+        .optional()
+        .describe('How often it is sent again after an unknown outcome'),
+      timeoutMs: number(1, 1_000_000, 'milliseconds')
+        .optional()
+        .describe('Under load, clients give up after this time'),
+    }),
+    'expected requests such as { pay: { request: POST /payments } }',
+  )
+    .refine((all) => Object.keys(all).length > 0, 'expected at least one request')
+    .optional()
+    .describe('The HTTP requests that clients send, by name'),
+  rules: z
+    .record(z.string(), rule, 'expected rules such as { one row for each key: { never: select ... } }')
+    .optional()
+    .describe('What must hold for the requests, each under a name that says it in words'),
+  databases: named(
+    z
+      .string()
+      .regex(/^(?:postgres|postgresql|rediss?):\/\/\S+$/, 'expected a URL that begins with postgres:// or redis://'),
+    'expected URLs such as { db: "postgres://postgres@{{first}}/postgres" }',
+  )
+    .optional()
+    .describe('The URLs of the databases that rules read; services that are PostgreSQL or Redis need none'),
+});

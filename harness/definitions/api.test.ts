@@ -1,0 +1,147 @@
+/** Tests the messages for mistakes in requests and rules, what their client sends, and the types of rules. */
+import { describe, expect, expectTypeOf, test } from 'vitest';
+import type { ApiRequest } from '../../targets/api-definition.ts';
+import { defineTarget } from '../../targets/definition.ts';
+import type { ExchangeRequest } from '../../targets/target.ts';
+import type { Json } from '../core/json.ts';
+import { ApiClient } from './api-client.ts';
+import { dataFile } from './data-file.ts';
+import { checkedTarget } from './load.ts';
+
+const CORRECT = `name: payments
+services:
+  db: postgres
+  api: { command: node api.js, port: 8080 }
+requests:
+  pay:
+    request: POST /payments
+    headers: { idempotency-key: "{{key}}" }
+    body: { amount: "{{amount}}" }
+    inputs: { amount: 1..100 }
+  refund:
+    request: POST /payments/{{pay.body.id}}/refunds
+    fail: 409
+rules:
+  stored:
+    never: select key from {{pay}} except select key from payments
+`;
+
+const load = (text: string) => checkedTarget(dataFile('it.yaml', text), '/');
+
+describe('target files', () => {
+  test('a correct one has the workload requests', () => {
+    expect(load(CORRECT).workloads).toMatchObject([{ name: 'requests' }]);
+  });
+
+  test.each<readonly [string | RegExp, string, string]>([
+    [/rules:.*/s, '', ':5: requests: without a rule, no answer can be wrong'],
+    [/requests:.*(?=rules)/s, '', ':5: rules: rules needs requests'],
+    ['1..100', '100..1', ':10: requests.pay.inputs.amount: expected a range such as 1..100'],
+    ['1..100', '[]', ':10: requests.pay.inputs.amount: expected a range'],
+    ['"{{amount}}"', '100', ':10: requests.pay.inputs.amount: the request does not use it'],
+    [
+      '{{key}}',
+      '{{keys}}',
+      ':8: requests.pay.headers.idempotency-key: unknown placeholder {{keys}} (did you mean key?)',
+    ],
+    ['"{{key}}"', '"a\\nb"', ':8: requests.pay.headers.idempotency-key: expected a header'],
+    [
+      'pay.body.id',
+      'pay.id',
+      ':12: requests.refund.request: unknown placeholder {{pay.id}}; available: pay.body.FIELD',
+    ],
+    ['POST /payments\n', 'POST /{{refund.body.id}}\n', ':6: requests.pay: it waits for an answer to refund'],
+    ['  refund:', '  status:', ':11: requests.status: the name status is reserved'],
+    ['  refund:', '  a.b:', ':11: requests.a.b: choose another name'],
+    ['fail: 409', 'twice: 2', ':13: requests.refund.twice: expected true, or a share'],
+    ['fail: 409', 'fail: 409\n    ok: 409', 'status 409 is already listed under ok'],
+    ['fail: 409', 'service: web', ':13: requests.refund.service: clients contact no service web'],
+    ['fail: 409', 'port: admin', ':13: requests.refund.port: unknown port admin'],
+    ['db: postgres', 'db: redis', ':15: rules.stored: it needs PostgreSQL'],
+    ['db: postgres', 'db: postgres\n  old: postgres', 'rules.stored: choose one of db, old with the field database'],
+    ['db: postgres', 'db: postgres\n  web: { command: node web.js, port: 80 }', 'clients contact web and api'],
+    ['{{pay}}', '{{pays}}', ':16: rules.stored.never: unknown table {{pays}} (did you mean pay?)'],
+    ['  stored:', '  stored:\n    when: later', ':16: rules.stored.when: expected always'],
+    ['  stored:', '  Stored!: { never: select 1 }\n  stored:', 'the same words as "Stored!"'],
+    ['rules:', 'workloads: [register]\nrules:', 'remove either requests or workloads'],
+    ['rules:', 'databases: { db: "postgres://{{frist}}" }\nrules:', ':14: databases.db: unknown placeholder {{frist}}'],
+  ])('%s -> %s', (old, written, message) => {
+    expect(() => load(CORRECT.replace(old, written))).toThrow(message);
+  });
+
+  test('a database outside of the run is only for an existing cluster', () => {
+    const target = load(`${CORRECT}databases: { db: "postgres://me@127.0.0.1:5432/shop" }`);
+    const refusal = (env: string) => target.refuse({}, { nodes: 2, workload: 'requests', env });
+    expect([refusal('existing'), refusal('sim')]).toEqual([undefined, expect.stringContaining('its own database')]);
+  });
+});
+
+describe('the client', () => {
+  async function send(request: ApiRequest, values: { [name: string]: Json }, status = 200) {
+    const sent: ExchangeRequest[] = [];
+    const client = new ApiClient({ nodes: ['n1'], route: () => ({ host: 'api', port: 80 }) }, 'n1', {
+      definition: { ports: 80 },
+      requests: { it: request },
+      timeoutMs: 1_000,
+      send: async (one) => ({ status, text: 'done', body: undefined, ...(sent.push(one) && {}) }),
+    });
+    const outcome = await client
+      .invoke({ f: 'it', value: { values, timeoutMs: 50 } })
+      .catch((error: Error) => `${error.name === 'DidNotHappen' ? 'fail' : 'info'}: ${error.message}`);
+    return { outcome, sent };
+  }
+
+  test('keeps values as text in the path, and their types in JSON', async () => {
+    const request = { request: 'PUT /a/{{x}}?y={{x}}', headers: { x: '{{x}}' }, body: { n: '{{n}}', s: 'n{{n}}' } };
+    expect(await send(request, { x: 'a/b?c&{{n}}', n: [1] })).toMatchObject({
+      outcome: { status: 200, body: 'done' },
+      sent: [
+        {
+          url: 'http://api:80/a/a%2Fb%3Fc%26%7B%7Bn%7D%7D?y=a%2Fb%3Fc%26%7B%7Bn%7D%7D',
+          headers: { x: 'a/b?c&{{n}}' },
+          body: { n: [1], s: 'n[1]' },
+          timeoutMs: 50,
+        },
+      ],
+    });
+  });
+
+  test.each([
+    [{ request: 'GET /', headers: { x: '{{x}}' } }, 'a\r\nadmin: yes', 'the header x cannot be'],
+    [{ request: 'GET /a/{{x}}/b' }, '..', '/a/../b would lead to another path'],
+  ])('does not send %j with %j', async (request, x, why) => {
+    expect(await send(request, { x })).toEqual({ outcome: expect.stringContaining(why), sent: [] });
+  });
+
+  test.each([
+    [409, /^fail: answered 409/],
+    [202, /^info: answered 202/],
+    [503, /^info: answered 503/],
+    [401, /^info: unexplained.* add it to requests\.it\.fail/],
+  ])('understands status %i', async (status, outcome) => {
+    expect((await send({ request: 'GET /', fail: 409, unknown: 202 }, {}, status)).outcome).toMatch(outcome);
+  });
+});
+
+test('rules know the names and inputs of the requests', () => {
+  defineTarget({
+    name: 'typed',
+    requests: {
+      pay: { request: 'POST /{{key}}/{{amount}}/{{in}}', inputs: { amount: '1..9', in: ['eur', 'usd'] } },
+      refund: { request: 'POST /{{pay.body.id}}' },
+    },
+    rules: {
+      typed: {
+        never({ ok }) {
+          expectTypeOf<keyof typeof ok>().toEqualTypeOf<'pay' | 'refund'>();
+          return ok.refund.filter(({ earlier: { pay } }) => {
+            expectTypeOf(pay.inputs.in).toEqualTypeOf<'eur' | 'usd'>();
+            expectTypeOf(pay.inputs.key).toEqualTypeOf<string>();
+            return pay.inputs.amount > 5;
+          });
+        },
+      },
+    },
+  });
+  expect.assertions(0);
+});
