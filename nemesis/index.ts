@@ -5,7 +5,6 @@
 
 import { UserError } from '../harness/core/errors.ts';
 import { didYouMean, parseDecimal } from '../harness/core/input.ts';
-import type { NamedService } from '../targets/named-service.ts';
 import { clock } from './clock.ts';
 import { compound } from './compound.ts';
 import { crash } from './crash.ts';
@@ -16,8 +15,9 @@ import type { Nemesis, NemesisFamily } from './nemesis.ts';
 import { packet } from './packet.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
-import { shapesOfServices } from './services.ts';
 import { slow } from './slow.ts';
+
+export { namingServices } from './named-families.ts';
 
 export const nemeses = {
   partition,
@@ -35,28 +35,6 @@ export type NemesisName = keyof typeof nemeses;
 
 /** Nemesis families by name: the built-in ones, and those that a target defines. */
 export type NemesisFamilies = { readonly [name: string]: NemesisFamily };
-
-/** The families of a target, and those built-in ones whose shapes name nodes, for a system with these services. */
-export function namingServices(own: NemesisFamilies, services: readonly NamedService[] | undefined): NemesisFamilies {
-  if (services === undefined) return own;
-  const named = (family: NemesisFamily): NemesisFamily => {
-    if (!Object.hasOwn(family.shapes, 'n1+n3')) return family;
-    const ofPeers = Object.entries(family.shapes).filter(([shape]) => !/^n1|^zone/.test(shape));
-    const { shapes, drawnShapes } = shapesOfServices(services, family === partition ? 'links' : 'nodes');
-    return {
-      ...family,
-      shapes: { ...shapes, ...Object.fromEntries(ofPeers) },
-      drawnShapes,
-      of(shape) {
-        const finished = services.find(({ name, role }) => role === 'once' && shape?.split('+').includes(name));
-        if (finished === undefined) return family.of(shape, services);
-        throw new UserError(`no fault can hit ${finished.name}, because it ends before the test: name another service`);
-      },
-    };
-  };
-  const families: NemesisFamilies = { partition, pause, kill, ...own };
-  return Object.fromEntries(Object.entries(families).map(([name, family]) => [name, named(family)]));
-}
 
 export function nemesisNames(): readonly NemesisName[] {
   return Object.keys(nemeses) as NemesisName[];

@@ -32,9 +32,18 @@ export function replicasNamed(name: string, services: readonly NamedService[]): 
   );
 }
 
-/** A service that can lose a replica while clients are served counts four times as much as one that they all need. */
+/** Whether clients are still served while one replica is away. */
+const isSpare = ({ role, nodes }: NamedService): boolean => role === 'worker' || nodes.length > 1;
+
+/** Examples of faults that make no outage. */
+export function gentleFaults(services: readonly NamedService[]): readonly string[] {
+  const spare = services.find(isSpare);
+  return spare === undefined ? [] : [`kill:${spare.name}`, `partition:${spare.nodes[0]}`];
+}
+
+/** A service that can spare a replica counts four times as much as one that all clients need. */
 const weighted = (services: readonly NamedService[]): readonly NamedService[] =>
-  services.flatMap((one) => Array<NamedService>(one.role === 'worker' || one.nodes.length > 1 ? 4 : 1).fill(one));
+  services.flatMap((one) => Array<NamedService>(isSpare(one) ? 4 : 1).fill(one));
 
 export const drawService = (services: readonly NamedService[], random: Random): NamedService =>
   random.pick(weighted(services));

@@ -41,10 +41,14 @@ function partOf(definition: AnyDefinition, name: string, fields: ServiceFields):
   const shared = Object.entries(environment).filter(([, value]) =>
     placeholdersIn(String(value)).every((placeholder) => known.includes(placeholder) || isSecret(placeholder)),
   );
-  return { ...base, ...ownDeployment(fields), environment: { ...Object.fromEntries(shared), ...fields.environment } };
+  return {
+    ...base,
+    ...ownDeployment(name, fields),
+    environment: { ...Object.fromEntries(shared), ...fields.environment },
+  };
 }
 
-function ownDeployment(fields: OwnService): Deployment {
+function ownDeployment(name: string, fields: OwnService): Deployment {
   const { command, prepare, workingDirectory = '.', user, image, docker, files, lists, ready, status } = fields;
   return {
     local: command === undefined ? undefined : { command, prepare, workingDirectory, user },
@@ -57,7 +61,7 @@ function ownDeployment(fields: OwnService): Deployment {
       typeof ready !== 'function'
         ? ready
         : async (cluster) => {
-            const answers = await Promise.all(cluster.nodes.map((node) => ready(nodeContext(cluster, node))));
+            const answers = await Promise.all(cluster.nodesOf(name).map((node) => ready(nodeContext(cluster, node))));
             return answers.every((answer) => answer === true);
           },
   };
@@ -172,7 +176,7 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
         return problem && `${named.name} ${problem}`;
       }
       if (typeof ready !== 'function') return service.complaint?.(own);
-      return (await service.ready(own)) ? undefined : `${named.name}: ${await service.complaint?.(own)}`;
+      return (await service.ready(inquiry)) ? undefined : `${named.name}: ${await service.complaint?.(inquiry)}`;
     },
     ...(schema !== undefined && {
       setup: (inquiry) =>

@@ -125,8 +125,9 @@ export const hasChecksums = (run: OpenedRun): boolean => {
 function eventsOf(run: OpenedRun): readonly ComparedEvent[] {
   const { history } = run.history();
   const messages = run.messages();
+  const nodes = [...new Set(run.states()?.map(({ node }) => node))];
   return [
-    ...faultsOf(history).map(({ fromNs, text }) => ({ timeNs: fromNs, text: `${capitalize(text)}.` })),
+    ...faultsOf(history).map(({ fromNs, text }) => ({ timeNs: fromNs, text: `${capitalize(text, nodes)}.` })),
     ...(messages === undefined ? [] : deliveries(messages)),
     ...(run.states() ?? []).map(stateEvent),
     ...(messages === undefined ? [] : departures(messages)),

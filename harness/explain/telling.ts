@@ -33,6 +33,8 @@ export function joinNames(names: readonly (string | number)[]): string {
 export const nameText = (name: Json | undefined): string =>
   typeof name === 'string' ? printable(name) : valueText(name);
 
-/** Capitalizes the first word of a sentence, but not a name with other characters in it, such as `lock-1`. */
-export const capitalize = (text: string): string =>
-  /^[a-z]+[\s,:]/.test(text) ? `${text.charAt(0).toUpperCase()}${text.slice(1)}` : text;
+/** Capitalizes the first word of a sentence, but neither a node such as `db` nor a name such as `lock-1`. */
+export function capitalize(text: string, nodes: readonly string[] = []): string {
+  const [word] = /^[a-z]+(?=[\s,:])/.exec(text) ?? [];
+  return word === undefined || nodes.includes(word) ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+}

@@ -54,16 +54,20 @@ function servedText({ loadMs, outages, outageMs, longestGapMs, invoked, succeede
 }
 
 /** Why a verdict without a violation says little; undefined if the system served enough. */
-export function weakTestWarning({ warning, served, faults }: Tested): string | undefined {
+export function weakTestWarning({ warning, served, faults, gentleFaults }: Tested): string | undefined {
   if (warning === undefined || served === undefined) return undefined;
   const { loadMs, outageMs, invoked, succeeded } = served;
   const what =
     warning === 'mostly-outage'
       ? `nothing succeeded for ${duration(outageMs)} of ${duration(loadMs)}`
       : `only ${number(succeeded)} of ${count(invoked, 'operations')} succeeded`;
-  const advice = Object.values(faults).some(hasEffect)
-    ? ' Choose faults that leave a part of the system working, such as partition:n1, partition:n1-n2 or kill:one. If clients wait for a silent node, add --failover 0.2.'
-    : '';
+  const examples = gentleFaults?.join(' or ') ?? 'partition:n1, partition:n1-n2 or kill:one';
+  const choice =
+    examples === ''
+      ? 'Give a service several replicas, and aim the faults at it.'
+      : `Choose faults that leave a part of the system working, such as ${examples}.`;
+  const hasFaults = Object.values(faults).some(hasEffect);
+  const advice = hasFaults ? ` ${choice} If clients wait for a silent node, add --failover 0.2.` : '';
   return `Warning: ${what}, so this verdict says little.${advice}`;
 }
 

@@ -5,6 +5,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { bitesOf, nemesisValue } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
+import { gentleFaults } from '../../nemesis/services.ts';
 import type { Json } from '../core/json.ts';
 import { nemesesOf } from '../names.ts';
 import type { Test } from '../test.ts';
@@ -24,6 +25,8 @@ export interface Tested {
   readonly notReached: readonly string[];
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
+  /** For named services: faults under which clients are still served. Empty if they need every node. */
+  readonly gentleFaults?: readonly string[];
 }
 
 export interface InjectedFaults {
@@ -66,6 +69,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     notTried: notTried(test, faults),
     notReached: [...notReached, ...blindSpotsOf(test), ...(isBlind ? [NO_LEADER] : [])],
     ...warningOf(served),
+    ...(test.plan.services && { gentleFaults: gentleFaults(test.plan.services) }),
   };
 }
 
@@ -166,6 +170,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
     ...warningOf(served),
+    ...(a.gentleFaults && { gentleFaults: a.gentleFaults }),
   };
 }
 

@@ -89,7 +89,7 @@ function faults({ traced }: Telling): readonly Event[] {
         timeNs: entry.time,
         place,
         node: nodeIn(fault, reproduction),
-        text: [sentence(text), ...lossesIn(effects)].join(' '),
+        text: [sentence(text, reproduction), ...lossesIn(effects)].join(' '),
         messages: [],
       };
       const without = { faults: reproduction.faults.filter((one) => one !== fault) };
@@ -121,7 +121,7 @@ function nodeIn({ value }: ScriptedFault, { nodes }: Reproduction): NodeId | und
 }
 
 /** Names clients as in the operations: `c0` is client 0. */
-const sentence = (text: string): string => `${capitalize(withClient(text))}.`;
+const sentence = (text: string, { nodes }: Reproduction): string => `${capitalize(withClient(text), nodes)}.`;
 const withClient = (text: string): string => text.replaceAll(/\bc(\d+)\b/g, 'client $1');
 
 function messages({ traced, words }: Telling): readonly Event[] {
@@ -140,7 +140,13 @@ function messages({ traced, words }: Telling): readonly Event[] {
       return [
         {
           kind: 'message',
-          moment: { timeNs: sentNs, place: sentBy + 0.25, node, text: `${capitalize(text)}.`, messages: [message] },
+          moment: {
+            timeNs: sentNs,
+            place: sentBy + 0.25,
+            node,
+            text: `${capitalize(text, reproduction.nodes)}.`,
+            messages: [message],
+          },
           without: { messages: reproduction.messages.filter((one) => one !== event) },
           isDelay: event.fate === 'delay',
           clause: event.fate === 'drop' ? `${words.message(message, LENGTH.none)} ${rest}` : undefined,

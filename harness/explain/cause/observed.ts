@@ -75,7 +75,7 @@ export function observedCause({ story, history, states }: Recorded): Cause | und
       states: withOutdated(statesUntil(endNs, states), reigns, endNs),
       faults: faults
         .filter(({ fromNs }) => fromNs <= endNs)
-        .map(({ fromNs, toNs, text }) => ({ fromNs, toNs: Math.min(toNs, endNs), text: capitalize(text) })),
+        .map(({ fromNs, toNs, text }) => ({ fromNs, toNs: Math.min(toNs, endNs), text: capitalize(text, nodes) })),
       messages: steps.flatMap(({ arrows = [] }, at) => arrows.map((arrow) => ({ step: at + 1, ...arrow }))),
       contacts: [],
     },
@@ -125,14 +125,14 @@ function decidedNs({ nemesis, fromNs }: Fault, history: readonly Op[]): number {
   return decision?.time ?? fromNs;
 }
 
-function faultSteps({ nemesis, fromNs, toNs, text, over }: Fault, { faults, span }: Surroundings): ObservedStep[] {
+function faultSteps({ nemesis, fromNs, toNs, text, over }: Fault, around: Surroundings): ObservedStep[] {
+  const { faults, span, states } = around;
+  const nodes = states.map(({ node }) => node);
+  const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const isChanged = faults.some((other) => other.nemesis === nemesis && other.fromNs === toNs);
   const end = over === undefined || isChanged || toNs > span.toNs ? [] : [{ timeNs: toNs, text: sentence(over) }];
   return [{ timeNs: fromNs, text: sentence(text) }, ...end];
 }
-
-/** The names of nodes keep their small letters. */
-const sentence = (text: string): string => `${/^n\d/.test(text) ? text : capitalize(text)}.`;
 
 function reignStep(reign: Reign): ObservedStep {
   const { node, fromNs, isPromoted } = reign;

@@ -63,7 +63,11 @@ export function pictureOf(steps: readonly Moment[], traced: Trace): Picture {
     nodes,
     endNs,
     states: statesUntil(endNs, traced.states),
-    faults: faults.map(({ fromNs, toNs, text }) => ({ fromNs, toNs: Math.min(toNs, endNs), text: capitalize(text) })),
+    faults: faults.map(({ fromNs, toNs, text }) => ({
+      fromNs,
+      toNs: Math.min(toNs, endNs),
+      text: capitalize(text, nodes),
+    })),
     messages,
     contacts: steps.flatMap(({ timeNs }, at) => contactsAt(at + 1, timeNs, traced)),
   };

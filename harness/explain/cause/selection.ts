@@ -197,7 +197,7 @@ export function candidateOfTurn(
     turn,
     node: group.length === 1 && nodes.includes(turn.host) ? turn.host : undefined,
     nodes: group.length === 1 ? undefined : group.map(({ host }) => host),
-    text: `${capitalize(`${joinNames(group.map(({ host }) => hostName(host)))} ${text}`)}.`,
+    text: `${capitalize(`${joinNames(group.map(({ host }) => hostName(host)))} ${text}`, nodes)}.`,
     messages,
     context: request?.from === turn.host ? [request] : [],
   };

@@ -21,7 +21,7 @@ export function reportedTested({
 }
 
 function isTested(value: Json | undefined): value is Json & Tested {
-  const { faults, leaderChanges = 0, served, notTried, notReached } = objectOf(value);
+  const { faults, leaderChanges = 0, served, notTried, notReached, gentleFaults = [] } = objectOf(value);
   const areFaults = (one: Json | undefined): boolean =>
     hasNumbers(one, ['times', 'powerFailures', 'powerFailuresWithLoss', 'writesLost']) &&
     isByName(objectOf(one).effects, isNumber);
@@ -30,7 +30,9 @@ function isTested(value: Json | undefined): value is Json & Tested {
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&
-    [notTried, notReached].every((texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'))
+    [notTried, notReached, gentleFaults].every(
+      (texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'),
+    )
   );
 }
 

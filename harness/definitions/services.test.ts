@@ -1,0 +1,183 @@
+/** Tests what a file with named services stands for, and the messages for mistakes in it. Nothing is started. */
+import { describe, expect, test } from 'vitest';
+import type { Service, ServiceContext, Target } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
+import { clusterContext } from '../environments/launch/contexts.ts';
+import { defaultsFor, nodeNames, type PlanOptions, planOf } from '../plan.ts';
+import { dataFile } from './data-file.ts';
+import { checkedTarget } from './load.ts';
+
+const FILE = `name: payments
+services:
+  db: postgres
+  cache: { use: redis, replicas: 2, options: { appendfsync: everysec, save: 60 1, lazyfree-lazy-expire: true } }
+  migrate: { command: node migrate.js, once: true }
+  api:
+    command: node api.js {{index}}/{{count}} {{peers}}
+    replicas: 2
+    port: 8080
+    dependsOn: [migrate]
+  worker: { command: node worker.js, environment: { API: "{{api.url}}", CACHES: "{{cache.urls}}" } }
+environment:
+  DATABASE_URL: "{{db.url}}"
+  PORT: "{{port}}"
+operations:
+  read: { request: "GET /kv/{{key}}" }
+  write: { request: "PUT /kv/{{key}}" }
+`;
+
+const FOLDER = import.meta.dirname;
+const load = (text = FILE): Target => checkedTarget(dataFile('t.yaml', text), FOLDER);
+const changed = (old: string, by: string): string => {
+  if (!FILE.includes(old)) throw new Error(`the file has no ${old}`);
+  return FILE.replace(old, by);
+};
+
+const NODES = ['db', 'cache-1', 'cache-2', 'migrate', 'api-1', 'api-2', 'worker'];
+
+/** As with proxies, each caller has its own address for a node. */
+const addresses = {
+  nodes: NODES,
+  listen: (node: string, port: number) => ({ host: node, port }),
+  route: (from: string, to: string, port: number) => ({ host: `${from}.to.${to}`, port }),
+};
+const contextOf = (node: string): ServiceContext => ({ ...addresses, node, directory: (of) => `/data/${of}` });
+
+function systemIn(text = FILE): Service {
+  const system = load(text).run({ settings: {} });
+  if (system.kind !== 'service') throw new Error('expected a service');
+  return system;
+}
+
+const processOf = (node: string, text = FILE) => systemIn(text).processes(contextOf(node))[0];
+
+test('nodes have the names and roles of their services, and clients contact the API', () => {
+  const { services, contacts } = load();
+  expect(services?.map(({ name, role, nodes }) => [name, role, ...nodes].join(' '))).toEqual([
+    'db store db',
+    'cache store cache-1 cache-2',
+    'migrate once migrate',
+    'api server api-1 api-2',
+    'worker worker worker',
+  ]);
+  expect(contacts).toEqual(['api-1', 'api-2']);
+  expect(systemIn().services?.find(({ name }) => name === 'api')?.dependsOn).toEqual(['db', 'cache', 'migrate']);
+});
+
+test.each([
+  [
+    'a service behind another one',
+    '  worker:',
+    '  front: { image: f, port: 80, dependsOn: [api] }\n  worker:',
+    ['front'],
+  ],
+  ['an API on which a worker depends', 'worker.js,', 'worker.js, dependsOn: [api],', ['api-1', 'api-2']],
+  ['what the file names', 'operations:', 'contacts: [api-2, db]\noperations:', ['api-2', 'db']],
+])('contacts with %s', (_, old, by, contacts) => {
+  expect(load(changed(old, by)).contacts).toEqual(contacts);
+});
+
+test('placeholders give each node its own way to the others, and count within its service', () => {
+  expect(processOf('api-2')).toMatchObject({
+    command: ['node', 'api.js', '2/2', 'api-2.to.api-1:8080'],
+    workingDirectory: FOLDER,
+    environment: { DATABASE_URL: 'postgres://postgres@api-2.to.db:5432/postgres', PORT: '8080' },
+  });
+  expect(processOf('worker')?.environment).toEqual({
+    DATABASE_URL: 'postgres://postgres@worker.to.db:5432/postgres',
+    API: 'http://worker.to.api-1:8080',
+    CACHES: 'redis://worker.to.cache-1:6379,redis://worker.to.cache-2:6379',
+  });
+  expect(processOf('worker', `${FILE}sharesAddresses: true`)?.environment.API).toBe('http://api-1:8080');
+});
+
+test('options replace the durable defaults of a built-in service, which gets no variables of the others', () => {
+  expect(processOf('cache-2')?.command.join(' ')).toBe(
+    'redis-server --bind cache-2 --port 6379 --protected-mode no --appendonly yes --appendfsync everysec --save 60 1 --lazyfree-lazy-expire yes',
+  );
+  expect(processOf('db')?.environment).toEqual({});
+  const text = changed('db: postgres', 'db: { use: postgres, options: { max_connections: 7 } }');
+  expect(processOf('db', text)?.command.slice(-2)).toEqual(['-c', 'max_connections=7']);
+});
+
+test('each service has its own image in containers', () => {
+  const { container } = systemIn(
+    changed('    port: 8080', '    port: 8080\n    image: shop\n    docker: { user: app }'),
+  );
+  expect(container?.at?.('db')).toMatchObject({ image: 'postgres:17-bookworm', entrypoint: 'replaced' });
+  expect(container?.at?.('api-2')).toMatchObject({ image: 'shop', entrypoint: 'given', user: 'app' });
+  expect(container?.processes?.(contextOf('api-1'))[0]?.command.slice(0, 3)).toEqual(['node', 'api.js', '1/2']);
+});
+
+test('functions of a target reach a service by its name', () => {
+  const services = { db: 'postgres', api: { command: 'api', replicas: 2, port: { http: 80, admin: 81 } } } as const;
+  const cluster = clusterContext({ name: 'x', services }, { ...addresses, timeoutMs: 1 }, {});
+  expect(cluster.urlOf('db')).toBe('postgres://postgres@client.to.db:5432/postgres');
+  expect(cluster.first).toEqual({ host: 'client.to.api-1', port: 80 });
+  expect(cluster.addressOf('api-2', 'admin')).toEqual({ host: 'client.to.api-2', port: 81 });
+  expect(cluster.nodesOf('api')).toEqual(['api-1', 'api-2']);
+  expect(() => cluster.urlOf('dv')).toThrow(/^no service is named dv.*; available: db, api$/);
+});
+
+test.each([
+  ['[migrate]', '[migrat]', '10: services.api.dependsOn.0: unknown service migrat (did you mean migrate?)'],
+  ['[migrate]', '[api]', '10: services.api.dependsOn: api -> api is a cycle'],
+  ['once: true', 'once: true, dependsOn: [api]', '10: services.api.dependsOn: migrate -> api -> migrate is a cycle'],
+  ['{{db.url}}', '{{db.uri}}', '13: environment.DATABASE_URL: unknown placeholder {{db.uri}} (did you mean db.url?)'],
+  ['{{api.url}}', '{{port}}', '11: services.worker.environment.API: unknown placeholder {{port}}'],
+  ['{{peers}}', '{{worker.url}}', '7: services.api.command: unknown placeholder {{worker.url}}'],
+  ['  worker:', '  Worker:', '11: services.Worker: expected a name in lower case'],
+  ['  worker:', '  c1:', '11: services.c1: choose another name, because the harness has a host'],
+  ['  worker:', '  all:', '11: services.all: choose another name, because it would be read as a shape'],
+  ['  worker:', '  port:', '11: services.port: choose another name, because {{port}} is a built-in'],
+  ['  worker:', '  api-2:', '11: services.api-2: api-2 is the name of both a service and a replica'],
+  ['operations:', 'ports: 80\noperations:', '15: ports: a target with services has no ports: give each service'],
+  ['operations:', 'local: { command: x }\noperations:', '15: local: a target with services has no local'],
+  ['operations:', 'ready: { http: / }\noperations:', '15: ready: services answer in different ways'],
+  ['operations:', 'contacts: [worker]\noperations:', '15: contacts.0: worker has no port'],
+  ['operations:', 'contacts: [n2]\noperations:', '15: contacts.0: unknown service n2'],
+  ['    port: 8080\n', '', '2: services: clients have no service to contact'],
+  ['db: postgres', 'db: mysql', '3: services.db: expected postgres, redis or valkey, or fields such as'],
+  ['db: postgres', 'db: { use: mysql }', '3: services.db.use: expected postgres, redis or valkey, got "mysql"'],
+  ['db: postgres', 'db: {}', '3: services.db: add command or image'],
+  ['db: postgres', 'db: { use: postgres, command: x }', '3: unknown field command'],
+  [
+    'db: postgres',
+    'db: { use: postgres, replicas: 2 }',
+    '3: services.db.replicas: the built-in postgres is one server',
+  ],
+  ['db: postgres', 'db: { use: postgres, schema: no.sql }', '3: services.db.schema: no.sql is no file'],
+  ['db: postgres', 'db: { use: postgres, options: { port: 1 } }', '3: services.db.options.port: the harness sets it'],
+  ['dependsOn', 'depends_on', '10: unknown field depends_on (did you mean dependsOn?)'],
+  ['once: true', 'once: true, replicas: 2', '5: services.migrate.replicas: a service with once: true runs'],
+  ['worker.js,', 'worker.js, restart: yes,', '11: services.worker.restart: expected no, on-failure or always'],
+  ['worker.js,', 'worker.js, ready: { http: / },', '11: services.worker.ready: worker has no port to ask'],
+  ['worker.js,', 'worker.js, replicas: 60,', '11: services.worker: all services together may have 64 replicas'],
+])('refuses %j changed to %j', (old, by, message) => {
+  expect(() => load(changed(old, by))).toThrow(UserError);
+  expect(() => load(changed(old, by))).toThrow(`t.yaml:${message}`);
+});
+
+describe('a plan', () => {
+  const target = { ...load(), file: { path: 't.yaml', sha256: '' } };
+  const planWith = (options: Partial<PlanOptions>) =>
+    planOf({ ...defaultsFor(target), target, env: 'local', seed: 1, ...options });
+
+  test('has the nodes of all services', () => {
+    const plan = planWith({ nemesis: 'kill:worker,partition:api-to-db' });
+    expect(nodeNames(plan)).toEqual(NODES);
+    expect(plan.services).toEqual(target.services);
+  });
+
+  test.each([
+    [{ nodes: 3 }, /^--nodes 3 does not work with payments.*: set replicas in the target file$/],
+    [{ zones: '2' }, /^--zones does not work with payments/],
+    [{ env: 'docker', image: 'x' }, /^--image does not work with payments/],
+    [{ env: 'docker' }, /^t\.yaml:5: services\.migrate: add the image of this service/],
+    [{ nemesis: 'kill:wroker' }, /did you mean worker\?/],
+    [{ nemesis: 'pause:migrate' }, /^no fault can hit migrate/],
+    [{ nemesis: 'kill:n1' }, /^unknown nemesis "kill:n1".* db, cache, cache-1/],
+  ])('refuses %j', (options, message) => {
+    expect(() => planWith(options)).toThrow(message);
+  });
+});

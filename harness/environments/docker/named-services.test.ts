@@ -1,0 +1,38 @@
+/** Runs named services in containers, each with its own image. */
+import { readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { build } from '../../built.support.ts';
+import { Sandbox } from '../../cli/cli.support.ts';
+import { inShop, runThroughKill, SHOP } from '../services/shop.support.ts';
+import { whyNoContainers } from './docker.support.ts';
+
+const BASE = 'harness/base:local';
+const reason = await whyNoContainers([BASE, 'harness/postgres:local', 'harness/redis:local']);
+
+describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
+  const sandbox = new Sandbox();
+  beforeAll(build, 300_000);
+
+  test('services start in order, and again after kills', async () => {
+    const target = parse(readFileSync(SHOP, 'utf8'));
+    // The image has only Node.js, so the programs come as files.
+    const files = Object.fromEntries(
+      ['app.mjs', 'store.mjs'].map((name) => [name, readFileSync(inShop(name), 'utf8')]),
+    );
+    for (const service of Object.values<{ command: string }>(target.services)) {
+      Object.assign(service, { image: BASE, files, command: service.command.replace('node ', 'node {{directory}}/') });
+    }
+    const file = sandbox.write('target.json', JSON.stringify(target));
+    const faults = '--nemesis kill:store@4,partition:worker-store@3';
+    const { results, output } = await runThroughKill(`--target ${file} --env docker ${faults}`);
+    expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
+  }, 300_000);
+
+  test('PostgreSQL and Redis keep what they have acknowledged', async () => {
+    const { results, output } = await runThroughKill(
+      `--target ${inShop('databases.mjs')} --env docker --nemesis kill:all@4`,
+    );
+    expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
+  }, 300_000);
+});

@@ -1,0 +1,73 @@
+/** The families of nemeses for a system of named services, whose shapes can name them: `kill:worker`, `disk:db`. */
+import { UserError } from '../harness/core/errors.ts';
+import type { NamedService } from '../targets/named-service.ts';
+import { clock } from './clock.ts';
+import { fieldsOf } from './decision.ts';
+import { diskOfServices } from './disk.ts';
+import { kill } from './kill.ts';
+import type { Nemesis, NemesisFamily } from './nemesis.ts';
+import { partition } from './partition.ts';
+import { pause } from './pause.ts';
+import { replicasNamed, shapesOfServices, viewOfNodes } from './services.ts';
+
+type Families = { readonly [name: string]: NemesisFamily };
+
+/** `own` are the families of the target. The result replaces the built-in families of the same names. */
+export function namingServices(own: Families, services: readonly NamedService[] | undefined): Families {
+  if (services === undefined) return own;
+  const families: Families = { partition, pause, kill, clock, disk: diskOfServices, ...own };
+  const named = Object.entries(families).map(([name, family]): [string, NemesisFamily] => {
+    const bound = Object.hasOwn(family.shapes, 'n1+n3')
+      ? withNames(family, services)
+      : withVictim(name, family, services);
+    const of = (shape?: string): Nemesis | undefined => {
+      const finished = services.find((one) => one.role === 'once' && shape?.split('+').includes(one.name));
+      if (finished === undefined) return bound.of(shape);
+      throw new UserError(`no fault can hit ${finished.name}, because it ends before the test: name another service`);
+    };
+    return [name, { ...bound, of }];
+  });
+  return Object.fromEntries(named);
+}
+
+/** For a family whose shapes say which nodes it hits. */
+function withNames(family: NemesisFamily, services: readonly NamedService[]): NemesisFamily {
+  const ofPeers = Object.entries(family.shapes).filter(([shape]) => !/^n1|^zone/.test(shape));
+  const { shapes, drawnShapes } = shapesOfServices(services, family === partition ? 'links' : 'nodes');
+  return {
+    ...family,
+    shapes: { ...shapes, ...Object.fromEntries(ofPeers) },
+    drawnShapes,
+    of: (shape) => family.of(shape, services),
+  };
+}
+
+/** For a family whose shapes say what it does. A name may follow: `clock:api`, `disk:torn-write+db`. */
+function withVictim(name: string, family: NemesisFamily, services: readonly NamedService[]): NemesisFamily {
+  return {
+    ...family,
+    of(shape) {
+      const words = shape?.split('+') ?? [];
+      const victims = replicasNamed(words.at(-1) ?? '', services);
+      const rest = words.slice(0, -1).join('+') || undefined;
+      if (victims === undefined || Object.hasOwn(family.shapes, shape ?? '')) return family.of(shape);
+      const nemesis = rest?.endsWith('clients') ? undefined : family.of(rest);
+      return nemesis && confined({ ...nemesis, name: `${name}:${shape}` }, victims);
+    },
+  };
+}
+
+/** The nemesis sees no other nodes than these. */
+function confined(nemesis: Nemesis, victims: readonly string[]): Nemesis {
+  return {
+    ...nemesis,
+    next(view, previous, random) {
+      const own = (nodes: readonly string[]) => nodes.filter((node) => victims.includes(node));
+      const services = view.services?.filter(({ nodes }) => own(nodes).length > 0);
+      const narrow = { ...view, ...viewOfNodes(own(view.nodes), services), up: own(view.up) };
+      const op = nemesis.next(narrow, previous, random);
+      // A reproduction finds the nemesis of a decision by this name.
+      return op && { ...op, value: { ...fieldsOf(op), nemesis: nemesis.name } };
+    },
+  };
+}
