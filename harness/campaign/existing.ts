@@ -47,7 +47,8 @@ const SAMPLED_OPERATIONS = 200;
 
 /** Whether each run can get keys of its own. A recipe has the operations of the workload on which it is built. */
 function hasKeys(target: Target, name: string): boolean {
-  const { recipe } = workloadOf(target, name);
+  const { recipe, companion } = workloadOf(target, name);
+  if (companion !== undefined) return true;
   const workload = recipe === undefined ? workloadOf(target, name) : workloadNamed(recipe.on);
   return simulate({
     generator: workload.generator({ ...DEFAULTS, settings: settingsOf(target, {}) }),
