@@ -2,7 +2,7 @@
 import type { Json } from '../../core/json.ts';
 import { ENVIRONMENT_OPTIONS } from '../../environments/options.ts';
 import type { Command } from '../command.ts';
-import { OUTPUT_FLAGS } from '../command.ts';
+import { CONFIG_FLAGS, OUTPUT_FLAGS } from '../command.ts';
 import { diagnosisReport } from '../diagnosis.ts';
 import { environmentFlags, environmentOptionsFrom } from '../environment-flags.ts';
 import { EXIT } from '../io.ts';
@@ -12,7 +12,11 @@ const { hosts, sshConfig, sshSudo, sshSetClocks } = ENVIRONMENT_OPTIONS;
 export const doctor: Command = {
   name: 'doctor',
   summary: 'Check which environments work on this machine, and what is missing for the others',
-  flags: { ...environmentFlags({ group: 'Hosts:' }, [hosts, sshConfig, sshSudo, sshSetClocks]), ...OUTPUT_FLAGS },
+  flags: {
+    ...environmentFlags({ group: 'Hosts:' }, [hosts, sshConfig, sshSudo, sshSetClocks]),
+    ...CONFIG_FLAGS,
+    ...OUTPUT_FLAGS,
+  },
   examples: [
     ['', 'Check this machine'],
     ['--hosts db1,db2,db3', 'Also check these machines, and which faults they can have'],

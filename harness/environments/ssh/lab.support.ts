@@ -113,13 +113,7 @@ export class Lab {
 
   /** Starts a command of the harness, which must be built, with the hosts of the lab. */
   harness(command: string, typed: string, hosts: readonly string[] = HOSTS) {
-    const options = [
-      '--hosts',
-      hosts.join(),
-      '--ssh-config',
-      this.config,
-      ...(command === 'doctor' ? [] : ['--env', 'ssh']),
-    ];
+    const options = ['--hosts', hosts.join(), '--ssh-config', this.config, '--env', 'ssh'];
     return this.node([join(root, 'bin/harness.js'), command, ...options, ...typed.split(' ').filter(Boolean)]);
   }
 

@@ -52,7 +52,7 @@ async function installed(machine: RemoteMachine, binaries: readonly Binary[]): P
     const check = await findOn(machine, binary);
     return check.status === 'found' ? [`${basename(binary.name)} ${check.version}`] : [];
   });
-  const found = (await Promise.all(all)).flat();
+  const found = [...new Set((await Promise.all(all)).flat())];
   return found.length === 0 ? [] : [`has ${found.join(', ')}`];
 }
 

@@ -102,6 +102,17 @@ operations:
     expect([exitCode, all]).toEqual([0, expect.stringContaining('2 in ssh')]);
   });
 
+  test('doctor checks the hosts of the configuration, and fails if one does', async () => {
+    lab.write({ 'other/hosts.yaml': 'hosts: [a, nobody-else@b]\nsshConfig: ../../config\n' });
+    const words = [join(root, 'bin/harness.js'), 'doctor', '--config', 'other/hosts.yaml', '--json'];
+    const { stdout, exitCode } = await lab.node(words);
+    expect(exitCode).toBe(1);
+    expect(JSON.parse(stdout).hosts).toEqual([
+      { name: 'a', ok: true, detail: expect.stringMatching(/; has .*etcd \d/) },
+      { name: 'nobody-else@b', ok: false, reason: expect.stringContaining('Permission denied') },
+    ]);
+  });
+
   const BUSY = '--target redis --nemesis partition@0.3,pause@0.5,kill@1,packet@0.5 --rate 10 --time-limit 200';
 
   test('20 runners that are killed at random moments leave no rule and no process', async () => {
