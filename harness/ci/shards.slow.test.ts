@@ -83,7 +83,7 @@ describe('Kubernetes', () => {
     expect(untimed(totals)).toEqual(untimed(alone.result.totals));
   }, 600_000);
 
-  test('a violation fails only the merge, the next night has another seed, and old nights are removed', async () => {
+  test('only the merge judges, the next night has another seed, and old nights are removed', async () => {
     writePlan(8, ', bug: answered-before-replication, nemesis: [partition, kill]');
     const old = sandbox.path('volume', 'nights', 'long-ago');
     mkdirSync(old, { recursive: true });

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
+import { inflateRawSync } from 'node:zlib';
 import { afterAll, beforeAll } from 'vitest';
 
 export class Certificates {
@@ -50,7 +50,17 @@ export function filesWith(folder: string, text: string): readonly string[] {
     .map(({ parentPath, name }) => join(parentPath, name))
     .filter((path) => {
       const content = readFileSync(path, 'latin1');
-      const packed = (content.match(/H4sI[\w+/=]{20,}/g) ?? []).map((one) => gunzipSync(Buffer.from(one, 'base64')));
+      const blocks = path.endsWith('.html') ? (content.match(/(?<=>)[\w+/=]{100,}(?=<)/g) ?? []) : [];
+      const packed = blocks.map((block) => unpacked(Buffer.from(block, 'base64')));
       return [content, ...packed].some((one) => one.includes(text));
     });
+}
+
+/** The block of messages consists of several parts. They are also in messages.bin, so it may stay packed. */
+function unpacked(block: Buffer): Buffer {
+  try {
+    return inflateRawSync(block);
+  } catch {
+    return block;
+  }
 }

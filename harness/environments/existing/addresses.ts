@@ -23,7 +23,8 @@ export function checkOptions(options: GivenOptions, nodes: number): void {
   }
   // A comma in a password has split the address, so no part of the list may be quoted before this check.
   const passwords = addresses.flatMap((text) => /^(?:\w+:\/\/)?[^:]*:(?!\/\/)(.*)@/.exec(text)?.[1] ?? []);
-  if (passwords.some((one) => secretsIn(one).length === 0) || addresses.some((text) => /^[^:]*@/.test(text))) {
+  const hasBareToken = addresses.some((text) => /^(?:\w+:\/\/)?[^:]*@/.test(text));
+  if (hasBareToken || passwords.some((one) => secretsIn(one).length === 0)) {
     throw new UserError(
       '--addresses: a password would be stored with the run: put it into a variable, and write https://user:{{secret.PASSWORD}}@host:port',
     );
