@@ -170,7 +170,12 @@ export const hasCause = (checker: string | undefined): boolean => checker !== 'l
 
 /** Real processes cannot repeat a run exactly. Their faults, roles and answers were recorded. */
 export const recordedCause = (run: OpenedRun, checker: string | undefined): Cause | undefined =>
-  observedCause({ story: storyOf(run, { checker }), history: run.history().history, states: run.states() ?? [] });
+  observedCause({
+    story: storyOf(run, { checker }),
+    history: run.history().history,
+    states: run.states() ?? [],
+    messages: run.messages(),
+  });
 
 /**
  * Repeats the run to find its failure. The stored results are not used, because a killed run has none and older code

@@ -1,8 +1,9 @@
 /**
  * Tells how a run of real processes failed, from what was recorded: faults, the roles that nodes reported, and which
- * node answered. Such a run cannot be repeated, so nothing proves that the failure needs each step, and there are no
- * messages between nodes.
+ * node answered. Such a run cannot be repeated, so nothing proves that the failure needs each step. Messages between
+ * nodes are known only under Maelstrom's protocol.
  */
+import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { StateChange } from '../../../histories/states.ts';
 import { nsToMs } from '../../core/time.ts';
@@ -11,6 +12,7 @@ import { faultsOf } from '../faults.ts';
 import { objectOf } from '../stored-verdicts.ts';
 import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
+import { meanwhileText, withNode } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
 import { phraseOf } from './operation-text.ts';
 import { type PictureMessage, type PictureState, statesUntil } from './picture.ts';
@@ -21,6 +23,7 @@ interface Recorded {
   readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'>;
   readonly history: readonly Op[];
   readonly states: readonly StateChange[];
+  readonly messages?: MessageLog | undefined;
 }
 
 type Fault = ReturnType<typeof faultsOf>[number];
@@ -38,12 +41,13 @@ const MAX_FAULTS = 2;
 const MAX_CHANGES = 2;
 
 /** Undefined without a violation that operations show, or if no node is known. */
-export function observedCause({ story, history, states }: Recorded): Cause | undefined {
+export function observedCause({ story, history, states, messages }: Recorded): Cause | undefined {
   const nodes = [...new Set(states.map(({ node }) => node))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
-  const attempts = attemptsOf(history);
-  const witness = attempts.filter(({ id }) => story.witness.some((one) => one.id === id));
+  const isWitness = ({ id }: Attempt): boolean => story.witness.some((one) => one.id === id);
+  const attempts = attemptsOf(history).map((one) => (isWitness(one) ? withNode(one, messages) : one));
+  const witness = attempts.filter(isWitness);
   const wrong = witness.findLast(({ id }) => story.witness.some((one) => one.id === id && one.isCulprit));
   const last = wrong ?? witness.at(-1);
   if (story.verdict !== false || last === undefined || nodes.length === 0) return undefined;
@@ -59,9 +63,12 @@ export function observedCause({ story, history, states }: Recorded): Cause | und
     ...events.map(({ timeNs }) => timeNs),
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
   ];
-  const steps = [...events, ...operations.flatMap((one) => operationSteps(one, times, one.attempt === wrong))].sort(
-    (a, b) => a.timeNs - b.timeNs,
+  const ofOperations = operations.flatMap((one) =>
+    operationSteps(one, times, one.attempt === wrong).map((step) =>
+      step.node === undefined ? step : { ...step, text: step.text + meanwhileText(one.attempt, messages) },
+    ),
   );
+  const steps = [...events, ...ofOperations].sort((a, b) => a.timeNs - b.timeNs);
   const endNs = Math.max(1, ...times.filter(Number.isFinite));
   return {
     cause: seen.title ?? seen.symptom ?? story.headline,

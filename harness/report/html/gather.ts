@@ -67,7 +67,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       plan: run.plan,
       replay: textOf(objectOf(run.results).replay),
       story,
-      cause: reportedCause({ run, story, stored: isOwn ? stored : undefined, history, changes }),
+      cause: reportedCause({ run, story, stored: isOwn ? stored : undefined, history, changes, messages }),
       verdicts: storedVerdicts(run.results).map(({ checker, valid, because, evidence }) => ({
         checker,
         valid,
@@ -94,13 +94,14 @@ interface Told {
   readonly stored: StoredCause | undefined;
   readonly history: readonly Op[];
   readonly changes: readonly StateChange[];
+  readonly messages: MessageLog | undefined;
 }
 
-function reportedCause({ run, story, stored, history, changes }: Told): ReportedCause | undefined {
+function reportedCause({ run, story, stored, history, changes, messages }: Told): ReportedCause | undefined {
   if (stored !== undefined) return { ...stored, smallest: { size: stored.size, whole: sizeOfRun(history) } };
   // The cause of a simulated run is searched with more runs, which show more.
   if (run.plan.env === 'sim') return undefined;
-  const observed = observedCause({ story, history, states: changes });
+  const observed = observedCause({ story, history, states: changes, messages });
   return observed && { ...observed, smallest: undefined };
 }
 
