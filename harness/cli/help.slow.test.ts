@@ -31,6 +31,7 @@ describe('harness --help', () => {
       'list',
       'campaign',
       'trends',
+      'maelstrom',
       'bugs',
       'verdicts',
       'doctor',

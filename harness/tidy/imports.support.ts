@@ -203,6 +203,8 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^harness\/definitions\/(?:databases|postgres-query)\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
   /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
+  // Checks the program of `harness maelstrom test`, and writes its target file.
+  /^harness\/cli\/maelstrom-program\.ts$/,
   // Examples find the programs of their service themselves, as users do.
   /^examples\//,
   // The fuzzer writes bad inputs as files and starts processes.

@@ -1,5 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { entriesOf } from '../../campaign/entries.ts';
+import { drawPlan } from '../../campaign/swarm.ts';
+import { SIMULATED_WAYS } from '../../campaign/ways.ts';
+import { randomOf } from '../../core/random.ts';
+import { loadTargetFile } from '../../definitions/loaded.ts';
 import { expectRefusal, Sandbox } from '../cli.support.ts';
 
 const sandbox = new Sandbox();
@@ -35,4 +40,16 @@ test.each([
 ])('a target file with %j is refused', async (text, message) => {
   const file = sandbox.write('target.yaml', `name: mine\n${text}\n`);
   expectRefusal(await sandbox.run(['test', '--target', file, '--env', 'sim']), message);
+});
+
+test('campaigns draw only faults that a program without a disk survives', async () => {
+  const file = sandbox.write('drawn.yaml', 'name: mine\nprotocol: maelstrom\nworkloads: [echo]\ncommand: node a.js\n');
+  await loadTargetFile(file, sandbox.path());
+  const drawn = entriesOf({ target: [file] }, () => '').flatMap((entry) =>
+    SIMULATED_WAYS.flatMap((way) =>
+      Array.from({ length: 30 }, (_, seed) => drawPlan(entry, way, randomOf(seed)).nemesis),
+    ),
+  );
+  for (const fault of ['partition', 'pause', 'packet', 'late']) expect(drawn.join()).toContain(fault);
+  expect(drawn.filter((nemesis) => /kill|(?:^|,)disk|clock|crash(?!:pause)/.test(nemesis))).toEqual([]);
 });

@@ -31,6 +31,8 @@ export interface ProcessListener {
   log(text: string): void;
   /** `how` is `exit code 1` or `signal SIGSEGV`. */
   ended(how: string): void;
+  /** `why` also says what to do. */
+  notStarted(why: string): void;
 }
 
 export interface NodeProcess {
@@ -107,6 +109,9 @@ export class MaelstromNode implements HostedNode {
         output: (text) => this.#output.add(text),
         log: (text) => this.#log.add(text),
         ended: (how) => this.#failAfterEnd(how),
+        notStarted(why) {
+          throw new NodeFailure(why);
+        },
       });
       this.setUp([{ type: 'init', node_id: this.id, node_ids: this.#shared.nodes }], done);
     });

@@ -59,8 +59,8 @@ export class RealProcesses implements Launcher {
     stderr.setEncoding('utf8').on('data', (text: string) => handle(() => listener.log(text)));
     // The end of the process is reported below.
     stdin.on('error', () => undefined);
-    const ending = new Promise<string>((resolve) => {
-      child.on('error', (error) => resolve(startProblem(error, file)));
+    const ending = new Promise<string | Error>((resolve) => {
+      child.on('error', resolve);
       child.on('exit', (code, name) => {
         const how = name === null ? `exit code ${code}` : `signal ${name}`;
         const timeout = setTimeout(resolve, LAST_OUTPUT_MS, how);
@@ -70,7 +70,9 @@ export class RealProcesses implements Launcher {
         });
       });
     });
-    this.#endings.push(ending.then((how) => handle(() => listener.ended(how))));
+    const report = (how: string | Error): void =>
+      typeof how === 'string' ? listener.ended(how) : listener.notStarted(startProblem(how, file));
+    this.#endings.push(ending.then((how) => handle(() => report(how))));
     let unwritten = '';
     const flush = (): void => {
       stdin.write(unwritten);
@@ -115,4 +117,6 @@ function signalGroup(group: number, name: NodeJS.Signals): void {
 
 /** The program exists, because the plan has checked that. */
 const startProblem = ({ code, message }: NodeJS.ErrnoException, file: string): string =>
-  code === 'ENOENT' ? `the error that the interpreter in the first line of ${file} does not exist` : message;
+  code === 'ENOENT'
+    ? `the interpreter of ${file} does not exist: correct its first line, which must not end in a carriage return`
+    : message;

@@ -47,7 +47,10 @@ const mistakes = {
     throw new TypeError('no such thing');
   },
   'endless-line': () => process.stdout.write('x'.repeat(2 ** 24 + 1)),
-  flood: () => setInterval(() => send(self, { type: 'noise', text: 'x'.repeat(2 ** 20) }), 1),
+  flood() {
+    const line = JSON.stringify({ src: self, dest: self, body: { type: 'noise', text: 'x'.repeat(2 ** 20) } });
+    process.stdout.write(`${line}\n`, () => setTimeout(mistakes.flood));
+  },
   deaf() {
     input.pause();
     mistakes.flood();

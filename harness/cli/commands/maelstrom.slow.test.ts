@@ -1,0 +1,162 @@
+/** Nodes that speak Maelstrom's protocol, through the command line: in the simulation, and as real processes. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { describe, expect, test, vi } from 'vitest';
+import { openRun } from '../../../histories/index.ts';
+import { build, root } from '../../built.support.ts';
+import { Sandbox } from '../cli.support.ts';
+
+const NODE = fileURLToPath(new URL('../../environments/maelstrom/test-node.mjs', import.meta.url));
+/** A run that only the failure of its node ends in time. */
+const LONG = '-w echo --node-count 1 --time-limit 500';
+const sandbox = new Sandbox();
+
+const command = (words: string): string => `maelstrom test --bin ${NODE} --store ${sandbox.path('store')} ${words}`;
+const logOf = (run: string, node: string): string => readFileSync(join(run, 'nodes', `${node}.log`), 'utf8');
+
+describe.each(['sim', 'local'])('--env %s', (env) => {
+  const run = (words: string) => sandbox.json(command(`--env ${env} --no-shrink --time-limit 1 --rate 20 ${words}`));
+
+  test('nodes get their names and the environment, and all messages are counted', async () => {
+    vi.stubEnv('MAELSTROM_TEST', 'it');
+    const { code, result } = await run('-w echo --node-count 2 write-sync');
+    expect(code).toBe(0);
+    expect(logOf(result.run, 'n1')).toMatch(/n1 of n0,n1 has the process \d+ and sees it/);
+    const sent = 2 * (result.operations + 2);
+    expect(result.net?.clients).toEqual({ 'send-count': sent, 'recv-count': sent, 'msg-count': sent });
+    expect(result.net?.servers['msgs-per-op']).toBe(0);
+  });
+
+  test('a request may be passed on under the name of its client', async () => {
+    const { code, result } = await run('-w echo --nodes a,b --nemesis partition:halves@0.01 forward');
+    expect(code).toBe(0);
+    expect(result.net?.servers['send-count']).toBe(0);
+  });
+
+  test('whole numbers keep their digits', async () => {
+    const { code, result } = await run('-w unique-ids --node-count 2');
+    expect(code).toBe(0);
+    expect(readFileSync(join(result.run, 'history.jsonl'), 'utf8')).toContain(String(2n ** 63n + 3n));
+  });
+
+  test.each([
+    ['print Hello', /wrote the line `Hello`, which is not one JSON object: .* standard error/],
+    ['print {"src":"n0","dest":"lin_kv","body":{}}', /unknown dest "lin_kv" \(did you mean lin-kv\?\)/],
+    ['print {"src":"","dest":"n0","body":{}}', /unknown src "": use the node_id of init, which is n0/],
+    ['exit', /exit code 3.*giving up.*init_ok/s],
+    ['throw', /exit code 1.*TypeError: no such thing/s],
+    ['endless-line', /is longer than 16 MB/],
+    ['flood --latency 1000000', /more than 256 MB of messages are under way/],
+  ])('a node that does %s ends the run with one message', async (words, message) => {
+    const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
+    expect(code).toBe(1);
+    expect(result.checkers).toEqual({ nodes: expect.objectContaining({ because: expect.stringMatching(message) }) });
+    expect(result.virtualMs).toBeLessThan(500_000);
+  });
+});
+
+describe('the simulation', () => {
+  test('is chosen for Node.js, and a flood along a line has the messages of Maelstrom', async () => {
+    const words = command('-w broadcast --node-count 4 --topology line --time-limit 5 --rate 20 --latency 10');
+    const { code, out } = await sandbox.run(words);
+    expect(code).toBe(0);
+    expect(out).toContain('The nodes run in the simulation');
+    const { result } = await sandbox.json(`replay latest`);
+    expect(result).toMatchObject({ identical: true });
+    expect(result.net?.servers['send-count']).toBe(3 * (result.ops.broadcast?.invoke ?? 0));
+  });
+
+  test('a killed node gets init and topology again', async () => {
+    const words = '-w broadcast --node-count 3 --time-limit 10 --rate 20 --nemesis kill:n0@1 --no-shrink';
+    const { result } = await sandbox.json(command(words));
+    expect(logOf(result.run, 'n0').match(/n0 of/g)?.length).toBeGreaterThan(2);
+    // Without its neighbours the node would throw.
+    expect(result.checkers.nodes?.valid).toBe(true);
+  });
+
+  test('lin-kv is linearizable; a stale read of seq-kv is shrunk, explained and replayed', async () => {
+    const words = '-w lin-kv --node-count 2 --concurrency 2n --time-limit 5 --rate 30 ask';
+    expect((await sandbox.run(command(`${words} lin-kv`))).code).toBe(0);
+    const { code, out } = await sandbox.run(command(`${words} seq-kv`));
+    expect(code).toBe(1);
+    expect(out).toMatch(/seq-kv.*read/);
+    const store = sandbox.path('store');
+    expect((await sandbox.run(`shrink latest --store ${store}`)).out).toContain('reproduction.json');
+    expect((await sandbox.run(`replay ${store}/latest/reproduction.json --exact`)).code).toBe(1);
+  });
+
+  test('a campaign finds that a node repeats its ids after a kill', async () => {
+    const lines = ['name: mine', 'protocol: maelstrom', `command: node ${NODE}`, 'workloads: [unique-ids]'];
+    const file = sandbox.write('mine.yaml', lines.join('\n'));
+    const campaign = `campaign --target ${file} --nodes 2 --time-limit 2 --jobs 1 --runs 3 --store ${sandbox.path('store')}`;
+    expect((await sandbox.run(campaign)).out).not.toContain('INVALID');
+    expect((await sandbox.run(`${campaign} --nemesis kill`)).code).toBe(1);
+  });
+
+  test.each([
+    ['no-line-feed', /n0 did not answer init within 10 s; it wrote \{"src": without a line feed/],
+    ['read-sync', /fs.read on standard input, which cannot be simulated: choose --env local/],
+  ])('a node that does %s does not start', async (mode, message) => {
+    const { code, err } = await sandbox.run(command(`-w echo --node-count 1 ${mode}`));
+    expect(err).toMatch(message);
+    expect(code).toBe(254);
+  });
+
+  test('the flags for logs print on standard error', async () => {
+    const words = '-w echo --node-count 1 --time-limit 1 --log-stderr --log-net-send --log-net-recv';
+    const { err } = await sandbox.run(command(words));
+    expect(err).toMatch(/^n0: n0 of n0 has/m);
+    expect(err).toMatch(/^send c0 -> n0 \{"type":"echo".*\nrecv c0 -> n0 /m);
+  });
+});
+
+describe('real processes', () => {
+  test('the steps of a failure name the messages, and the run keeps them for its diagram', async () => {
+    const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
+    const { code, out } = await sandbox.run(command(`--env local ${words}`));
+    expect(code).toBe(1);
+    expect(out.replaceAll(/\s+/g, ' ')).toMatch(/Meanwhile n\d sends gossip to n\d \(lost\)/);
+    expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
+  });
+
+  test('a node that does not read cannot fill the memory', async () => {
+    const { result } = await sandbox.json(command(`--env local ${LONG} deaf`));
+    expect(result.checkers.nodes).toMatchObject({ because: expect.stringContaining('read standard input') });
+  });
+
+  test.runIf(existsSync('/proc/self'))(
+    'a killed harness leaves no paused node, no child and no directory',
+    async () => {
+      await build();
+      const words = command('--env local -w echo --node-count 2 --nemesis pause:n0@0.2 --log-stderr child').split(' ');
+      const env = { TMPDIR: sandbox.path() };
+      const harness = execa('node', [join(root, 'bin/harness.js'), ...words], { env, reject: false });
+      let log = '';
+      harness.stderr.on('data', (text) => {
+        log += text;
+      });
+      const states = () => [...log.matchAll(/has the process (\d+)/g)].map(([, pid]) => stateOf(pid ?? ''));
+      const folders = () => readdirSync(sandbox.path()).filter((name) => name.startsWith('harness-maelstrom'));
+      try {
+        await expect.poll(() => states().length === 4 && states().includes('T'), { timeout: 120_000 }).toBe(true);
+        expect(folders()).toHaveLength(1);
+      } finally {
+        harness.kill('SIGKILL');
+      }
+      await expect
+        .poll(() => [...states().filter((state) => state !== 'Z'), ...folders()], { timeout: 120_000 })
+        .toEqual([]);
+    },
+  );
+});
+
+/** `T` if the process is stopped, and `Z` if it has ended. */
+function stateOf(pid: string): string {
+  try {
+    return /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] ?? 'Z';
+  } catch {
+    return 'Z';
+  }
+}
