@@ -66,7 +66,7 @@ describe('impossible combinations:', () => {
       'nemesis disk:torn-write needs',
       'environment calm does not support',
     ],
-    ['--env calm --nemesis all', 'which environment calm does not support'],
+    ['--env still --nemesis all', 'which environment still does not support'],
     ['--env still --nemesis kill', 'nemesis kill needs process faults', 'it supports these nemeses: none'],
     ['--bug hole-in-the-hull', 'bug hole-in-the-hull is planted in target boat, not in raft: choose --target boat'],
     ['--target boat --workload register', 'target boat cannot run the workload register: it runs rowing'],
@@ -82,6 +82,11 @@ describe('impossible combinations:', () => {
 
   test('accepts faults that the environment supports', async () => {
     expect((await sandbox.run('test --env calm --time-limit 1')).code).toBe(0);
+  });
+
+  test('all means those that the environment supports', async () => {
+    const { out } = await sandbox.run('test --env calm --nemesis all --time-limit 1 --json');
+    expect(JSON.parse(out).plan.nemesis).toBe('partition,pause,kill,packet');
   });
 });
 
