@@ -114,7 +114,7 @@ const hasServers = reasonWithout('postgres', 'redis-server') === undefined;
 
 describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis in %s', (env) => {
   const testOf = (rules: string, flags = '') =>
-    `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env} --time-limit 1 --rate 40 ${flags}`;
+    `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env}${env === 'local' ? ' --fabric proxy' : ''} --time-limit 1 --rate 40 ${flags}`;
 
   test.each([
     ['none', []],
@@ -134,7 +134,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
 
   test.runIf(env === 'sim').each([
     ['select kee from payments', 'column "kee" does not exist'],
-    ['select id from payments for update', 'is not allowed'],
+    ['select id from payments for update', 'FOR UPDATE'],
   ])('refuses %s', async (query, message) => {
     expectRefusal(await sandbox.run(testOf(`wrong: { never: '${query}' }`)), 'shop.ts:', 'rule "wrong"', message);
   });

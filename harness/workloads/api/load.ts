@@ -113,7 +113,9 @@ class Load implements Generator<Request> {
 
   private withAnswer(name: string, answer: RequestInput & RequestAnswer): Load {
     const { request } = answer;
-    const used = this.setup.shapes.flatMap(({ placeholders }) => placeholders.filter((one) => one.startsWith(`${name}.`)));
+    const used = this.setup.shapes.flatMap(({ placeholders }) =>
+      placeholders.filter((one) => one.startsWith(`${name}.`)),
+    );
     if (used.length === 0) return this;
     const holder = { ...answer, earlier: {} } as Parameters<typeof placeholderValue>[0];
     const values = stringifyJson(used.map((one) => placeholderValue(holder, one.slice(name.length + 1)) ?? [request]));
@@ -201,7 +203,7 @@ class Draft {
     const old = keys[this.#random.int(keyCount)];
     const { id, usesLeft } = old ?? {
       id: request,
-      usesLeft: Math.min(opsPerKey, Math.floor(2 / (1 - this.#random.float()))),
+      usesLeft: Math.min(opsPerKey, Math.floor(2 / Math.sqrt(1 - this.#random.float()))),
     };
     this.#isFirstUse ||= old === undefined;
     const others = keys.filter((key) => key !== old);
