@@ -1,20 +1,20 @@
 /**
  * Checks the files in examples/ci with the schemas of the systems that read them, and the plan in docs/nightly.md.
- * `shards.slow.test.ts` runs their commands.
+ * `harness/cli/ci-files.slow.test.ts` runs their commands.
  */
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createLinter } from 'actionlint';
 import { execa } from 'execa';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { entriesOf } from '../campaign/entries.ts';
 import { parsePlanFile } from '../campaign/plan-file.ts';
-import { Sandbox } from '../cli/cli.support.ts';
 import { blocksOf } from '../docs/blocks.support.ts';
 import { action, job, manifest, pipeline, podVariables, workflow } from './manifests.support.ts';
 
-const sandbox = new Sandbox();
 const require = createRequire(import.meta.url);
 const lint = await createLinter();
 
@@ -30,13 +30,16 @@ const checkAction: Check = (text) => {
 };
 
 /** Node.js 20 lacks this method, which the package calls when it starts. */
-const SET_UNION = 'data:text/javascript,Set.prototype.union ||= function (other) { return new Set([...this, ...other]); }';
+const SET_UNION =
+  'data:text/javascript,Set.prototype.union ||= function (other) { return new Set([...this, ...other]); }';
 
 /** `--preview` validates the file with the schema of GitLab, and runs no job. */
 const checkGitlab: Check = async (text) => {
-  sandbox.write('.gitlab-ci.yml', text);
+  const folder = mkdtempSync(join(tmpdir(), 'harness-gitlab-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, '.gitlab-ci.yml'), text);
   const program = require.resolve('gitlab-ci-local');
-  const options = { cwd: sandbox.path(), env: { HOME: sandbox.path() }, reject: false };
+  const options = { cwd: folder, env: { HOME: folder }, reject: false };
   const { failed, stderr } = await execa(process.execPath, ['--import', SET_UNION, program, '--preview'], options);
   return failed ? [stderr] : [];
 };

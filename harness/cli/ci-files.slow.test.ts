@@ -9,9 +9,9 @@ import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { build, root } from '../built.support.ts';
 import { JOURNAL } from '../campaign/journal.ts';
 import { shardFolders } from '../campaign/merge.ts';
-import { Sandbox } from '../cli/cli.support.ts';
+import { action, container, pipeline, podVariables, type Variables, workflow } from '../ci/manifests.support.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
-import { action, container, pipeline, podVariables, type Variables, workflow } from './manifests.support.ts';
+import { Sandbox } from './cli.support.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build, 300_000);
