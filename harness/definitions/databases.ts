@@ -93,7 +93,7 @@ const SCHEMA_TIMEOUT_MS = 60_000;
 /** Runs a file of SQL. Throws a UserError with the line of the mistake, if the server names one. */
 export async function applySchema(endpoint: Endpoint, file: string): Promise<void> {
   // pg_dump writes these commands of psql around every dump.
-  const sql = readFileSync(file, 'utf8').replaceAll(/^\uFEFF|^\\(?:un)?restrict .*$/gm, '');
+  const sql = readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, '');
   try {
     await postgresQuery(endpoint, sql, SCHEMA_TIMEOUT_MS);
   } catch (error) {

@@ -112,7 +112,9 @@ export class RunWriter {
     // The output of the one service that has failed says more than the last lines of all.
     for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
       // The message already quotes a process that ended unexpectedly.
-      if (!last.every((line) => message.includes(line))) details.push(...last.map((line) => `${node}: ${line}`));
+      if (last.every((line) => message.includes(line))) continue;
+      // The process of a named service has the name of its node.
+      details.push(...last.map((line) => (line.startsWith(`${node}:`) ? line : `${node}: ${line}`)));
     }
     return new StartFailure(message, details);
   }

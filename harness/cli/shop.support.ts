@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import type { Op } from '../../../histories/op.ts';
-import { realRun } from '../../cli/real-run.support.ts';
+import type { Op } from '../../histories/op.ts';
+import { realRun } from './real-run.support.ts';
 
-export const inShop = (file: string): string => join(fileURLToPath(new URL('shop', import.meta.url)), file);
+export const inShop = (file: string): string =>
+  join(fileURLToPath(new URL('../environments/services/shop', import.meta.url)), file);
 export const SHOP = inShop('target.yaml');
 
 /** The text of the file, for a copy in another folder. */

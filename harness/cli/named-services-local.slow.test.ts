@@ -1,9 +1,9 @@
 /** Runs named services as real processes, with the installed PostgreSQL and Redis. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { build } from '../../built.support.ts';
-import { Sandbox } from '../../cli/cli.support.ts';
-import { targets } from '../../names.ts';
-import { missing, serviceOf } from './running.support.ts';
+import { build } from '../built.support.ts';
+import { missing, serviceOf } from '../environments/services/running.support.ts';
+import { targets } from '../names.ts';
+import { Sandbox } from './cli.support.ts';
 import { inShop, runThroughKill, SHOP } from './shop.support.ts';
 
 const sandbox = new Sandbox();

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { build } from '../../built.support.ts';
-import { Sandbox } from '../../cli/cli.support.ts';
-import { inShop, runThroughKill, SHOP } from '../services/shop.support.ts';
-import { whyNoContainers } from './docker.support.ts';
+import { build } from '../built.support.ts';
+import { whyNoContainers } from '../environments/docker/docker.support.ts';
+import { Sandbox } from './cli.support.ts';
+import { inShop, runThroughKill, SHOP } from './shop.support.ts';
 
 const BASE = 'harness/base:local';
 const reason = await whyNoContainers([BASE, 'harness/postgres:local', 'harness/redis:local']);

@@ -1,7 +1,7 @@
 /** Runs named services in the simulation: their start, their restart rule, and the commands that follow a failure. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Sandbox } from '../../cli/cli.support.ts';
+import { Sandbox } from './cli.support.ts';
 import { SHOP, shopFile } from './shop.support.ts';
 
 const sandbox = new Sandbox();
