@@ -45,6 +45,13 @@ test.each(['version', 'help'])('a setting named %s does not end the command with
   expectRefusal(await sandbox.run(`${line} --${name} new`), `--${name} is already a flag`);
 });
 
+test('a setting takes the place of a flag that is newer than the first release', async () => {
+  const line = targetWith({ settings: { hosts: ['few', 'many'], 'read-back': ['never', 'often'] } });
+  const { result } = await sandbox.json(`${line} --hosts many --read-back often`);
+  expect(result.plan).toMatchObject({ env: 'sim', settings: { hosts: 'many', 'read-back': 'often' } });
+  expect(result.plan.hosts).toBeUndefined();
+});
+
 test.each([
   ['has a typing mistake', 'context.adress.port', 'unknown'],
   ['finds its node down', "Promise.reject(new Error('refused'))", true],

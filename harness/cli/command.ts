@@ -72,11 +72,10 @@ export interface Flag {
   readonly fallback?: string | number;
   /** False if a configuration file cannot set this flag. */
   readonly isConfigurable?: boolean;
-  /**
-   * Marks a setting of a target. A user's target may declare a setting with the same name, but not with the name of any
-   * other flag.
-   */
+  /** Marks a setting of a target. A user's target may declare a setting with the same name. */
   readonly isTargetSetting?: true;
+  /** This setting has the name of another flag of the command, and takes its place. */
+  readonly isReplacement?: true;
   /** Left out of --help. */
   readonly isHidden?: true;
   /** Suggestions for shell completion. */

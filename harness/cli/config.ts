@@ -140,10 +140,17 @@ interface Given {
 export class Values {
   readonly #typed: Typed;
   readonly #config: Config | undefined;
+  readonly #replaced: readonly string[];
 
-  constructor(typed: Typed, config?: Config) {
+  /** `replaced` are flags whose values belong to a setting of the target. Only `ofSettings` has them. */
+  constructor(typed: Typed, config?: Config, replaced: readonly string[] = []) {
     this.#typed = typed;
     this.#config = config;
+    this.#replaced = replaced;
+  }
+
+  get ofSettings(): Values {
+    return new Values(this.#typed, this.#config);
   }
 
   /** True if a configuration file was found, even if it sets nothing. */
@@ -209,10 +216,11 @@ export class Values {
   /** The same values, except for those that were typed elsewhere. */
   overriddenBy(other: Values): Values {
     const typed = Object.entries(other.#typed).filter(([, value]) => value !== undefined);
-    return new Values({ ...this.#typed, ...Object.fromEntries(typed) }, this.#config);
+    return new Values({ ...this.#typed, ...Object.fromEntries(typed) }, this.#config, this.#replaced);
   }
 
   #given(flag: string): Given | undefined {
+    if (this.#replaced.includes(flag)) return undefined;
     const typed = this.#typed[flag];
     if (typed !== undefined) return { value: typed, where: `--${flag}` };
     if (!this.#config?.values.has(flag)) return undefined;

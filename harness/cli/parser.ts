@@ -90,7 +90,8 @@ async function inputOf(
   // Reports a missing or repeated value now, because commands read some flags only after they have started to work.
   for (const flag of known) if (flags[flag]?.isSwitch !== true) new Values(typed).list(flag);
   const positionals = [...positionalsOf(command, argv), ...surplus];
-  return { positional: positionals[0], positionals, values: new Values(typed, config) };
+  const replaced = known.filter((flag) => flags[flag]?.isReplacement === true);
+  return { positional: positionals[0], positionals, values: new Values(typed, config, replaced) };
 }
 
 function positionalsOf({ name, positional }: Command, argv: Typed): readonly string[] {

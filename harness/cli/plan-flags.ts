@@ -39,7 +39,7 @@ export const settingFlags = (target: Pick<Target, 'name' | 'settings'>): Flags =
  * Reads each value as the chosen target declares it. Settings of other targets are passed on as text, so that the plan
  * can refuse them and name the target that has them.
  */
-export function settingsFrom(values: Values, target: Target): Settings {
+export function settingsFrom({ ofSettings: values }: Values, target: Target): Settings {
   const settings: { [name: string]: string | number } = {};
   for (const name of new Set([...Object.keys(target.settings), ...knownSettings().keys()])) {
     const value = target.settings[name]?.kind === 'whole' ? values.number(name) : values.text(name);
@@ -300,14 +300,29 @@ function withFreeSettingsOf(target: Target, command: Command): Command {
   return { ...command, flags: { ...command.flags, ...Object.fromEntries(free) } };
 }
 
+/**
+ * The flags of the first release. A setting takes the place of any later flag, because a new flag must not break the
+ * target file that already has a setting of its name.
+ */
+const RESERVED_FLAGS: readonly string[] = [
+  ...BUILT_IN_FLAGS,
+  ...'target workload env fabric image nodes nemesis nemesis-interval bug concurrency rate key-count'.split(' '),
+  ...'ops-per-key time-limit op-timeout recovery fail-fast seed test-count store junit json no-color'.split(' '),
+  'config',
+  'no-config',
+];
+
 export function withSettingsOf(target: Target, command: Command): Command {
-  const taken = Object.keys(target.settings).find(
-    (name) => BUILT_IN_FLAGS.includes(name) || (name in command.flags && command.flags[name]?.isTargetSetting !== true),
-  );
+  const taken = Object.keys(target.settings).find((name) => RESERVED_FLAGS.includes(name));
   if (taken !== undefined) {
     throw new UserError(
       `${target.file?.path}: settings.${taken}: --${taken} is already a flag of the harness; choose another name`,
     );
   }
-  return { ...command, flags: { ...command.flags, ...settingFlags(target) } };
+  const own = Object.entries(settingFlags(target)).flatMap(([name, flag]): [string, Flag][] => {
+    if (!(name in command.flags) || command.flags[name]?.isTargetSetting === true) return [[name, flag]];
+    // Other commands have loaded the target only to understand the configuration file.
+    return command.takesSettings === true ? [[name, { ...flag, isReplacement: true }]] : [];
+  });
+  return { ...command, flags: { ...command.flags, ...Object.fromEntries(own) } };
 }

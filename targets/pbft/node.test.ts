@@ -130,10 +130,14 @@ test('a restarted node repeats its vote, and accepts no other proposal for the n
 test('a node that crashes while it enters a view keeps to the proposals with which the view began', () => {
   const request = requestOf('c1');
   const first = proposal(request);
-  const prepares = ['n3', 'n4'].map((node) => ({ node, signature: prepare(node, first).signature }));
+  const prepares = ['n3', 'n4'].map((node) => ({
+    node,
+    signature: new Signer(node).sign(signedText.prepare(0, 1, first.digest)),
+  }));
   const content = { view: 2, stable: { number: 0, digest: '', votes: [] }, prepared: [{ proposal: first, prepares }] };
   const viewChanges = ['n1', 'n3', 'n4'].map((node) => signViewChange(new Signer(node), { ...content, node }));
-  const [again, other] = [request, requestOf('c2')].map((one) => propose(new Signer('n3'), 2, 1, one));
+  const again = propose(new Signer('n3'), 2, 1, request);
+  const other = propose(new Signer('n3'), 2, 1, requestOf('c2'));
   const before = backup();
   before.runtime.deliver('n3', { type: 'newView', view: 2, viewChanges, proposals: [again] });
   // Only the first record survives, which is that of the view.
