@@ -75,7 +75,7 @@ const OF_CHECKERS = {
   'late-change': 'This watcher must have a change when the client that made it gets its answer.',
   'wrong-compaction': 'A store may forget only the revisions that a client has compacted.',
   // The cluster
-  unavailable: 'This share of all requests must succeed, also during faults.',
+  unavailable: 'An available system serves its clients during faults, too.',
   'no-recovery': RECOVERY,
   'clients-not-served': RECOVERY,
   'node-failed': 'No fault may make the code of a node fail. This is a bug, even if clients noticed nothing.',

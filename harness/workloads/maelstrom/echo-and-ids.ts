@@ -19,7 +19,12 @@ const payloads = from<Invocation<EchoOps>>(({ random }) => ({
 
 const everyEcho: Checker<EchoOps> = {
   ...echoes,
-  check: (history, signal) => echoes.check(withoutExcused(history), signal),
+  async check(history, signal) {
+    const judged = withoutExcused(history);
+    if (judged.length === history.length || judged.some(({ type }) => type === 'invoke'))
+      return echoes.check(judged, signal);
+    return { valid: 'unknown', because: 'No request got an echo.' };
+  },
 };
 
 export const echo = maelstromWorkload<EchoOps>({

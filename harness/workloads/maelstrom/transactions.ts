@@ -111,11 +111,14 @@ function readUntilSettled({ history: events = [], settings }: FinalOptions): Gen
   const round = (keys: readonly Key[]): Generator<Txn> =>
     deferred(({ time: fromNs }) => {
       const begun = history.length;
-      const next = deferred(() => {
+      const next = deferred(({ time }) => {
         const isServed = history.slice(begun).some(({ type }) => type === 'ok');
         const left = isServed ? keys.filter(hasKey(unsettledKeys(history, fromNs))) : keys;
         const isOver = left.length === 0 || (isServed && fromNs >= quietUntilNs);
-        return isOver ? nothing : phases(sleep(ROUND_GAP_NS), round(left));
+        // Reads shortly before the end of the quiet time would be judged already.
+        const leftNs = quietUntilNs - time;
+        const gapNs = leftNs < 3 * ROUND_GAP_NS ? Math.max(leftNs, ROUND_GAP_NS) : ROUND_GAP_NS;
+        return isOver ? nothing : phases(sleep(gapNs), round(left));
       });
       const reads = until<TransactionOps>(({ type }) => type !== 'ok', ops(readsOf(keys, length)));
       return phases(eachThread(reads), next);

@@ -84,7 +84,10 @@ const answers: Checker = {
     if (first === undefined) return { valid: true };
     const because = `Client ${first.process} got a malformed answer at ${at(first.time)} ${malformationIn(first)}.`;
     const operations = shownWithCulprit([operationAt(history, first.index)], ({ text }) => text);
-    return stricter(invalid('malformed-answer', because, { operations }), 'fails no run for a malformed answer alone');
+    const verdict = invalid('malformed-answer', because, { operations });
+    // Maelstrom fails a run in which a kind of operation never succeeds.
+    const isRare = history.some(({ type, f }) => type === 'ok' && f === first.f);
+    return isRare ? stricter(verdict, 'fails no run for some malformed answers') : verdict;
   },
 };
 
@@ -98,7 +101,7 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       if (verdict.valid === true || evidence === undefined) return verdict;
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
-      const isServed = Number(evidence.succeeded) > 0;
+      const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
       if (isServed && !(needsEveryNode && isSilent)) return { valid: true, evidence };
       if (verdict.valid !== false) return verdict;
       if (isServed || (isSilent && Number(evidence.clients) >= nodes))
