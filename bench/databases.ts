@@ -113,6 +113,8 @@ try {
     inTurns((host, port) => [['redis-server', '--bind', host, '--port', String(port), ...redis]], 'PING\r\n', 'PONG'),
     freely(folder, 'redis-server', ['--port', '0', '--unixsocket', 'socket', ...redis]),
   ]);
+  // The first run on a machine calls initdb.
+  await run(TARGET, { timeLimitSeconds: 0.1, store: folder });
   for (const place of ['postgres', 'redis']) {
     const { ownMs, childrenMs } = await costOf(async () => {
       const result = await run(TARGET, { settings: { place }, timeLimitSeconds: SECONDS, seed: 1, store: folder });

@@ -8,6 +8,7 @@ import { REBUILD } from '../core/errors.ts';
 import { findBinary, problemWith } from '../environments/executables.ts';
 import { environments } from '../environments/index.ts';
 import type { EnvironmentOptions } from '../environments/options.ts';
+import { probeServer, SERVER_PROGRAMS } from '../environments/sim/server/probe.ts';
 import { targetNamed, targets } from '../names.ts';
 import { type Canvas, paragraph } from '../report/layout.ts';
 import { judgeHistory } from '../runner/judge.ts';
@@ -29,9 +30,12 @@ export async function diagnose(options: EnvironmentOptions = {}): Promise<Diagno
       binariesOf(targetNamed(name)).map((binary) => finding(name, () => probeBinary(binary))),
     ),
   );
+  const databases = await Promise.all(
+    SERVER_PROGRAMS.map((program) => finding(program.replace('-server', ''), async () => probeServer(program))),
+  );
   const hosts = options.hosts && (await diagnoseHosts(options));
   const ok = checker.ok && found.some((one) => one.ok) && (hosts ?? []).every((host) => host.ok);
-  return { ok, node, checker, environments: found, systems, ...(hosts && { hosts }) };
+  return { ok, node, checker, environments: found, systems, databases, ...(hosts && { hosts }) };
 }
 
 async function diagnoseHosts(options: EnvironmentOptions): Promise<readonly Finding[]> {
@@ -92,12 +96,15 @@ interface Findings {
   readonly environments: readonly Finding[];
   /** The programs of the services, with the name of their target. */
   readonly systems: readonly Finding[];
+  /** The servers that can be nodes of the simulation. */
+  readonly databases?: readonly Finding[];
   /** The machines of `--hosts`. */
   readonly hosts?: readonly Finding[];
 }
 
 /** Formats the diagnosis as text. */
-export function diagnosisReport({ node, checker, environments, systems, hosts }: Findings, canvas: Canvas): string {
+export function diagnosisReport(findings: Findings, canvas: Canvas): string {
+  const { node, checker, environments, systems, databases, hosts } = findings;
   const { bold } = canvas.style;
   return [
     ...[node, checker].map((finding) => line(finding, canvas)),
@@ -107,6 +114,9 @@ export function diagnosisReport({ node, checker, environments, systems, hosts }:
     '',
     bold('Services'),
     ...systems.map((finding) => line(finding, canvas)),
+    ...(databases === undefined
+      ? []
+      : ['', bold('Databases in the simulation'), ...databases.map((finding) => line(finding, canvas))]),
     ...(hosts === undefined ? [] : ['', bold('Hosts'), ...hosts.map((finding) => line(finding, canvas))]),
   ].join('\n');
 }

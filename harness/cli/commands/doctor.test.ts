@@ -40,6 +40,13 @@ describe('harness doctor', () => {
           reason: 'redis-server is not on the PATH: apt-get install redis-server, or brew install redis',
         },
       });
+      expect(result.databases?.[1]).toEqual({
+        name: 'redis',
+        ok: false,
+        reason: expect.stringMatching(
+          /^redis-server needs (?:Linux|a C compiler) .*: choose --env local or --env docker$/,
+        ),
+      });
       expect(result.checker).toMatchObject({ ok: true });
     } finally {
       vi.unstubAllEnvs();

@@ -35,7 +35,13 @@ export class RealDirectory {
     this.path = path;
     this.#simulated = new RegExp(`(?<=^|[\\s='"]|^-[a-zA-Z])${simulated}(?=$|[\\s/'"])`, 'g');
     this.#user = user;
-    this.#giveAway(path);
+    try {
+      this.#giveAway(path);
+    } catch {
+      throw new StartFailure(
+        `PostgreSQL does not run as root, and root cannot become user ${user} here: run the test as another user`,
+      );
+    }
   }
 
   withRealPaths(text: string): string {

@@ -5,9 +5,21 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync, statfsSync, writeSync } from 'node:fs';
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  openSync,
+  readFileSync,
+  readSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+  writeSync,
+} from 'node:fs';
 import { endianness, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { StartFailure } from '../../../core/errors.ts';
 import type { NativePrograms } from './native-programs.ts';
 
@@ -163,6 +175,8 @@ export class Keeper {
     child.ref();
     child.stdin?.destroy();
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+    // Only a keeper that was killed leaves it.
+    rmSync(dirname(this.directory), { recursive: true, force: true });
   }
 
   #flush(): boolean {
@@ -200,11 +214,17 @@ const MIN_FREE_BYTES = 2 ** 30;
 
 /** A folder in memory makes the copy of a database several times faster. */
 function scratchFolder(): string {
-  if (process.env.TMPDIR === undefined && existsSync(MEMORY_FOLDER)) {
-    const { bavail, bsize } = statfsSync(MEMORY_FOLDER);
-    if (bavail * bsize >= MIN_FREE_BYTES) return realpathSync(MEMORY_FOLDER);
+  return realpathSync(process.env.TMPDIR === undefined && hasRoom(MEMORY_FOLDER) ? MEMORY_FOLDER : tmpdir());
+}
+
+function hasRoom(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK);
+    const { bavail, bsize } = statfsSync(folder);
+    return bavail * bsize >= MIN_FREE_BYTES;
+  } catch {
+    return false;
   }
-  return realpathSync(tmpdir());
 }
 
 /** Returns false if the keeper has ended without making it. Node.js reaps it only later, so it stays in /proc. */

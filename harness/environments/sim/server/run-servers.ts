@@ -58,7 +58,7 @@ export class RunServers {
 
   /** The nodes on which a server has run. */
   get nodes(): readonly NodeId[] {
-    return [...this.#answers.keys()];
+    return [...this.#answers.keys()].toSorted();
   }
 
   /** For each of these nodes, a hash of all that it has answered. */

@@ -1,9 +1,10 @@
 /** Servers in turns give the answers that they give when they run freely, and the same bytes for the same seed. */
 import { describe, expect, test } from 'vitest';
+import { FreeWorld } from '../../services/free-server.support.ts';
 import * as postgres from './postgres-scenarios.support.ts';
 import * as redis from './redis-scenarios.support.ts';
 import { reasonWithout, SEEDS } from './servers.support.ts';
-import { type Commands, FreeWorld, SimulatedWorld, type World } from './worlds.case.ts';
+import { type Commands, SimulatedWorld, type World } from './worlds.case.ts';
 
 function suite<Scenario extends readonly [string, unknown, unknown]>(
   program: string,

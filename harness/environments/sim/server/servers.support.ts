@@ -1,4 +1,5 @@
 /** The servers that tests use: those that are installed, or those in the folders that HARNESS_SERVERS lists like a PATH. */
+import { readdirSync, readlinkSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import { reasonToSkip } from '../../../core/optional.support.ts';
 import { serverOf } from '../../launch/server-command.ts';
@@ -16,4 +17,15 @@ export function reasonWithout(...programs: readonly string[]): string | undefine
     return obstacle === undefined ? [] : [`the test runs ${program}, which ${obstacle}`];
   });
   return programs.includes('valkey-server') ? missing : reasonToSkip('servers', missing);
+}
+
+/** The ids of the processes whose working directory is in the folder. */
+export function processesIn(folder: string): readonly string[] {
+  return readdirSync('/proc').filter((id) => {
+    try {
+      return /^\d+$/.test(id) && readlinkSync(`/proc/${id}/cwd`).startsWith(folder);
+    } catch {
+      return false;
+    }
+  });
 }

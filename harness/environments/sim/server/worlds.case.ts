@@ -1,26 +1,17 @@
 /**
- * Two worlds for one scenario: a server that takes turns in a simulated cluster, and the same program running freely on
- * the loopback address. Clients are in this thread, so a scenario costs no start of a simulated Node.js process.
+ * A world for scenarios: a server that takes turns in a simulated cluster. Clients are in this thread, so a scenario costs
+ * no start of a simulated Node.js process.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { EventEmitter, once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { EventEmitter } from 'node:events';
 import { randomOf } from '../../../core/random.ts';
 import { msToNs, NS_PER_MS } from '../../../core/time.ts';
 import type { DeployRequest } from '../../environment.ts';
-import { type ServerStep, serverOf, serverPath } from '../../launch/server-command.ts';
+import { type ServerStep, serverOf } from '../../launch/server-command.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Host, HostedNode, Incarnation } from '../host.ts';
 import { NetworkCard } from '../process/network-card.ts';
 import type { ProcessEnvironment, ProcessHost } from '../process/simulated-process.ts';
 import { TcpStack } from '../process/tcp.ts';
-import { RealDirectory, templateOf, userFor } from './folders.ts';
-import { nativePrograms } from './native-programs.ts';
-import { serverProgram } from './programs.ts';
 import { type NodeProcess, RunServers } from './run-servers.ts';
 
 /** As much of a socket as the package pg needs. It emits `connect`, `data`, `error` and `close`. */
@@ -41,14 +32,15 @@ export interface World {
 /** The commands of a server that listens on all addresses of its simulated host, or on the loopback address. */
 export type Commands = (host: string, port: number) => readonly (readonly [string, ...string[]])[];
 
-function stepOf([program, ...parameters]: readonly [string, ...string[]]): ServerStep {
+export function stepOf([program, ...parameters]: readonly [string, ...string[]]): ServerStep {
   const server = serverOf(program);
   if (server === undefined) throw new Error(`${program} is no server`);
   return { server, program, parameters, environment: {} };
 }
 
 const PORT = 5000;
-const NODE_FILES = { directory: '/data', files: [['pg_hba.conf', Buffer.from('host all all all trust\n')]] } as const;
+const HBA = Buffer.from('host all all all trust\n');
+export const NODE_FILES = { directory: '/data', files: [['pg_hba.conf', HBA]] } as const;
 
 export class SimulatedWorld extends SimCluster implements World {
   readonly servers: RunServers;
@@ -153,73 +145,4 @@ function tcpOf(host: Host): TcpStack {
   host.networkCard = card;
   const tcp = new TcpStack({ random: random.fork(host.id), scheduler, send: (to, bytes) => card.send(to, bytes) });
   return tcp;
-}
-
-/** The oracle: no library, real sockets and real time. Only the result of initdb is shared with the simulation. */
-export class FreeWorld implements World {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'harness-oracle-'));
-  readonly #port: number;
-  readonly #step: ServerStep;
-  #child: ChildProcess;
-
-  static async start(commands: Commands): Promise<FreeWorld> {
-    const probe = createServer().listen(0, '127.0.0.1');
-    await once(probe, 'listening');
-    const { port } = probe.address() as AddressInfo;
-    await once(probe.close(), 'close');
-    return new FreeWorld(commands('127.0.0.1', port).map(stepOf), port);
-  }
-
-  private constructor(steps: readonly ServerStep[], port: number) {
-    this.#port = port;
-    this.#step = steps.at(-1) as ServerStep;
-    const directory = new RealDirectory(this.#folder, NODE_FILES.directory, userFor(this.#step));
-    for (const step of steps.slice(0, -1)) {
-      const native = nativePrograms();
-      const program = serverProgram(step, native);
-      directory.copyFrom(
-        templateOf({ step, program, native, node: NODE_FILES, release: (keeper) => void keeper.end() }),
-      );
-    }
-    directory.write(NODE_FILES.files);
-    this.#child = this.#spawn();
-  }
-
-  #spawn(): ChildProcess {
-    const { program, parameters } = this.#step;
-    const user = userFor(this.#step);
-    return spawn(serverPath(this.#step) ?? program, parameters, {
-      cwd: this.#folder,
-      stdio: 'ignore',
-      uid: user,
-      gid: user,
-    });
-  }
-
-  connect(): Wire {
-    return connect({ host: '127.0.0.1', port: this.#port, noDelay: true });
-  }
-
-  sleep(ms: number): Promise<void> {
-    return sleep(ms);
-  }
-
-  nowMs(): number {
-    return performance.now();
-  }
-
-  /** For PostgreSQL, SIGQUIT ends all processes without a checkpoint, and frees the shared memory. */
-  async #kill(): Promise<void> {
-    if (this.#child.kill(this.#step.server === 'redis' ? 'SIGKILL' : 'SIGQUIT')) await once(this.#child, 'exit');
-  }
-
-  async restart(): Promise<void> {
-    await this.#kill();
-    this.#child = this.#spawn();
-  }
-
-  async stop(): Promise<void> {
-    await this.#kill();
-    rmSync(this.#folder, { recursive: true, force: true });
-  }
 }

@@ -9,7 +9,11 @@
 
 #include <arpa/inet.h>
 #include <ftw.h>
+#include <glob.h>
 #include <grp.h>
+#include <linux/capability.h>
+#include <linux/securebits.h>
+#include <sys/file.h>
 #include <sys/personality.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -71,9 +75,11 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
   return 0;
 }
 
+static void remove_folder(const char *path) { nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT); }
+
 static _Noreturn void leave(int code) {
   kill_server();
-  nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+  remove_folder(folder);
   _exit(code);
 }
 
@@ -216,6 +222,17 @@ static void connect_client(struct header header, char *texts) {
   add_channel(header.id, ends[0], false);
 }
 
+/* If the system allows it, the user may still read what root can: a server or a project is often in root's home. */
+static bool become_user(uid_t user) {
+  prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
+  if (setgroups(0, NULL) < 0 || setgid(user) < 0 || setuid(user) < 0) return false;
+  uint32_t reading = 1 << CAP_DAC_READ_SEARCH;
+  struct __user_cap_data_struct sets[2] = {{reading, reading, reading}};
+  syscall(SYS_capset, &(struct __user_cap_header_struct){_LINUX_CAPABILITY_VERSION_3, 0}, sets);
+  prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_DAC_READ_SEARCH, 0, 0);
+  return true;
+}
+
 static _Noreturn void become_server(struct header header, char *texts, int control, int log) {
   const char *end = texts + header.size, *directory = next_text(&texts);
   int argument_count = header.second, count = 0;
@@ -229,8 +246,7 @@ static _Noreturn void become_server(struct header header, char *texts, int contr
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
   /* Addresses decide the order of some tables. A sandbox may refuse this. */
   personality(ADDR_NO_RANDOMIZE);
-  uid_t user = header.number;
-  if (user != 0 && (setgroups(0, NULL) < 0 || setgid(user) < 0 || setuid(user) < 0)) perror("cannot change to the user nobody");
+  if (header.number != 0 && !become_user(header.number)) perror("cannot change to the user nobody");
   else if (chdir(directory) < 0) perror(directory);
   else {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -369,6 +385,21 @@ static int open_fifo(const char *name) {
   return check(open(name, O_RDWR | O_NONBLOCK | O_CLOEXEC), name);
 }
 
+/* A keeper locks its folder, and then makes `locked` in it. So a folder with `locked` and no lock is that of a killed keeper. */
+static void remove_abandoned(void) {
+  glob_t found;
+  if (glob("../harness-server-*/locked", GLOB_NOSORT, NULL, &found) != 0) return;
+  for (size_t i = 0; i < found.gl_pathc; i++) {
+    char *path = found.gl_pathv[i];
+    *strrchr(path, '/') = 0;
+    int other = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    struct stat status;
+    if (fstat(other, &status) == 0 && status.st_uid == getuid() && flock(other, LOCK_EX | LOCK_NB) == 0) remove_folder(path);
+    close(other);
+  }
+  globfree(&found);
+}
+
 static void prepare(const char *library_path) {
   /* A signal for the harness's group or terminal must not prevent the clean-up. */
   for (int number = 1; number < NSIG; number++)
@@ -387,6 +418,9 @@ static void prepare(const char *library_path) {
   check(chdir(folder), folder);
   umask(077);
   check(chmod(".", 0711), "chmod");
+  check(flock(open(".", O_RDONLY | O_CLOEXEC), LOCK_EX), "flock");
+  check(mkdir("locked", 0700), "mkdir");
+  remove_abandoned();
   commands = open_fifo("commands");
   notes = open_fifo("notes");
   check(mkdir("node", 0700), "mkdir");

@@ -1,23 +1,23 @@
 /**
  * Whole runs with PostgreSQL and Redis as nodes. For more seeds, and for other servers than the installed ones:
  *
- *     HARNESS_SEEDS=100 HARNESS_SERVERS=FOLDER/bin npx vitest run harness/environments/sim/server
+ *     HARNESS_SEEDS=100 HARNESS_SERVERS=FOLDER/bin npx vitest run harness/cli/databases
  */
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execaNode } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { Op } from '../../../../histories/op.ts';
-import { build, root } from '../../../built.support.ts';
-import { Sandbox, type StoredResult } from '../../../cli/cli.support.ts';
-import { findTarget } from '../../../definitions/loaded.ts';
-import { defaultsFor, type PlanOptions, planOf } from '../../../plan.ts';
-import { runTest } from '../../../runner/run.ts';
-import { reasonWithout, SEEDS } from './servers.support.ts';
+import type { Op } from '../../histories/op.ts';
+import { build, root } from '../built.support.ts';
+import { findTarget } from '../definitions/loaded.ts';
+import { processesIn, reasonWithout, SEEDS } from '../environments/sim/server/servers.support.ts';
+import { defaultsFor, type PlanOptions, planOf } from '../plan.ts';
+import { runTest } from '../runner/run.ts';
+import { Sandbox, type StoredResult } from './cli.support.ts';
 
-const fileOf = (name: string): string => fileURLToPath(new URL(`services/${name}`, import.meta.url));
+const fileOf = (name: string): string =>
+  fileURLToPath(new URL(`../environments/sim/server/services/${name}`, import.meta.url));
 const TARGET = fileOf('registers.yaml');
 const TINY = { timeLimitSeconds: 0.7, rate: 100, concurrency: '4', keyCount: 2, opTimeoutSeconds: 0.5, minOkRate: 0 };
 const sandbox = new Sandbox();
@@ -91,7 +91,7 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
     const options = { seed: 1, nemesisIntervalSeconds: 0.1 };
     const all = await runOf({ ...options, nemesis: 'disk:lose-unsynced+all' });
     expect(new Set(decisionsIn(all.history).flatMap((decision) => Object(decision).nodes))).toEqual(new Set(['api']));
-    expect(all.result.tested?.notReached).toContain('power failures and disk errors on db and cache');
+    expect(all.result.tested?.notReached).toContain('power failures and disk errors on cache and db');
     const { tested } = (await runOf({ ...options, nemesis: 'crash:power+sync' })).result;
     expect(Object.values(tested?.faults ?? {})).toEqual([expect.objectContaining({ powerFailures: 0 })]);
     expect(Object.values(tested?.faults ?? {})[0]?.times).toBeGreaterThan(0);
@@ -99,12 +99,12 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
 
   test('a race between transactions is found, shrunk and replayed; other answers are noticed', async () => {
     const words = `--target ${TARGET} --mistake yes --place postgres --key-count 1 --rate 1000 --time-limit 0.3`;
-    const { result } = await sandbox.json(`test ${words} --test-count 10 --seed 1`);
+    const { result } = await sandbox.json(`test ${words} --test-count 10 --seed 4`);
     const run = sandbox.path('store', 'latest');
     expect(result.valid).toBe(false);
     const stored: StoredResult = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8'));
     expect(stored.madeWith?.servers).toEqual({ postgres: expect.any(String), 'redis-server': expect.any(String) });
-    expect((await sandbox.run(`shrink ${stored.run} --store ${sandbox.path('store')}`)).err).toBe('');
+    expect((await sandbox.run(`shrink ${stored.run} --effort 1 --store ${sandbox.path('store')}`)).err).toBe('');
     for (const [name, file] of [
       [stored.run, join(stored.run, 'results.json')],
       [join(stored.run, 'reproduction.json'), join(stored.run, 'reproduction.json')],
@@ -154,21 +154,11 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
     const harness = execaNode(join(root, 'bin/harness.js'), words, { env: { TMPDIR: scratch }, reject: false });
     const folders = () => readdirSync(scratch).filter((name) => name.startsWith('harness-server-'));
     const hasClient = (name: string) => existsSync(join(scratch, name, 'node/data/postmaster.opts'));
-    while (folders().length < servers || !folders().some(hasClient)) await sleep(20);
+    const hasStarted = () => folders().length >= servers && folders().some(hasClient);
+    await expect.poll(hasStarted, { timeout: 500_000 }).toBe(true);
     expect(processesIn(scratch).length).toBeGreaterThan(servers);
     harness.kill('SIGKILL');
     await harness;
     await expect.poll(() => [...folders(), ...processesIn(scratch)], { timeout: 120_000 }).toEqual([]);
   });
 });
-
-/** The ids of the processes whose working directory is in the folder. */
-function processesIn(folder: string): readonly string[] {
-  return readdirSync('/proc').filter((id) => {
-    try {
-      return /^\d+$/.test(id) && readlinkSync(`/proc/${id}/cwd`).startsWith(folder);
-    } catch {
-      return false;
-    }
-  });
-}

@@ -1,0 +1,38 @@
+import { expect, test, vi } from 'vitest';
+import { targetOf } from '../../definitions/target.ts';
+import { targetNamed } from '../../names.ts';
+import { defaultEnvironment } from '../../plan.ts';
+import { nodeStepsOf } from './node-steps.ts';
+
+const machine = vi.hoisted(() => ({ obstacle: undefined as string | undefined }));
+vi.mock('../sim/server/programs.ts', () => ({ machineObstacle: () => machine.obstacle }));
+
+const stepsOf = (line: string) => nodeStepsOf({ command: line.split(' ') as [string], environment: {} });
+
+test.each([
+  ['/opt/bin/postgres -D data', { server: 'postgres', program: '/opt/bin/postgres', parameters: ['-D', 'data'] }],
+  ['valkey-server --cluster-enabled no', { server: 'redis', program: 'valkey-server' }],
+  ['unshare --user --map-user=a --map-group=a -- initdb data', { server: 'initdb', parameters: ['data'] }],
+  ['unshare --user --map-user=a --map-group=a -- node /a.js', { program: '/a.js' }],
+])('%s is one step', (line, step) => {
+  expect(stepsOf(line)).toMatchObject({ steps: [step] });
+});
+
+test.each(['--replicaof', '--sentinel', '--cluster-enabled'])('redis-server %s needs real processes', (option) => {
+  expect(stepsOf(`redis-server ${option} yes`)).toEqual({ obstacle: `which connects to other servers (${option})` });
+});
+
+test.each([
+  ['node /a.js', undefined, 'sim', undefined],
+  ['redis-server', undefined, 'local', undefined],
+  ['node /a.js', 'needs Linux', 'local', 'n1 runs "redis-server", which needs Linux'],
+])('beside redis-server, %s on a machine that %s runs in %s by default', (command, obstacle, env, said) => {
+  machine.obstacle = obstacle;
+  const definition = { name: 'a', ports: 1, local: { command, nodes: { n1: 'redis-server' } } };
+  const target = targetOf(definition, { folder: '/', source: { file: 'a.yaml' } } as Parameters<typeof targetOf>[1]);
+  expect([defaultEnvironment(target), target.simulationObstacle]).toEqual([env, said]);
+});
+
+test.each(['redis', 'postgres'])('the built-in target %s does not run in the simulation', (name) => {
+  expect(targetNamed(name).isNodeService).toBe(false);
+});
