@@ -200,7 +200,7 @@ describe('a YAML file is refused if it has', () => {
     [
       'no client',
       changed(/operations:\n(?: .*\n)+/, ''),
-      ': there is no client: add operations \\(HTTP requests\\) or the function open',
+      ': there is no client: add operations \\(HTTP requests\\) or the function open, or for your own API requests',
     ],
     [
       'an unknown port',
