@@ -5,6 +5,7 @@ import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Frame } from '../../../environments/service-records.ts';
 import { withoutPasswords } from './passwords.ts';
+import { returningLine } from './returned-query.ts';
 
 export interface SourceLine {
   /** Relative to the folder in which the harness ran, if it is in there. */
@@ -28,16 +29,20 @@ export class SourceLines {
   readonly #maps = new Map<string, LoadedMap | undefined>();
 
   /** The line that has made the call, and then its callers. */
-  of(frames: readonly Frame[]): readonly SourceLine[] {
-    const lines = frames.flatMap((frame) => this.#lineOf(frame) ?? []);
+  of(frames: readonly Frame[], { isStatement = false } = {}): readonly SourceLine[] {
+    const lines = frames.flatMap((frame, at) => {
+      const place = this.#placeOf(frame);
+      const line = isStatement && at === 0 && place?.text ? returningLine(place.text, place) : place?.line;
+      return place === undefined || line === undefined ? [] : [lineIn(place.file, line, place.text)];
+    });
     return lines
       .filter(({ file, line }, at) => lines.findIndex((one) => one.file === file && one.line === line) === at)
       .slice(0, MAX_LINES);
   }
 
-  #lineOf({ file, line, column, isMapped }: Frame): SourceLine | undefined {
+  #placeOf({ file, line, column, isMapped }: Frame): (Omit<Frame, 'isMapped'> & { readonly text: string | undefined }) | undefined {
     const loaded = isMapped ? undefined : this.#mapOf(file);
-    if (loaded === undefined) return lineIn(file, line, this.#textOf(file));
+    if (loaded === undefined) return { file, line, column, text: this.#textOf(file) };
     const entry = loaded.map.findEntry(line - 1, column - 1);
     // Without an entry for this line, the search finds the last one of an earlier line.
     if (!('originalSource' in entry) || entry.generatedLine !== line - 1 || !entry.originalSource) return undefined;
@@ -46,7 +51,7 @@ export class SourceLines {
     if (/(?:^|\/)node_modules\//.test(entry.originalSource)) return undefined;
     const source = pathOf(`${sourceRoot ? sourceRoot.replace(/\/?$/, '/') : ''}${entry.originalSource}`, loaded.base);
     const text = sourcesContent?.[sources.indexOf(entry.originalSource)] ?? this.#textOf(source);
-    return lineIn(source, entry.originalLine + 1, text);
+    return { file: source, line: entry.originalLine + 1, column: entry.originalColumn + 1, text };
   }
 
   #textOf(file: string): string | undefined {

@@ -93,13 +93,20 @@ export class DriverRecords {
   }
 
   #watchRedisQueue(exports: Members, asked: WeakMap<object, Context>): void {
-    watch(membersOf(exports.default).prototype, 'addCommand', (_queue, [words, ...rest], call) => {
-      if (!Array.isArray(words)) return call();
-      // The user may send one list several times.
+    const { prototype } = membersOf(exports.default);
+    const noted = (words: unknown): unknown => {
+      if (!Array.isArray(words)) return words;
+      // A copy, because the user may send one list several times.
       const own: unknown[] = Object.assign([], words);
       asked.set(own, this.#contexts.here());
-      return call([own, ...rest]);
-    });
+      return own;
+    };
+    watch(prototype, 'addCommand', (_queue, [words, ...rest], call) => call([noted(words), ...rest]));
+    watch(prototype, 'addBatch', (_queue, [commands, ...rest], call) =>
+      Array.isArray(commands)
+        ? call([commands.map(membersOf).map((one) => ({ ...one, args: noted(one.args) })), ...rest])
+        : call(),
+    );
   }
 
   /** Commands of the driver itself, such as SUBSCRIBE, get no call. Neither do two that it encodes for one write. */

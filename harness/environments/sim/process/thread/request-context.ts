@@ -58,7 +58,9 @@ export class RequestContexts {
       },
       before: () => this.#resumed(),
     }).enable();
-    promiseHooks.onSettled((promise) => this.#settled(promise));
+    promiseHooks.onSettled((promise) => {
+      if (!this.#ofDrivers.has(promise)) this.serve(this.#contexts.get(promise)?.request);
+    });
   }
 
   record(record: ProcessRecord): void {
@@ -135,15 +137,6 @@ export class RequestContexts {
     // An interval works for all requests, even if one of them has started it.
     if (Reflect.get(resource, '_repeat')) return UNKNOWN;
     return this.#contexts.get(resource) ?? UNKNOWN;
-  }
-
-  /** `return db.insert(…)` resolves the promise of its function with a query, which begins later in this context. */
-  #settled(promise: object): void {
-    const context = this.#contexts.get(promise);
-    if (context === undefined || this.#ofDrivers.has(promise)) return;
-    this.serve(context.request);
-    const frames = context.request === this.#current.request ? this.#userFrames(callSites()) : undefined;
-    if (frames !== undefined) this.#contexts.set(promise, { ...context, frames });
   }
 
   #suspended(resource: string, sites: readonly NodeJS.CallSite[]): Context {

@@ -75,6 +75,7 @@ class SocketRecords {
       });
     }
     around(prototype, 'connect', (socket: NodeSocket, _values, call) => {
+      if (!this.#sockets.has(socket)) this.#watchOnread(socket);
       // A socket that connects again is another connection.
       this.#sockets.delete(socket);
       this.#use(this.#stateOf(socket), this.#contexts.here());
@@ -119,6 +120,16 @@ class SocketRecords {
       const { request, socket } = message as Message;
       this.#stateOf(socket).fetching = this.#origins.get(request) ?? UNKNOWN;
     });
+  }
+
+  /** With the option `onread`, as postgres.js uses it, a socket passes its data to a callback and not to `push`. */
+  #watchOnread(socket: NodeSocket): void {
+    const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'kBufferCb');
+    const callback: unknown = key && Reflect.get(socket, key);
+    if (key === undefined || typeof callback !== 'function') return;
+    Reflect.set(socket, key, (size: number, buffer: Uint8Array) =>
+      this.#contexts.run(this.#read(socket, new Uint8Array(buffer.subarray(0, size))), () => callback.call(socket, size, buffer)),
+    );
   }
 
   #stateOf(socket: NodeSocket): SocketState {
