@@ -1,6 +1,6 @@
 /** Each exercise in the simulation, with its flags and rate, but cut to a few hundred operations. */
 import { describe, expect, test } from 'vitest';
-import { Sandbox } from '../../harness/cli/cli.support.ts';
+import { Sandbox } from '../cli.support.ts';
 import { exercises, pathOf } from './exercises.support.ts';
 
 const OPERATIONS = 300;

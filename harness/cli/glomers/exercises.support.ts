@@ -1,4 +1,4 @@
-/** The exercises of Gossip Glomers with their published flags, and for each the node of this folder and its faults. */
+/** The exercises of Gossip Glomers with their published flags, and for each its node in examples/maelstrom. */
 import { fileURLToPath } from 'node:url';
 
 export interface Exercise {
@@ -12,7 +12,8 @@ export interface Exercise {
   readonly faults: { readonly [argument: string]: string };
 }
 
-export const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
+export const pathOf = (file: string): string =>
+  fileURLToPath(new URL(`../../../examples/maelstrom/${file}`, import.meta.url));
 
 const goals = (messages: number, medianMs: number, maxMs: number): string =>
   `--at-most serverMsgsPerOp=${messages},stableLatencyMedianMs=${medianMs},stableLatencyMaxMs=${maxMs}`;

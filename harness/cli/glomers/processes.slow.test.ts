@@ -1,8 +1,8 @@
 /** Each exercise with real processes and its published flags, and the nodes in Python and Go. This takes ten minutes. */
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
-import { Sandbox } from '../../harness/cli/cli.support.ts';
-import { programFor } from '../../harness/core/optional.support.ts';
+import { programFor } from '../../core/optional.support.ts';
+import { Sandbox } from '../cli.support.ts';
 import { exercises, IDS, pathOf } from './exercises.support.ts';
 
 const sandbox = new Sandbox();
