@@ -74,7 +74,11 @@ export function interleavingOf(
   const lines = new SourceLines();
   return {
     actions: all.slice(-MAX_ACTIONS).map(({ at, frames, ...row }) => {
-      return { timeMs: nsToMs(at.timeNs), ...row, source: lines.of(frames, { isStatement: row.statement !== undefined }) };
+      return {
+        timeMs: nsToMs(at.timeNs),
+        ...row,
+        source: lines.of(frames, { isStatement: row.statement !== undefined }),
+      };
     }),
     omitted:
       Math.max(0, all.length - MAX_ACTIONS) +

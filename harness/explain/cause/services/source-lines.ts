@@ -40,7 +40,12 @@ export class SourceLines {
       .slice(0, MAX_LINES);
   }
 
-  #placeOf({ file, line, column, isMapped }: Frame): (Omit<Frame, 'isMapped'> & { readonly text: string | undefined }) | undefined {
+  #placeOf({
+    file,
+    line,
+    column,
+    isMapped,
+  }: Frame): (Omit<Frame, 'isMapped'> & { readonly text: string | undefined }) | undefined {
     const loaded = isMapped ? undefined : this.#mapOf(file);
     if (loaded === undefined) return { file, line, column, text: this.#textOf(file) };
     const entry = loaded.map.findEntry(line - 1, column - 1);

@@ -43,6 +43,7 @@ export class RequestContexts {
   readonly #contexts = new WeakMap<object, Context>();
   readonly #ofDrivers = new WeakSet<object>();
   readonly #handovers = new Set<string>();
+  #lastCall: { readonly key: string; readonly frames: readonly Frame[] } = { key: '', frames: [] };
   #requests = 0;
   #waits = 0;
 
@@ -77,7 +78,11 @@ export class RequestContexts {
   here(sites = callSites()): Context {
     const inherited = this.#current;
     const frames = this.#userFrames(sites);
-    return frames === undefined ? inherited : { request: inherited.request, frames };
+    if (frames === undefined) return inherited;
+    // One call such as `new Worker(…)` makes many promises. They share one list, by which the call is recognized.
+    const key = `${this.#nowNs} ${JSON.stringify(frames)}`;
+    if (key !== this.#lastCall.key) this.#lastCall = { key, frames };
+    return { request: inherited.request, frames: this.#lastCall.frames };
   }
 
   /** The context in which a promise was made. */

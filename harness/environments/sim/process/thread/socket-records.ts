@@ -128,7 +128,9 @@ class SocketRecords {
     const callback: unknown = key && Reflect.get(socket, key);
     if (key === undefined || typeof callback !== 'function') return;
     Reflect.set(socket, key, (size: number, buffer: Uint8Array) =>
-      this.#contexts.run(this.#read(socket, new Uint8Array(buffer.subarray(0, size))), () => callback.call(socket, size, buffer)),
+      this.#contexts.run(this.#read(socket, new Uint8Array(buffer.subarray(0, size))), () =>
+        callback.call(socket, size, buffer),
+      ),
     );
   }
 

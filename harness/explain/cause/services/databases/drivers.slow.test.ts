@@ -92,7 +92,9 @@ async function check(file: string, way: string): Promise<number> {
       ? [record.bytes]
       : [],
   );
-  const reported = way.includes('redis') ? `${Buffer.concat(monitor)}` : readFileSync(join(run, 'nodes/db.log'), 'utf8');
+  const reported = way.includes('redis')
+    ? `${Buffer.concat(monitor)}`
+    : readFileSync(join(run, 'nodes/db.log'), 'utf8');
   if (way === 'ioredis' || !way.includes('redis'))
     expect(marked.flatMap(({ exchange }) => marksIn(exchange.text))).toEqual(marksIn(reported));
   expect((await runDrivers(file, way, false)).hash, 'recording does not change the run').toBe(hash);

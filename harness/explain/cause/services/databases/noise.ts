@@ -26,12 +26,28 @@ function countsOf<Key>(keys: readonly Key[]): ReadonlyMap<Key, number> {
   return counts;
 }
 
-/** `all` are in the order in which they ran, and so is the result. */
-export function withoutNoise(all: readonly Told[]): readonly Told[] {
-  const calls = countsOf(all.map(({ statement }) => statement.call));
+/** The calls that still send statements long after they were made. A loop of the user's code sends its own at once. */
+function loopsIn(all: readonly Told[]): ReadonlySet<string | undefined> {
+  const counts = countsOf(all.map(({ statement }) => statement.call));
+  const lastSent = new Map(all.map(({ statement, exchange }) => [statement.call, exchange.sent?.timeNs]));
+  const lasting = all.filter(({ statement, exchange }) => lastSent.get(statement.call) !== exchange.sent?.timeNs);
+  const calls = lasting.map(({ statement }) => statement.call);
+  return new Set(calls.filter((call) => (counts.get(call) ?? 0) > MAX_STATEMENTS_OF_CALL));
+}
+
+/** A driver sends the text of a script after the server has said that it does not know its SHA-1. */
+const isSentAgain = ({ statement: { result, connection }, began }: Told, all: readonly Told[]): boolean =>
+  result?.text.startsWith('error NOSCRIPT') === true &&
+  all.some((one) => {
+    return one.statement.connection === connection && one.statement.verb === 'EVAL' && one.began.order > began.order;
+  });
+
+/** Chooses among `all`, and keeps their order. `ofRun` also has the statements from before the first request. */
+export function withoutNoise(all: readonly Told[], ofRun: readonly Told[]): readonly Told[] {
+  const loops = loopsIn(ofRun);
   const repeats = countsOf(all.map(keyOf));
   const isLibrarys = ({ isBackground, statement: { call }, exchange }: Told): boolean =>
-    isBackground && (exchange.sent?.frames.length === 0 || (calls.get(call) ?? 0) > MAX_STATEMENTS_OF_CALL);
+    isBackground && (exchange.sent?.frames.length === 0 || loops.has(call));
   const known = new Set(all.filter((one) => !isLibrarys(one)).flatMap(wordsOf));
   const matters = (one: Told): boolean => {
     const { role, result } = one.statement;
@@ -45,7 +61,9 @@ export function withoutNoise(all: readonly Told[]): readonly Told[] {
   const transactions = new Set([...chosen].map(({ statement }) => statement.transaction));
   const isKept = (one: Told): boolean => {
     const { role, transaction } = one.statement;
-    if (role === 'setup') return chosen.has(one);
+    // Drivers try commands that older servers refuse, such as CLIENT SETINFO.
+    if (role === 'setup') return chosen.has(one) && one.statement.verb === 'AUTH';
+    if (isSentAgain(one, all)) return false;
     return chosen.has(one) || one.client !== undefined || (transaction !== undefined && transactions.has(transaction));
   };
   return withoutRepeats(all.filter(isKept));

@@ -27,7 +27,7 @@ export function statementRows(exchanges: readonly Exchange[], known: Known) {
       began.order > firstOrder && !isClient(exchange.to) && exchange.sent !== undefined && root?.from !== 'harness'
     );
   });
-  const shown = withoutNoise(ofService);
+  const shown = withoutNoise(ofService, all);
   const numbers = [...new Set(shown.flatMap(({ statement }) => statement.transaction ?? []))];
   const numberOf = ({ transaction }: Statement) =>
     transaction === undefined ? undefined : numbers.indexOf(transaction) + 1;
