@@ -20,6 +20,13 @@ const keyOf = ({ client, exchange: { from, text, answer } }: Told): string =>
 const wordsOf = ({ statement: { parameters, result } }: Told): readonly string[] =>
   [...parameters, ...(result?.values ?? [])].flatMap((value) => value.match(/[\w-]+/g) ?? []);
 
+/** A zero, a truth value, or a small number among the parameters of a library, such as a limit, names nothing. */
+const namesOf = (one: Told): readonly string[] =>
+  wordsOf(one).filter((word) => !/^(?:\d{1,3}|t|f)$/.test(word) || isReturned(word, one));
+
+const isReturned = (word: string, { statement: { result } }: Told): boolean =>
+  Number(word) > 0 && result?.values.includes(word) === true;
+
 function countsOf<Key>(keys: readonly Key[]): ReadonlyMap<Key, number> {
   const counts = new Map<Key, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -54,7 +61,7 @@ export function withoutNoise(all: readonly Told[], ofRun: readonly Told[]): read
     if (role !== 'work') return result?.kind === 'error';
     if (one.client !== undefined || result?.kind === 'error') return true;
     // A library matters if it finds or changes something that the user's code has named or will name.
-    if (isLibrarys(one)) return result?.kind === 'something' && wordsOf(one).some((word) => known.has(word));
+    if (isLibrarys(one)) return result?.kind === 'something' && namesOf(one).some((word) => known.has(word));
     return result?.kind !== 'nothing' || (repeats.get(keyOf(one)) ?? 0) < MIN_POLLS;
   };
   const chosen = new Set(all.filter(matters));
