@@ -48,14 +48,13 @@ function numbered(commands: { readonly n1?: string; readonly n2?: string; readon
     nodes: [3, 3],
     ports: 8080,
     contacts: ['n3'],
-    ready: { http: '/health' },
     files: {
       'pg_hba.conf': 'host all all all trust\n',
       'redis.conf': 'port {{port}}\nprotected-mode no\ndir {{directory}}\nlogfile redis.log\n',
     },
     logs: ['redis.log'],
     local: { user: 'nobody', prepare, command: `node ${fileOf('registers.mjs')}`, nodes },
-    environment: { POSTGRES: '{{first}}', REDIS: '10.0.0.2:8080', PORT: '{{port}}' },
+    environment: { POSTGRES: '{{first}}', REDIS: '10.0.0.2:8080', PORT: '{{port}}', STORE: 'redis' },
     operations: {
       read: { request: 'GET /kv/{{key}}', absent: 404 },
       write: { request: 'PUT /kv/{{key}}', body: { value: '{{value}}' } },
