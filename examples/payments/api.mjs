@@ -1,0 +1,26 @@
+// A payment API with idempotency keys. It has one mistake, which repaired/ does not have.
+import express from 'express';
+import pg from 'pg';
+
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', console.error);
+const app = express().use(express.json());
+
+app.post('/payments', async (request, response) => {
+  const key = request.get('idempotency-key');
+  const { amount } = request.body;
+  let found = await db.query('select id from payments where key = $1', [key]);
+  if (found.rowCount === 0) {
+    found = await db.query('insert into payments (key, amount) values ($1, $2) returning id', [key, amount]);
+  }
+  response.json(found.rows[0]);
+});
+
+app.post('/payments/:id/refunds', async (request, response) => {
+  const { rowCount } = await db.query(
+    'update payments set refunded = refunded + $2 where id = $1 and refunded + $2 <= amount',
+    [request.params.id, request.body.amount],
+  );
+  response.sendStatus(rowCount === 1 ? 204 : 409);
+});
+
+app.listen(Number(process.env.PORT));
