@@ -27,7 +27,9 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const all = faultsOf(entry, variant).filter((name) => nodes > 1 || !name.startsWith('partition'));
   const combinations = way.faults === 'combined' ? all.filter((name) => families[name]?.isCombination) : [];
   const possible = combinations.length > 0 ? combinations : all;
-  const chosen = random.sample(possible, Math.min(random.pick(way.nemesisCounts), possible.length));
+  const main = mainFaults(way, possible, random);
+  const others = possible.filter((name) => !main.includes(name));
+  const chosen = [...main, ...random.sample(others, Math.min(random.pick(way.nemesisCounts), others.length))];
   const drawn =
     way.faults === 'aimed'
       ? [...chosen, ...ownFaults(draw, possible, random)].flatMap((name) => aimedShapes(name, draw, random))
@@ -42,6 +44,11 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const names = [...new Set(drawn.filter((name, index) => entry.draws === undefined || !isSecond(name, index)))];
   const timed = (name: string): string => withInterval(name, draw, random);
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
+}
+
+function mainFaults({ mainFault }: Way, possible: readonly string[], random: Random): readonly string[] {
+  if (mainFault === undefined || possible.length === 0) return [];
+  return [possible.includes(mainFault) ? mainFault : random.pick(possible)];
 }
 
 /** The families that start processes again. One start of a simulated service costs as much as hundreds of operations. */

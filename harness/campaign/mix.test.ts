@@ -1,8 +1,10 @@
 /** Tests how a campaign divides its runs between the ways to draw, and what no way may change. */
 import { createHash } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { Target, Variant } from '../../targets/target.ts';
-import { targetNamed, withTarget } from '../names.ts';
+import { loadTargetFile } from '../definitions/loaded.ts';
+import { lookupName, targetNamed, withTarget } from '../names.ts';
 import type { TestPlan } from '../plan.ts';
 import { type RunOutcome, unjudgedOutcome } from '../search/run-pool.ts';
 import { drawRun } from './campaign.ts';
@@ -81,6 +83,34 @@ describe('the ways', () => {
     );
     expect(combined.length).toBeGreaterThan(6);
     expect(plans.flatMap(nemesesIn).filter((name) => /^(crash|slow|late)/.test(name))).toEqual([]);
+  });
+});
+
+describe('named services', () => {
+  const plansFor = async (request: EntryRequest, length: number) => {
+    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
+    return withTarget(target, () => plansOf({ target: [lookupName(target)], env: ['sim'], ...request }, length));
+  };
+
+  test.each(['kill', 'pause'])('get %s of a replica under load in any eight runs in a row', async (family) => {
+    const hits = (await plansFor({}, 48)).map(
+      (plan) => plan.rate >= 40 && nemesesIn(plan).some((name) => [family, `${family}:worker`].includes(name)),
+    );
+    expect(hits.map(Number).join('')).not.toContain('00000000');
+  });
+
+  test('get pauses that outlast a lease of 10 s', async () => {
+    expect((await plansFor({}, 48)).filter(({ nemesis }) => /pause[^@,]*@\d\d/.test(nemesis))).not.toEqual([]);
+  });
+
+  test.each([
+    ['clock:bump', ['clock:bump', 'none']],
+    ['none', ['none']],
+  ])('get no other fault than %s, if the user names it', async (name, allowed) => {
+    const drawn = (await plansFor({ nemesis: [name] }, 12)).flatMap(nemesesIn);
+    expect(drawn.filter((one) => !allowed.includes(one))).toEqual([]);
+    expect(drawn.filter((one) => one === name).length).toBeGreaterThan(8);
   });
 });
 

@@ -3,11 +3,12 @@
  * is read: each way gets runs in proportion to its share, divided by the estimated cost of its plans.
  */
 import { type Random, randomOf } from '../core/random.ts';
+import { targetNamed } from '../names.ts';
 import type { TestPlan } from '../plan.ts';
 import { costOf } from './cost.ts';
 import { type Entry, isRealTime } from './entry.ts';
 import { drawPlan } from './swarm.ts';
-import { FIRST_WAY, REAL_WAYS, SIMULATED_WAYS, type Way } from './ways.ts';
+import { FIRST_WAY, REAL_WAYS, SERVICE_WAYS, SIMULATED_WAYS, type Way } from './ways.ts';
 
 /** The number of plans from which the mean cost of a way is estimated. */
 const SAMPLES = 12;
@@ -48,13 +49,18 @@ function wayAt(position: number, weights: Weights): Way {
   return weights.at(-1)?.way ?? FIRST_WAY;
 }
 
+function waysOf(entry: Entry): readonly Way[] {
+  if (isRealTime(entry)) return REAL_WAYS;
+  return targetNamed(entry.target).services === undefined ? SIMULATED_WAYS : SERVICE_WAYS;
+}
+
 const knownWeights = new WeakMap<Entry, Weights>();
 
 /** The costs depend on the entry: with `--time-limit 60`, a tiny run costs nearly as much as any other. */
 function weightsOf(entry: Entry): Weights {
   const weights =
     knownWeights.get(entry) ??
-    (isRealTime(entry) ? REAL_WAYS : SIMULATED_WAYS).map((way) => {
+    waysOf(entry).map((way) => {
       const costs = Array.from({ length: SAMPLES }, (_, i) => costOf(drawPlan(entry, way, randomOf(i).fork('cost'))));
       return { way, weight: way.share / costs.reduce((sum, cost) => sum + cost) };
     });

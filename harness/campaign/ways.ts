@@ -28,6 +28,8 @@ export interface Way {
   readonly readBack?: number;
   /** `aimed`: shapes that hit the leader are more likely. `combined`: only combinations such as `compound`, if any. */
   readonly faults?: 'aimed' | 'combined';
+  /** A family that each run has, beside the `nemesisCounts` others. If the entry lacks it, another one takes its place. */
+  readonly mainFault?: string;
   /** Its runs may be too small for a checker to have anything to judge. */
   readonly isSmall?: true;
 }
@@ -134,6 +136,54 @@ export const SIMULATED_WAYS: readonly Way[] = [
   },
   // Large clusters, long logs, and faults that outlast every timeout.
   { ...FIRST_WAY, share: 12, maxCost: 20_000, extremes: 1, sharpFaults: 0.1, readBack: 0.5 },
+];
+
+/** So much load that a fault finds work in progress, and faults so long that another replica takes the work over. */
+const BUSY = {
+  ...SMALL,
+  amounts: {
+    clients: range(6, 16),
+    rate: range(40, 80),
+    timeLimitSeconds: range(8, 12),
+    nemesisIntervalSeconds: range(0.7, 1.5),
+    keyCount: choices(1, 2, 3, 10),
+    opsPerKey: choices(3, 5, 10, 50),
+    opTimeoutSeconds: choices(0.5, 2, 5, 5),
+  },
+  maxCost: 1_000,
+  nemesisCounts: [0, 0, 1],
+  sharpFaults: 0.1,
+} as const;
+
+const SHARES_FOR_SERVICES: { readonly [way: string]: number } = { stormy: 8, extreme: 8, long: 9 };
+
+/**
+ * For named services in the simulation. Their start costs as much as hundreds of operations, so a minute has a dozen
+ * runs, and none should be spent on faults that do nothing to a replica without a state.
+ */
+export const SERVICE_WAYS: readonly Way[] = [
+  { ...BUSY, name: 'pausing', share: 25, mainFault: 'pause' },
+  { ...BUSY, name: 'killing', share: 28, mainFault: 'kill' },
+  { ...BUSY, name: 'partitioning', share: 12, mainFault: 'partition' },
+  // Locks and jobs often expire only after 10 to 30 s.
+  {
+    ...BUSY,
+    name: 'sparse',
+    share: 10,
+    amounts: {
+      ...BUSY.amounts,
+      rate: range(5, 20),
+      timeLimitSeconds: range(40, 120),
+      nemesisIntervalSeconds: range(8, 30),
+      opTimeoutSeconds: choices(5, 60),
+    },
+    maxCost: 3_000,
+    mainFault: 'pause',
+  },
+  ...SIMULATED_WAYS.flatMap((way) => {
+    const share = SHARES_FOR_SERVICES[way.name];
+    return share === undefined ? [] : [{ ...way, share }];
+  }),
 ];
 
 const REAL = { ...FIRST_WAY, failoverSeconds: [0.2, 0.5, 0.5, 1], extremes: 1 } as const;
