@@ -115,7 +115,7 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
   ['check one two', 'harness check: unexpected argument two; run harness check --help for its usage'],
   ['replay one two', 'harness replay: unexpected argument two'],
   ['test raft', 'harness test: unexpected argument raft'],
-  ['list bugs raft', 'harness list: unexpected argument raft'],
+  ['list bugs raft kv', 'harness list: unexpected argument kv'],
 
   // Missing files and runs.
   ['check nowhere', 'nowhere: no such file, and no such run in the store "'],

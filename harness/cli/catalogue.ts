@@ -10,7 +10,7 @@ import type { Setting } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import { environments } from '../environments/index.ts';
 import { targets, workloadNames, workloadOf } from '../names.ts';
-import { type Canvas, paragraph } from '../report/layout.ts';
+import { type Canvas, lengthOf, paragraph } from '../report/layout.ts';
 import { workloads } from '../workloads/index.ts';
 
 export type Kind = () => readonly CatalogueItem[];
@@ -29,6 +29,27 @@ export const kinds: { readonly [name: string]: Kind } = {
   bugs: () => Object.values<Target>(targets).flatMap(bugItems),
   claims: () => Object.values<Target>(targets).flatMap(claimItems),
 };
+
+/** The checkers that verdicts of runs name, besides those that `harness check --checker` accepts. */
+export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
+  invariants: "No step broke an invariant of the target's monitor.",
+  nodes: 'No node threw an error or ended by itself.',
+  logs: 'No node logged a forbidden line or a defect.',
+  assertions: 'No assertion that a node reported was false.',
+  limits: 'The figures of the run are within those of --at-most.',
+  requests: 'Each named request has succeeded.',
+  'rule:NAME': 'This rule of the target file holds.',
+  answers: 'Each answer of a Maelstrom node has the fields of its request.',
+  'committed-offsets': 'Committed offsets hide no record, and are not forgotten.',
+  'final-values': 'In the end all nodes agree, and no acknowledged write is missing.',
+  'ok-fraction': 'The share of successes is at least that of --availability.',
+  simulation: 'Unknown: the service did what the simulation cannot reproduce.',
+  machines: 'Unknown: a machine was lost during the run.',
+  memory: 'Unknown: memory ran out before the end of the run.',
+  worker: 'Unknown: the worker that made the run has died.',
+  start: 'Unknown: a run of a campaign could not start.',
+  search: 'Unknown: a search ended without a run that it could judge.',
+}).map(([name, summary]) => ({ name, summary }));
 
 const targetItem = (target: Target): CatalogueItem => {
   return { name: target.name, summary: target.summary, workloads: workloadNames(target), settings: target.settings };
@@ -95,7 +116,7 @@ export interface CatalogueItem {
 
 const NAME_WIDTH = 16;
 
-/** Formats the lists, with a heading for each kind. */
+/** Formats the lists with all details, and a heading for each kind. */
 export function catalogue(lists: { readonly [kind: string]: readonly CatalogueItem[] }, canvas: Canvas): string {
   const blocks = Object.entries(lists).map(([kind, items]) => {
     const lines = items.flatMap((item) => itemLines(item, canvas));
@@ -103,6 +124,26 @@ export function catalogue(lists: { readonly [kind: string]: readonly CatalogueIt
   });
   return blocks.join('\n\n');
 }
+
+/** One line for each item. Bugs and claims have one line for each target. */
+export function briefly(lists: { readonly [kind: string]: readonly CatalogueItem[] }, canvas: Canvas): string {
+  const blocks = Object.entries(lists).map(([kind, items]) => {
+    const rows = [...new Set(items.map(({ name, target = name }) => target))].map((name) => {
+      const group = items.filter(({ target }) => target === name).map((item) => item.name);
+      const summary = items.find((item) => item.name === name)?.summary;
+      return { name, text: summary ?? `${String(group.length).padStart(2)}: ${group.join(', ')}` };
+    });
+    const column = Math.max(...rows.map(({ name }) => name.length)) + 2;
+    const lines = rows.map(({ name, text }) => {
+      return `  ${canvas.style.cyan(name)}${' '.repeat(column - name.length)}${cut(text, canvas.width - column - 2)}`;
+    });
+    return [canvas.style.bold(kind), ...lines].join('\n');
+  });
+  return blocks.join('\n\n');
+}
+
+const cut = (text: string, width: number): string =>
+  lengthOf(text) <= width ? text : `${text.slice(0, Math.max(0, width - 3)).replace(/[,:;]? \S*$/, '')}...`;
 
 /** Longer lists are only counted. */
 const MOST_NAMED = 60;
@@ -116,7 +157,7 @@ export function overview(lists: { readonly [kind: string]: readonly CatalogueIte
   });
   return [
     ...blocks,
-    paragraph('harness list <kind> describes them, and --target shows those of one target.', canvas.width),
+    paragraph('harness list KIND describes them, harness list NAME shows the details of one, and --target those of a target.', canvas.width),
   ].join('\n\n');
 }
 

@@ -55,7 +55,7 @@ function flagOf(owned: readonly OwnedSetting[]): Flag {
     group: 'Target settings:',
     isTargetSetting: true,
     describe: descriptions(owned),
-    // If the defaults differ, `harness list targets` shows each of them.
+    // If the defaults differ, `harness list targets NAME` shows each of them.
     ...(fallbacks.length === 1 ? { fallback: fallbacks[0] } : {}),
     ...(words.length === 0 ? {} : { values: () => words }),
   };

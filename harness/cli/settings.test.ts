@@ -133,7 +133,7 @@ describe('settings', () => {
       workloads: expect.arrayContaining(['register']),
       settings: { grip: { values: ['firm', 'loose'], fallback: 'firm' }, 'ttl-ms': { low: 1, fallback: 5_000 } },
     });
-    const listed = (await sandbox.run('list targets')).out.replaceAll(/\s+/g, ' ');
+    const listed = (await sandbox.run('list targets tuned')).out.replaceAll(/\s+/g, ' ');
     expect(listed).toContain('--grip How to hold on; one of firm, loose (default firm)');
   });
 });

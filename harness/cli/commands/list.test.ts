@@ -2,8 +2,12 @@
 import { describe, expect, test } from 'vitest';
 import { models } from '../../../checkers/models/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
+import type { Target } from '../../../targets/target.ts';
+import { maelstromTarget } from '../../definitions/maelstrom-target.ts';
+import { targetNamed, targets, workloadNames, workloadOf } from '../../names.ts';
+import { DEFAULTS, planOf } from '../../plan.ts';
 import type { CatalogueItem } from '../catalogue.ts';
-import { Sandbox } from '../cli.support.ts';
+import { expectRefusal, Sandbox } from '../cli.support.ts';
 
 const sandbox = new Sandbox();
 const text = expect.any(String);
@@ -48,10 +52,56 @@ describe('harness list', () => {
     expect(items).toEqual(items.map((item) => ({ ...shape, ...shapes(item) })));
     const { code, out } = await sandbox.run(`list ${kind}`);
     expect(code).toBe(0);
-    for (const { name } of items) expect(out).toContain(name);
+    const groups = [...new Set(items.map(({ name, target = name }) => target))];
+    const [, ...lines] = out.slice(0, out.indexOf('\n\n')).split('\n');
+    expect(lines.map((line) => line.trim().split(' ')[0])).toEqual(groups);
     for (const columns of [60, 80]) {
       const { out: drawn } = await sandbox.run(`list ${kind} --no-color`, { columns });
       expect(drawn.split('\n').filter((line) => line.length > columns)).toEqual([]);
     }
+  });
+
+  test.each([
+    ['nemeses partition', 'partition:majorities-ring', 'kill'],
+    ['partition', 'partition:majorities-ring', 'kill:'],
+    ['nemeses traitor', 'traitor:', 'partition:'],
+    ['targets quorum', '--consistency', 'pbft'],
+    ['bugs raft', 'votes-twice', 'token-not-checked'],
+    ['bugs votes-twice', '(raft)', 'log-not-synced'],
+    ['claims etcd', '(etcd:', '(raft:'],
+    ['claims --target raft', 'survives-pauses', '(etcd:'],
+    ['invariants', 'monitor', 'linearizable'],
+  ])('%s shows details', async (words, shown, other) => {
+    const { code, out } = await sandbox.run(`list ${words}`);
+    expect(code).toBe(0);
+    expect(out).toContain(shown);
+    expect(out).not.toContain(other);
+  });
+
+  test.each([
+    ['bugs votes-twic', 'did you mean votes-twice'],
+    ['bgs', 'did you mean bugs'],
+    ['raft bugs', 'unknown kind raft'],
+    ['bugs raft kv', 'unexpected argument kv'],
+  ])('%s is refused', async (words, message) => {
+    expectRefusal(await sandbox.run(`list ${words}`), message);
+  });
+
+  test('names the checkers of all workloads, planted bugs and claims', async () => {
+    const plan = planOf({ ...DEFAULTS, seed: 1 });
+    const named = [...Object.values<Target>(targets), { ...targetNamed('raft'), ...maelstromTarget }].flatMap((target) => {
+      const settings = Object.fromEntries(Object.entries(target.settings).map(([name, of]) => [name, of.fallback]));
+      const checkers = workloadNames(target).flatMap((name) =>
+        workloadOf(target, name).checkers({ ...plan, settings, bounds: {} }),
+      );
+      return [
+        ...checkers.map(({ name }) => name),
+        ...target.bugs.map((bug) => bug.expect),
+        ...target.claims.flatMap((claim) => ('checker' in claim.expect ? [claim.expect.checker] : [])),
+      ];
+    });
+    expect(named).toEqual(expect.arrayContaining(['invariants', 'limits', 'committed-offsets']));
+    const { out } = await sandbox.run('list checkers');
+    expect([...new Set(named)].filter((name) => !out.includes(`\n  ${name} `))).toEqual([]);
   });
 });
