@@ -59,6 +59,7 @@ export const availabilityWith = (load?: Load): Checker => ({
   },
 });
 
+/** Measures when and for how long clients were served. */
 export const availability = availabilityWith();
 
 /** How long the load lasted, and how much of it was an outage: a long gap, or a load without any success. */

@@ -14,6 +14,7 @@ import type { Model } from './models/model.ts';
 /** Recorded events, or operations that are already paired. */
 export type CheckableHistory<V extends Vocabulary> = readonly Op<V>[] | readonly Operation<V>[];
 
+/** The options of `check`: the algorithm, and the limits of its search. */
 export type LibraryOptions = Pick<
   CheckOptions,
   'algorithm' | 'signal' | 'timeLimitMs' | 'memoryLimitBytes' | 'onProgress'

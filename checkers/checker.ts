@@ -10,6 +10,7 @@ import type { Verdict } from './verdict.ts';
 import { withFinding } from './violation.ts';
 
 export type { Evidence, Verdict } from './verdict.ts';
+/** `true`, `false` or `'unknown'`. */
 export type Validity = Verdict['valid'];
 
 /** A checker in a list of checkers for different objects. Its history must contain the operations that it knows. */
@@ -21,6 +22,7 @@ export interface AnyChecker {
   check(history: readonly Op[], signal: AbortSignal): Promise<Verdict>;
 }
 
+/** Turns a history with the operations of `V` into a verdict. */
 export interface Checker<V extends Vocabulary = Vocabulary> extends AnyChecker {
   check(history: readonly Op<V>[], signal: AbortSignal): Promise<Verdict>;
 }

@@ -9,6 +9,7 @@ import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Evidence, Verdict } from './checker.ts';
 import { nemesisValue } from './nemesis.ts';
 
+/** The checker `exceptions`, for errors in the code of clients. */
 export const exceptions: Checker = {
   name: 'exceptions',
   summary: 'Groups the errors that clients received; no client crashed.',

@@ -34,6 +34,7 @@ const LATE_SHARE = 0.5;
 /** After healing, clients wait at least a second, because the question is whether the cluster serves, not how fast. */
 export const recoveryTimeoutSeconds = (opTimeoutSeconds: number): number => Math.max(opTimeoutSeconds, 1);
 
+/** Creates the checker `liveness`, for the recovery after all faults are healed. */
 export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'After all faults were healed, every client is served again.',

@@ -15,6 +15,7 @@ export interface NemesisPromise {
   readonly bites: string;
 }
 
+/** Creates the checker `nemesis`, which makes a run unknown if a fault had no effect. */
 export function nemesisBites(plan: readonly NemesisPromise[]): Checker {
   return {
     name: 'nemesis',

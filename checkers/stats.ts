@@ -42,6 +42,7 @@ export const statsWith = ({ minOkRate }: StatsOptions): Checker => ({
   },
 });
 
+/** The checker `stats`, which makes a run unknown if too few operations succeeded. */
 export const stats: Checker = statsWith({ minOkRate: MIN_OK_RATE });
 
 /**

@@ -62,6 +62,7 @@ export interface CheckerOption {
   readonly takes?: 'number' | readonly string[];
 }
 
+/** An entry of `checkers`: what it judges, its options, and how to create it. */
 export interface CheckerEntry {
   readonly summary: string;
   /** The operations that it understands: a name in `histories/shapes.ts`. Missing: all. */
@@ -89,6 +90,7 @@ const writersOf = ({ writers }: CheckerOptions) => ({ hasOtherWriters: writers =
 const isGrantWith = (field: string, { type, f, value }: Op): boolean =>
   type === 'ok' && f === 'grant' && Object.hasOwn(Object(value), field);
 
+/** The checkers that `harness check --checker` accepts, by name. */
 export const checkers = {
   linearizable: {
     summary: 'Operations took effect one at a time, between call and return, as the model says.',
@@ -191,7 +193,9 @@ export const checkers = {
   configuration: entry(configurationChecker, { vocabulary: 'configuration', chosenBy: ['change', 'follow'] }),
 } as const satisfies Record<string, CheckerEntry>;
 
+/** A name in `checkers`. */
 export type CheckerName = keyof typeof checkers;
+/** The names in `checkers`. */
 export const checkerNames = Object.keys(checkers) as CheckerName[];
 
 /** `bankTotals` of every account that some read returns, because a file does not list its accounts. */

@@ -5,8 +5,14 @@ import type { Finding } from '../histories/finding.ts';
 /** Figures that support a verdict, for reports. */
 export type Evidence = { readonly [name: string]: Json | undefined };
 
+/** What a checker says: valid, invalid with a reason, or unknown with a reason. */
 export type Verdict =
-  | { readonly valid: true; readonly evidence?: Evidence }
+  | {
+      /** Whether the history has the property that the checker demands. */
+      readonly valid: true;
+      /** Figures that support the verdict. Their names depend on the checker. */
+      readonly evidence?: Evidence;
+    }
   | {
       readonly valid: false;
       readonly because: string;
@@ -18,7 +24,14 @@ export type Verdict =
       readonly finding?: Finding;
       /** The last sentence of `because`, if that names a flag of `harness test`. */
       readonly advice?: string;
+      /** The data that prove the violation. Their form depends on the checker. */
       readonly witness?: Json;
       readonly evidence?: Evidence;
     }
-  | { readonly valid: 'unknown'; readonly because: string; readonly advice?: string; readonly evidence?: Evidence };
+  | {
+      readonly valid: 'unknown';
+      /** Why the verdict is invalid or unknown, for people. */
+      readonly because: string;
+      readonly advice?: string;
+      readonly evidence?: Evidence;
+    };

@@ -11,6 +11,7 @@ import type { TestResult } from './runner/result.ts';
 import { warnByNode } from './runner/run.ts';
 import { carrying } from './test.ts';
 
+/** The options of `replay`. */
 export interface ReplayOptions {
   /** Replaces the target that the reproduction names. Needed if that was an object and not a file. */
   readonly target?: AnyDefinition | string;
@@ -18,6 +19,7 @@ export interface ReplayOptions {
   readonly exact?: boolean;
   /** The folder in which a run that is not valid is stored. Default: `./store`. */
   readonly store?: string;
+  /** Ends the replay early. */
   readonly signal?: AbortSignal;
 }
 

@@ -36,6 +36,7 @@ export interface SearchOptions extends Omit<TestOptions, 'seeds'> {
   readonly seed?: number;
 }
 
+/** What `search` returns: the result of one run, and the number of runs. */
 export interface SearchResult extends TestResult {
   /** How many runs were made, and how many of them were valid. */
   readonly searched: { readonly runs: number; readonly valid: number };

@@ -46,6 +46,7 @@ export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' 
   readonly store?: string;
   /** The number of simulated runs in parallel; 1 keeps them in this process. Default: one per core, for long tests. */
   readonly jobs?: number;
+  /** Ends the test early. The part that was recorded is judged. */
   readonly signal?: AbortSignal;
 }
 
@@ -207,6 +208,7 @@ export function refuseObjectOnRealNodes(target: Target, { env }: TestPlan): void
   );
 }
 
+/** The options of `expectValid`. */
 export interface ExpectOptions {
   /** Whether an invalid run of the simulation is shrunk, to tell why it happened. Default: true. */
   readonly shrink?: boolean;
@@ -262,6 +264,7 @@ function checkedExpectOptions(options: ExpectOptions) {
   return { shrink, shrinkSeconds, signal };
 }
 
+/** The error that `expectValid` throws. Its message explains the verdict. */
 export class NotValid extends Error {
   override readonly name = 'NotValid';
   readonly result: TestResult;

@@ -47,7 +47,9 @@ export const FAULTS_VERSION = 2;
 
 /** Identical plans give identical histories in the simulation. Names of fields contain their units. */
 export interface TestPlan extends EnvironmentOptions, Protocol {
+  /** The version of the format. */
   readonly version: number;
+  /** The name of the target. */
   readonly target: string;
   /** The file of a user's own target. */
   readonly targetFile?: TargetFile;
@@ -55,9 +57,11 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
    * The target is an object of a program that uses the harness as a library, so only that program can repeat the run.
    */
   readonly inProgram?: true;
+  /** The name of the workload. */
   readonly workload: string;
   /** The value of each setting of the target. */
   readonly settings: Settings;
+  /** Where the cluster runs: `sim`, `local`, `docker`, `ssh` or `existing`. */
   readonly env: string;
   /** The network between real processes, for environments that have several: a name, or `auto` until one is chosen. */
   readonly fabric?: string;
@@ -65,6 +69,7 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly upgradeTo?: string;
   /** A comma-separated list of nemeses, or `none`. */
   readonly nemesis: string;
+  /** Average seconds between two decisions of a nemesis. */
   readonly nemesisIntervalSeconds: number;
   /**
    * For services. Left out in plans of 0.2.0 and earlier, which keep their meaning: in the simulation `kill` loses
@@ -73,6 +78,7 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly faultsVersion?: typeof FAULTS_VERSION;
   /** The planted bug of the target, if any. */
   readonly bug: string | null;
+  /** The number of nodes. */
   readonly nodes: number;
   /** The named services of the target, with their nodes. Left out: the nodes are n1, n2 and so on. */
   readonly services?: readonly NamedService[];
@@ -84,8 +90,11 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly concurrency: number;
   /** Operations per second, of all clients together. */
   readonly rate: number;
+  /** Seconds of load and faults. */
   readonly timeLimitSeconds: number;
+  /** The number of keys in use at the same time. */
   readonly keyCount: number;
+  /** Operations on a key before a new key replaces it. */
   readonly opsPerKey: number;
   /** If a client gets no answer within this time, the outcome of its operation is unknown. */
   readonly opTimeoutSeconds: number;
@@ -108,6 +117,7 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly level?: LevelName;
   /** In the simulation: every message takes exactly this time, and syncs take none. Left out: times are random. With `protocol`, the mean latency between servers. */
   readonly latencyMs?: number;
+  /** The seed of all random choices. */
   readonly seed: number;
   /** Recorded operations and faults, which replace those that the seed would draw. */
   readonly reproduction?: Reproduction;
@@ -145,9 +155,13 @@ interface ShortOptions {
   readonly faultsVersion?: number | undefined;
   /** As in the plan, or only the number of zones. */
   readonly zones?: string | undefined;
+  /** Round-trip times between zones in milliseconds, as in `--rtt`. */
   readonly rttMs?: string | undefined;
+  /** Upper limits for figures of the run, as in `--at-most`: `{ longestOutageMs: 500 }`. */
   readonly limits?: Limits | undefined;
+  /** The latency of messages in milliseconds, as in `--latency`. */
   readonly latencyMs?: number | undefined;
+  /** The isolation level that transactions must have. Default: the one that the target declares. */
   readonly level?: string | undefined;
   /** Default: half a second with real nodes, and 0 in the simulation. */
   readonly failoverSeconds?: number | undefined;
@@ -161,12 +175,14 @@ interface ShortOptions {
   readonly settings?: Settings | undefined;
   /** Default: the best one that works on this machine. */
   readonly fabric?: string | undefined;
+  /** The other version for the nemesis `upgrade`, as in `--upgrade-to`. */
   readonly upgradeTo?: string | undefined;
   /** A number, or a multiple of the number of nodes, such as `2n`. */
   readonly concurrency: string;
   readonly bug?: readonly string[] | undefined;
 }
 
+/** The default options of a plan. */
 export const DEFAULTS = {
   target: 'raft',
   env: 'sim',

@@ -4,6 +4,7 @@
  */
 import type { Json } from '../harness/core/json.ts';
 
+/** A violation as a value: its kind, headline, operations and nodes. */
 export type Finding = {
   /** A stable name in lower case, such as `stale-read`. Two runs fail in the same way if checker and kind are equal. */
   readonly kind: string;
@@ -25,6 +26,7 @@ export type Finding = {
   readonly dependencies?: readonly DependencyStep[];
 };
 
+/** An operation that takes part in a violation. */
 export type FindingOperation = {
   /** The index of the invocation in the history. */
   readonly id: number;

@@ -9,6 +9,7 @@ import type { Op, Process, Vocabulary } from './op.ts';
 /** Called with a message when an event breaks a rule. Must throw. */
 type ViolationHandler = (rule: string, op: Op) => never;
 
+/** Builds a history event by event, and numbers the events. */
 export class HistoryBuilder<V extends Vocabulary = Vocabulary> {
   readonly #ops: Op<V>[] = [];
   readonly #rules = new WellFormedness();

@@ -24,6 +24,7 @@ const IMPLIED = {
   'strict-serializable': ['strong-session-serializable', 'strong-snapshot-isolation'],
 } as const satisfies { readonly [level: string]: readonly string[] };
 
+/** The name of an isolation level, such as `serializable`. */
 export type LevelName = keyof typeof IMPLIED;
 
 /** All levels. Each one comes after those that it implies. */

@@ -20,6 +20,7 @@ export {
 } from './runs/run-directory.ts';
 export { AppendFile, HistoryWriter, NodeLog } from './runs/writers.ts';
 
+/** The parts of the name of a run's folder. */
 export interface RunName {
   readonly target: string;
   readonly workload: string;

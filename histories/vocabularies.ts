@@ -9,7 +9,9 @@ export type Key = number | string;
 /** The common field of all operations on such an object. */
 export type Keyed = { key?: Key };
 
+/** The key of a register. */
 export type RegisterKey = number | string;
+/** The value of a register; null if it has none. */
 export type RegisterValue = number | string | null;
 
 /** Whether a system may return this value. Whole numbers beyond 2^53 are bigints; models treat them like numbers. */
@@ -44,6 +46,7 @@ export type CounterOps = {
   read: { input: Keyed; output: Keyed & { value: number } };
 };
 
+/** An element of a collection. */
 export type Element = number | string;
 
 /** A set with operations on single elements. Adding an element that exists completes with `ok` and `added: false`. */
@@ -126,6 +129,7 @@ export type LockOps = {
   release: { input: Keyed & { owner: Owner }; output: Keyed & { owner: Owner; released?: boolean } };
 };
 
+/** The operations of a semaphore. */
 export type SemaphoreOps = {
   acquire: {
     input: Keyed & { owner: Owner; permits?: number };
@@ -168,6 +172,7 @@ export function isEdnText(text: string): boolean {
 
 /** Elle's list-append workload. A list without elements reads as null or as an empty list; both mean the same. */
 export type ListMicroOp = readonly ['r', Key, readonly TxnValue[] | null] | readonly ['append', Key, TxnValue];
+/** Transactions that read lists and append to them. */
 export type ListAppendOps = { txn: { input: readonly ListMicroOp[]; output: readonly ListMicroOp[] } };
 
 /**
@@ -175,6 +180,7 @@ export type ListAppendOps = { txn: { input: readonly ListMicroOp[]; output: read
  * register was unset. In Knossos' dialect (`read`, `write`), it means that the result is unknown.
  */
 export type RegisterMicroOp = readonly ['r' | 'w' | 'read' | 'write', Key, TxnValue | null];
+/** Transactions that read and write registers. */
 export type TxnRegisterOps = { txn: { input: readonly RegisterMicroOp[]; output: readonly RegisterMicroOp[] } };
 
 /** Transactions that add rows, and read them by a condition on a column, here called the key. Rows have no order. */

@@ -6,6 +6,7 @@
 import type { Json } from '../harness/core/json.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
 
+/** The faults that an environment can offer, by kind. */
 export interface Faults {
   readonly network: NetworkFaults;
   readonly process: ProcessFaults;
@@ -21,6 +22,7 @@ export interface Faults {
   readonly timing?: TimingFaults;
 }
 
+/** A kind of faults, such as `network`. */
 export type FaultKind = keyof Faults;
 
 /** For the optional faults. A plan that needs one is refused where it is missing. */
@@ -71,6 +73,7 @@ export type LinkEffect =
   | 'duel'
   | 'clients';
 
+/** Cuts and heals the links between nodes. */
 export interface NetworkFaults {
   /**
    * Replaces all link faults of one layer at once; an empty list heals the layer. Each nemesis has its own layer, and
@@ -80,6 +83,7 @@ export interface NetworkFaults {
   setLinks(layer: string, links: readonly Link[]): Promise<{ readonly touched: number }>;
 }
 
+/** Kills and restarts nodes. */
 export interface ProcessFaults {
   /**
    * Sends SIGKILL. A service keeps all that it has written. A program has no operating system that could keep its
@@ -90,6 +94,7 @@ export interface ProcessFaults {
   start(node: NodeId): Promise<boolean>;
 }
 
+/** Pauses and resumes nodes. */
 export interface PauseFaults {
   /**
    * Pauses a node or a client's endpoint (SIGSTOP): timers and messages wait and are delivered on resume. Resolves
@@ -125,12 +130,14 @@ export interface ClockFaults {
  */
 export type PowerFailure = 'lose' | 'tear' | 'reorder' | 'lose-names';
 
+/** What a disk has lost in a power failure. */
 export interface LostWrites {
   /** Number of writes that were lost completely or in part. */
   readonly writes: number;
   readonly bytes: number;
 }
 
+/** Faults of disks, such as the loss of writes that were not synced. */
 export interface DiskFaults {
   /** Kills the node if it runs, and takes away un-synced writes. Every built-in environment with disks has it. */
   powerFailure?(node: NodeId, kind: PowerFailure): Promise<LostWrites>;
@@ -166,8 +173,10 @@ export interface DiskFaults {
  * 512 bytes are those of the sector before. `truncated`: the last bytes are missing.
  */
 export const fileDamages = ['flipped-bit', 'zeroed-sector', 'repeated-sector', 'truncated'] as const;
+/** A way to damage a file. */
 export type FileDamage = (typeof fileDamages)[number];
 
+/** Damages the files of a node. */
 export interface FileFaults {
   /**
    * Kills the node, and damages one of the files that it has written last. `seed` chooses the file and the place. Resolves
@@ -181,6 +190,7 @@ export interface FileFaults {
   ended(): Promise<readonly NodeId[]>;
 }
 
+/** Runs a second copy of a node. */
 export interface TwinFaults {
   /**
    * Runs the node twice from now on. Both copies start with what is on its disk, and then each has its own. These peers,
@@ -190,9 +200,12 @@ export interface TwinFaults {
   split(node: NodeId, peersOfCopy: readonly NodeId[]): Promise<void>;
 }
 
+/** What a node can do at an event. */
 export const NODE_ACTIONS = ['send', 'receive', 'write', 'sync'] as const;
+/** One of `NODE_ACTIONS`. */
 export type NodeAction = (typeof NODE_ACTIONS)[number];
 
+/** A kind of event at which a fault can strike. */
 export interface EventKind {
   readonly action: NodeAction;
   /** The kind of message, such as `Vote` or `PUT /kv/#`, or the name of the file. */
@@ -212,6 +225,7 @@ export interface EventFilter {
   readonly halts: boolean;
 }
 
+/** An event of one node. */
 export interface NodeEvent extends EventKind {
   readonly node: NodeId;
   /** A wait that begins `leadMs` before this event, and lets `skip` events of this kind and node pass, finds it again. */
@@ -219,6 +233,7 @@ export interface NodeEvent extends EventKind {
   readonly skip: number;
 }
 
+/** Faults that strike at an event of a node, and not at a time. */
 export interface EventFaults {
   /**
    * Calls `happened` once, at the instant of the next selected event. Returns a function that ends the wait, and returns
@@ -233,6 +248,7 @@ export interface TimeScale {
   readonly syncMs: number;
 }
 
+/** How a message is made late. */
 export interface Lateness {
   /** `once`: the message is late. `twice`: it arrives in time, and a copy is late. */
   readonly fates: readonly ('once' | 'twice')[];
@@ -258,6 +274,7 @@ export interface TimingFaults {
   setLateness(layer: string, lateness: Lateness | undefined): Promise<LateCounts>;
 }
 
+/** Installs another version of the system on nodes. */
 export interface VersionFaults {
   /**
    * Kills the node and starts it with this version of the system. Resolves false if the node already runs this version.
@@ -288,6 +305,7 @@ export interface FaultOutcome {
   readonly missed?: readonly string[];
 }
 
+/** Calls a nemesis directly, in a cluster of the simulation. */
 export interface SimulatedAccess {
   invokeNemesis(name: string, op: FaultOp): Promise<FaultOutcome>;
   healNemesis(name: string, nodes: readonly NodeId[]): Promise<FaultOutcome>;

@@ -19,6 +19,7 @@ import { slow } from './slow.ts';
 
 export { namingServices } from './named-families.ts';
 
+/** The built-in nemeses, by name. */
 export const nemeses = {
   partition,
   pause,
@@ -31,11 +32,13 @@ export const nemeses = {
   slow,
   late,
 } as const satisfies Record<string, NemesisFamily>;
+/** The name of a built-in nemesis. */
 export type NemesisName = keyof typeof nemeses;
 
 /** Nemesis families by name: the built-in ones, and those that a target defines. */
 export type NemesisFamilies = { readonly [name: string]: NemesisFamily };
 
+/** The names of the built-in nemeses. */
 export function nemesisNames(): readonly NemesisName[] {
   return Object.keys(nemeses) as NemesisName[];
 }

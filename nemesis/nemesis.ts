@@ -53,6 +53,7 @@ export interface Trigger {
   endOf(decided: FaultOp): { readonly afterMs: number; readonly op: FaultOp };
 }
 
+/** Injects one kind of fault, and heals it. */
 export interface Nemesis<C extends FaultKind = FaultKind> {
   /** The full name with the shape, as in `--nemesis`: `partition`, `partition:bridge`. */
   readonly name: string;

@@ -17,11 +17,14 @@ export type ApiRequests = { readonly [name: string]: ApiRequest };
 
 /** A status such as `204`, a class such as `2xx`, or a list of them. */
 export type Statuses = StatusPattern | readonly StatusPattern[];
+/** A status such as 204, or a class such as `2xx`. */
 export type StatusPattern = number | string;
 
+/** An HTTP request, and what the status of its answer means. */
 export interface HttpRequest {
   /** The method and the path: `PUT /kv/{{key}}`. */
   readonly request: string;
+  /** The headers of the request. They may contain placeholders. */
   readonly headers?: { readonly [name: string]: string } | undefined;
   /**
    * A text, or a structure that is sent as JSON. In JSON, the text `"{{value}}"` becomes the value itself, for example
@@ -38,6 +41,7 @@ export interface HttpRequest {
   readonly port?: string | undefined;
 }
 
+/** The body of a request: a text, or a structure that is sent as JSON. */
 export type BodyTemplate =
   | string
   | number
@@ -83,6 +87,7 @@ interface RuleOptions {
   readonly database?: string | undefined;
 }
 
+/** An entry of `rules`: what must not exist. */
 export interface Rule<R extends ApiRequests = ApiRequests> extends RuleOptions {
   /**
    * What must not exist: a SQL query that must return no row, or a function that must return an empty list. In a query,
@@ -95,6 +100,7 @@ export interface AnyRule extends RuleOptions {
   readonly never: string | ((seen: never) => unknown);
 }
 
+/** What the function of a rule gets: the requests, and access to the databases. */
 export interface RuleContext<R extends ApiRequests = ApiRequests> {
   /** The acknowledged requests by name, in the order in which they were sent. A request that was sent twice counts twice. */
   readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
@@ -112,6 +118,7 @@ export interface RuleContext<R extends ApiRequests = ApiRequests> {
 
 type Fields = { readonly [name: string]: Json | undefined };
 
+/** A request that a client has sent, with its inputs. */
 export interface SentRequest<R extends ApiRequests = ApiRequests, N extends keyof R = keyof R & string> {
   readonly name: N;
   /** Its number. A second copy and a retry have the same one. */
@@ -133,6 +140,7 @@ export interface SentRequest<R extends ApiRequests = ApiRequests, N extends keyo
   readonly answeredMs?: number;
 }
 
+/** A request that has succeeded, with its answer. */
 export interface AcknowledgedRequest<R extends ApiRequests = ApiRequests, N extends keyof R = keyof R & string>
   extends SentRequest<R, N> {
   readonly outcome: 'ok';

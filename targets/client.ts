@@ -55,6 +55,7 @@ export interface AnyClient {
   readonly answeredBy?: string | undefined;
 }
 
+/** Sends the operations of `V` to the target. */
 export interface Client<V extends Vocabulary> extends AnyClient {
   invoke(invocation: Invocation<V>): Promise<Output<V>>;
 }

@@ -24,6 +24,7 @@ export function requestTo({ host, port, tls, user, password }: Endpoint, path: s
   return { url, ...(tls && { tls }), ...(user !== undefined && { auth: `${user}:${password}` }) };
 }
 
+/** Where a request goes: its URL, and how to connect with TLS. */
 export interface Destination extends Pick<Endpoint, 'tls'> {
   readonly url: string;
   /** `user:password`, for basic authentication. */

@@ -17,6 +17,7 @@ export interface Zone {
   readonly nodes: readonly NodeId[];
 }
 
+/** All that a program may use: network, disk, timers, clock and random numbers. */
 export interface Runtime {
   readonly self: NodeId;
   /** The other nodes of the cluster, in a fixed order. For a client: all nodes. */
@@ -35,6 +36,7 @@ export interface Runtime {
   reached?(situation: string): void;
 }
 
+/** The clocks of a node. */
 export interface Clock {
   /** Nanoseconds since an arbitrary start. Never jumps, but may run too fast or too slowly (drift). */
   monotonic(): number;
@@ -45,15 +47,18 @@ export interface Clock {
   wall(): number;
 }
 
+/** The timers of a node. */
 export interface Timers {
   /** Calls `fire` once, after `ms` milliseconds of this node's monotonic clock. */
   after(ms: number, fire: () => void): Timer;
 }
 
+/** A timer that can be cancelled. */
 export interface Timer {
   cancel(): void;
 }
 
+/** Sends and receives the messages of a node. */
 export interface Network {
   /**
    * Sends a message, without any guarantee: it may be lost, arrive late or out of order, or arrive twice (nemesis
@@ -65,6 +70,7 @@ export interface Network {
   receive(on: (from: NodeId, message: Uint8Array) => void): void;
 }
 
+/** The files of a node. A crash may lose what was not synced. */
 export interface Disk {
   /** Returns the whole file, including writes that are not synced yet, or undefined if it does not exist. */
   read(file: string): Uint8Array | undefined;
@@ -82,6 +88,7 @@ export class NoSpace extends Error {
   readonly code = 'ENOSPC';
 }
 
+/** The host and port of a node. */
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
@@ -103,6 +110,7 @@ export interface TlsSettings {
 
 /** The addresses of a cluster, as the fabric assigns them. */
 export interface Addresses {
+  /** The names of all nodes. */
   readonly nodes: readonly NodeId[];
   /** Returns the address where the node listens for this port. The node announces it as its own address. */
   listen(node: NodeId, port: number): Endpoint;
@@ -115,7 +123,10 @@ export interface Addresses {
 
 /** What a client of a real system gets in place of a `Runtime`: addresses, real time and random numbers. */
 export interface Endpoints extends Addresses {
+  /** The time of the run, which is virtual in the simulation. */
   readonly clock: Clock;
+  /** Timers on that clock. */
   readonly timers: Timers;
+  /** A random stream that depends on the seed. */
   readonly random: Random;
 }

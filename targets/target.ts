@@ -112,6 +112,7 @@ export interface Monitor<N extends RunningNode = RunningNode> {
  * violation.
  */
 export interface PlantedBug {
+  /** The value of `--bug`, in lower case with dashes. */
   readonly name: string;
   /** One sentence that names the section and the broken rule. */
   readonly rule: string;
@@ -130,15 +131,21 @@ export interface PlantedBug {
  * checker finds a violation. `holds` needs a valid run for every seed.
  */
 export interface Claim {
+  /** The value of `--claim`, in lower case with dashes. */
   readonly name: string;
   /** The statement, in one sentence that is true or false. */
   readonly claim: string;
+  /** The workload that tests it. */
   readonly workload: string;
+  /** The faults that test it, as in `--nemesis`. */
   readonly nemesis: string;
+  /** The settings under which it is tested. */
   readonly settings?: Settings;
   /** Plants this bug of the target, to test what happens without the rule that it breaks. */
   readonly bug?: string;
+  /** Other options of its runs. */
   readonly options?: Omit<HuntOptions, 'nemesis' | 'settings' | 'workload'>;
+  /** `holds` if every run must be valid; `violated` if `checker` must find a violation in some run. */
   readonly expect: { readonly verdict: 'holds' } | { readonly verdict: 'violated'; readonly checker: string };
 }
 
@@ -147,6 +154,7 @@ export interface Claim {
  * known trade-off.
  */
 export interface Variant {
+  /** The workloads that it supports. */
   readonly workloads: readonly string[];
   /** The values to draw from, for each setting. Other settings keep their defaults. */
   readonly settings: { readonly [name: string]: readonly (string | number)[] };
@@ -166,15 +174,25 @@ export interface Variant {
 
 /** Options of a run that searches for a planted bug or tests a claim. */
 export interface HuntOptions {
+  /** As `--workload`. */
   readonly workload?: string;
+  /** Values of the target's settings. */
   readonly settings?: Settings;
+  /** As `--nemesis`. */
   readonly nemesis?: string;
+  /** As `--nemesis-interval`. */
   readonly nemesisIntervalSeconds?: number;
+  /** As `--time-limit`. */
   readonly timeLimitSeconds?: number;
+  /** As `--nodes`. */
   readonly nodes?: number;
+  /** As `--rate`. */
   readonly rate?: number;
+  /** As `--key-count`. */
   readonly keyCount?: number;
+  /** As `--ops-per-key`. */
   readonly opsPerKey?: number;
+  /** As `--concurrency`. */
   readonly concurrency?: string;
   /** Every message takes exactly this time, so that `writeDelays` and `readDelays` count message delays. */
   readonly latencyMs?: number;
@@ -182,6 +200,7 @@ export interface HuntOptions {
   readonly level?: string;
   /** The number of nodes in each zone, such as `3-2-2`, and the time of a round trip between zones, such as `80`. */
   readonly zones?: string;
+  /** As `--rtt`. */
   readonly rttMs?: string;
   /**
    * The highest values of some numbers: a count of the run's summary, such as `electionsWon`; `messagesPerOperation` or
@@ -196,6 +215,7 @@ export interface Limits {
   readonly [measure: string]: number;
 }
 
+/** What the client of a target gets from the plan. */
 export interface ClientOptions {
   /** The time limit of an operation. Without an answer in this time, its outcome is unknown (`info`). */
   readonly timeoutMs: number;
@@ -309,6 +329,7 @@ export interface RefusedPlan {
   readonly zones?: readonly Zone[] | undefined;
 }
 
+/** The settings and the planted bug with which a target runs. */
 export interface RunOptions {
   readonly bug?: string | undefined;
   readonly settings: Settings;
@@ -407,6 +428,7 @@ interface HttpOpening extends Pick<Opening, 'node' | 'timeoutMs'>, Pick<Addresse
   send(request: ExchangeRequest): Promise<ExchangeAnswer>;
 }
 
+/** The request that `exchange` sends. */
 export interface ExchangeRequest {
   readonly url: string;
   /** The default is `GET`. */
@@ -419,6 +441,7 @@ export interface ExchangeRequest {
   readonly timeoutMs: number;
 }
 
+/** What `exchange` returns. */
 export interface ExchangeAnswer {
   readonly status: number;
   readonly text: string;
@@ -478,6 +501,7 @@ export interface Binary {
   readonly install: { readonly debian: string; readonly brew: string };
 }
 
+/** One process on a node of a real system. */
 export interface ServiceProcess {
   /** Unique on its node. The log file has the same name. */
   readonly name: string;
@@ -498,6 +522,7 @@ export interface ServiceProcess {
   readonly files: readonly { readonly path: string; readonly text: string }[];
 }
 
+/** What a real system knows about the node that it starts. */
 export interface ServiceContext extends Addresses {
   readonly node: NodeId;
   /** The members of the cluster that the node belongs to. If missing, all nodes are members. */
@@ -517,4 +542,5 @@ export interface Inquiry extends Addresses {
   readonly timeoutMs: number;
 }
 
+/** Returns `host:port`. */
 export const hostAndPort = ({ host, port }: Endpoint): string => `${host}:${port}`;

@@ -16,6 +16,7 @@ import { type Answers, type LevelName, levels, verdictOf } from './levels.ts';
 
 export { type LevelName, levelNames, levels } from './levels.ts';
 
+/** The options of `consistency`. */
 export interface ConsistencyOptions extends LinearizableOptions {
   /** The level that a valid history must have. By default, the levels are only reported. */
   readonly atLeast?: LevelName | undefined;
@@ -23,6 +24,7 @@ export interface ConsistencyOptions extends LinearizableOptions {
 
 const DEFAULT_TIME_LIMIT_MS = 60_000;
 
+/** Creates the checker that finds the strongest consistency level of registers. */
 export function consistency(options: ConsistencyOptions = {}): Checker<RegisterOps> {
   const { atLeast } = options;
   return {

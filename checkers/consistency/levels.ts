@@ -74,7 +74,9 @@ export const levels = {
   },
 } as const satisfies { readonly [name: string]: Level };
 
+/** The name of a consistency level of registers. */
 export type LevelName = keyof typeof levels;
+/** The names of the consistency levels of registers. */
 export const levelNames = Object.keys(levels) as LevelName[];
 
 export type Answers = { readonly [name in LevelName]: Answer };

@@ -24,6 +24,7 @@ interface BankTotalsOptions {
 
 type Read = Extract<Operation<BankOps>, { f: 'read'; outcome: 'ok' }>;
 
+/** Creates the checker `bank`, for the balances and the total of accounts. */
 export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotalsOptions): Checker<BankOps> => ({
   name: 'bank',
   summary: `Every read finds the same total${allowNegative ? '' : ', and no account below zero'}.`,

@@ -14,6 +14,7 @@ import { afterAll, type Judgement, judgeKeys, ofKey, unknown, violation } from '
 type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
 type Read = Extract<Operation<CounterOps>, { f: 'read'; outcome: 'ok' }>;
 
+/** The checker `counter`, for the value of a counter. */
 export const finalCount: Checker<CounterOps> = {
   name: 'counter',
   summary: 'At the end a counter is the sum of all acknowledged adds, and of some whose outcome is unknown.',

@@ -7,6 +7,7 @@ import { scalarText } from '../models/texts.ts';
 import { invalid, operationAt, returned, shownWithCulprit } from '../violation.ts';
 import { unknown } from './history.ts';
 
+/** The checker `echo`, for answers that repeat their request. */
 export const echo: Checker<EchoOps> = {
   name: 'echo',
   summary: 'Every request is answered with its own payload.',

@@ -48,6 +48,7 @@ type Appended = Extract<Append, { outcome: 'ok' }>;
 export type Poll = Extract<Operation<LogOps>, { f: 'poll'; outcome: 'ok' }>;
 type Wrong = Violation | Undecided | undefined;
 
+/** Creates the checker `log`, for records and their offsets in a log such as Kafka's. */
 export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOptions = {}): Checker<LogOps> => ({
   name: 'log',
   summary: `Every ${unread ? 'polled' : 'acknowledged'} record stays at its offset, polls skip nothing, and offsets follow real time.`,

@@ -37,6 +37,7 @@ interface TotalQueueOptions {
 type Enqueue = Extract<Operation<QueueOps>, { f: 'enqueue' }>;
 type Dequeue = Extract<Operation<QueueOps>, { f: 'dequeue'; outcome: 'ok' }>;
 
+/** Creates the checker `total-queue`, for lost and repeated values of a queue. */
 export const totalQueue = ({ redelivers = false }: TotalQueueOptions = {}): Checker<QueueOps> => ({
   name: 'total-queue',
   summary: redelivers

@@ -66,6 +66,7 @@ export const setElementsWith = (
   },
 });
 
+/** The checker `set`, for the elements of a set that only grows. */
 export const setElements = setElementsWith();
 
 interface ReadSet {

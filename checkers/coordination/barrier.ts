@@ -15,6 +15,7 @@ import { returned } from '../violation.ts';
 type Enter = Operation<BarrierOps>;
 type Answered = Extract<Enter, { outcome: 'ok' }>;
 
+/** The checker `barrier`, for clients that wait for each other. */
 export const barrierChecker: Checker<BarrierOps> = {
   name: 'barrier',
   summary: 'Nobody passes a barrier before all have come, and nobody waits after another one has passed.',

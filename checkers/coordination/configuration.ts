@@ -21,6 +21,7 @@ interface Version {
   readonly by: Change | Follow;
 }
 
+/** The checker `configuration`, for clients that follow a changing value. */
 export const configurationChecker: Checker<ConfigurationOps> = {
   name: 'configuration',
   summary: 'Clients that follow a configuration get every change, once and in order.',

@@ -14,6 +14,7 @@ type DiscoveryOperation = Operation<DiscoveryOps>;
 type Announce = Extract<DiscoveryOperation, { f: 'announce' }>;
 type Find = Extract<DiscoveryOperation, { f: 'find'; outcome: 'ok' }>;
 
+/** The checker `discovery`, for services that announce themselves and are looked up. */
 export const discoveryChecker: Checker<DiscoveryOps> = {
   name: 'discovery',
   summary: 'Each announced instance is found until its time is over.',

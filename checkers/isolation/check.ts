@@ -28,6 +28,7 @@ export interface Anomaly {
   readonly cycle?: CycleText['steps'];
 }
 
+/** What `checkTransactions` returns: the verdict of each isolation level, and the anomalies. */
 export interface IsolationResult {
   readonly levels: Levels;
   /** The levels that held and that no other one that held implies. */
@@ -39,6 +40,7 @@ export interface IsolationResult {
   readonly unknownBecause?: string;
 }
 
+/** The options of `checkTransactions`. */
 export interface IsolationOptions {
   /** The value of registers before their first write: one for all, or an object with that of each key. Default: null. */
   readonly first?: Json | undefined;

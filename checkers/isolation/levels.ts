@@ -53,6 +53,7 @@ export const ANOMALIES = {
   'G2-realtime': ['strict-serializable'],
 } as const satisfies { readonly [name: string]: readonly LevelName[] };
 
+/** The name of an anomaly of transactions, such as `G2-item`. */
 export type AnomalyName = keyof typeof ANOMALIES;
 
 /** Collects what is known about the levels, and derives the rest from it. */

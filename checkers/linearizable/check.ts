@@ -102,6 +102,7 @@ export type PartProgress = {
   readonly blocked?: number;
 };
 
+/** What `check` returns: the verdict, the algorithm that decided, and the witness of a violation. */
 export type LinearizabilityResult = CheckReport &
   (
     | { readonly valid: true; readonly linearizations: readonly Linearization[] }

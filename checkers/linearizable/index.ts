@@ -19,6 +19,7 @@ import { workerPoolOf } from './worker-pool.ts';
 export type { CheckReport, LinearizabilityResult, Linearization, PartProgress } from './check.ts';
 export type { Witness, WitnessOperation } from './explanation.ts';
 
+/** The algorithm of the linearizability checker, and the limits of its search. */
 export interface LinearizableOptions {
   /** One of `algorithmNames`. Default: `auto`. */
   readonly algorithm?: string | undefined;
@@ -40,6 +41,7 @@ export const algorithmNames: readonly string[] = [
   ...new Set(Object.values(algorithms).flatMap((each) => each.map(({ name }) => name))),
 ];
 
+/** Creates the linearizability checker for a model. */
 export function linearizable<V extends Vocabulary, S>(
   model: Model<V, S>,
   options: LinearizableOptions = {},

@@ -15,6 +15,7 @@ interface BeliefOptions {
   readonly areCareful: boolean;
 }
 
+/** Creates the checker `belief`, for clients that believe at the same time that they hold a lock. */
 export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> => ({
   name: 'belief',
   summary: 'At most one client at a time believes that it holds a lock.',

@@ -12,6 +12,7 @@ import { byResource } from './tenures.ts';
 type Run = Extract<AttemptOf<'runJob'>, { outcome: 'ok' }>;
 type Audit = Extract<AttemptOf<'read'>, { outcome: 'ok' }>;
 
+/** The checker `exactly-once`, for jobs that run under a lock. */
 export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
   name: 'exactly-once',
   summary: 'Every job has its effect once.',

@@ -55,6 +55,7 @@ export const expiryWith = (hasScriptedMessages: boolean): Checker<LockServiceOps
   },
 });
 
+/** The checker `expiry`, for the time at which leases end. */
 export const expiry = expiryWith(false);
 
 /** A lock that another client got although the holder had not released it. */

@@ -16,6 +16,7 @@ type Write = Extract<AttemptOf<'store'>, { outcome: 'ok' }>;
 const isFencedOff = (attempt: Attempt): boolean =>
   attempt.f === 'store' && attempt.outcome === 'fail' && /\b(?:token|held|lease)\b/.test(attempt.error ?? '');
 
+/** The checker `fenced-writes`, for the writes of holders whose lock has passed on. */
 export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>> = {
   name: 'fenced-writes',
   summary: 'After a client has got a lock, no write with an older token succeeds.',

@@ -15,6 +15,7 @@ import { gSet, mutableSet, set } from './sets.ts';
 import { bank, listAppend, multiRegister, rwRegister } from './transactions.ts';
 import { uniqueIds } from './unique-ids.ts';
 
+/** The built-in models, by name. */
 export const models = {
   register,
   'cas-register': casRegister,
@@ -41,10 +42,12 @@ export const models = {
   consensus,
 } as const;
 
+/** The name of a built-in model. */
 export type ModelName = keyof typeof models;
 /** A model that is known only by its name. */
 export type AnyModel = Model<Vocabulary, unknown>;
 
+/** The names of the built-in models. */
 export const modelNames = Object.keys(models) as ModelName[];
 
 /** The text after `semaphore:` is the number of permits, which are all free at the beginning. */

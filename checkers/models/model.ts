@@ -7,6 +7,7 @@
  */
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 
+/** The sequential specification of an object: its first state, and what each operation does to a state. */
 export interface Model<V extends Vocabulary, S> {
   readonly name: string;
   /** One sentence for `harness list models`. */

@@ -12,6 +12,7 @@ import { addTo, type MvccChecker, type MvccOperation, type Request, requestsOf }
 import { explainAnswers, verdictOf } from './revisions.ts';
 import { proven } from './texts.ts';
 
+/** Creates the checker `leases` with options. */
 export const leasesWith = (options: StoreOptions): MvccChecker => ({
   name: 'leases',
   summary: 'The keys of a lease stay until its time is over.',

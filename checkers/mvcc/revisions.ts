@@ -12,6 +12,7 @@ import { RevisionLog } from './revision-log.ts';
 import { type Outcome, search } from './search.ts';
 import { proven } from './texts.ts';
 
+/** Creates the checker `revisions` with options. */
 export const revisionsWith = (options: StoreOptions): MvccChecker => ({
   name: 'revisions',
   summary: 'Every answer fits the revision that it names, and revisions follow real time.',

@@ -33,6 +33,7 @@ export interface WatchOptions extends StoreOptions {
   readonly isImmediate?: boolean;
 }
 
+/** Creates the checker `watch`, for the events that watchers receive. */
 export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): MvccChecker => ({
   name: 'watch',
   summary: isImmediate

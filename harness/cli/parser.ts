@@ -212,7 +212,7 @@ function yargsFor(version: string, width: number): Argv {
     .epilogue('Run harness <command> --help for more. To get started:\n  harness test --nemesis partition');
 }
 
-function usageOf({ name, positional }: Command): string {
+export function usageOf({ name, positional }: Command): string {
   if (positional === undefined) return name;
   const word = `${positional.name}${positional.isList ? '..' : ''}`;
   return positional.ifMissing === undefined ? `${name} [${word}]` : `${name} <${word}>`;

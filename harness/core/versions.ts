@@ -11,6 +11,7 @@ export const SIMULATION_VERSION = 2;
 
 export type Versions = { readonly [name: string]: string };
 
+/** The versions of the harness, of Node.js and of the tested code that made a file. */
 export type MadeWith = {
   readonly package: string;
   readonly node: string;

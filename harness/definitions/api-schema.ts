@@ -26,7 +26,7 @@ function isInput(value: unknown): boolean {
   return low <= high || value === 'unique' || value === 'uuid' || value === 'pool';
 }
 
-const input = z.custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool');
+const input = z.custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool').meta({ anyOf: [{ type: 'string' }, { type: 'array', minItems: 1 }] });
 const TWICE = 'expected true, or a share from 0 to 1';
 
 const rule = strictFields({
@@ -35,6 +35,7 @@ const rule = strictFields({
       (value) => typeof value === 'function' || (typeof value === 'string' && value.trim() !== ''),
       'expected a SQL query that must return no row, or in TypeScript a function that must return an empty list',
     )
+    .meta({ type: 'string' })
     .describe('What must not exist: a SQL query that must return no row, or a function that must return an empty list'),
   when: z
     .enum(['always', 'in the end'], 'expected always, or: in the end')

@@ -20,6 +20,7 @@ import { targetOf } from './target.ts';
 import { TARGET_FILES } from './target-files.ts';
 import type { UserCode } from './user-code.ts';
 
+/** The options of `loadTarget`. */
 export interface LoadOptions {
   /** The path as the user typed it. Messages and replay commands show it in this form. */
   readonly file: string;
@@ -66,7 +67,10 @@ interface LoadedSource extends DefinitionSource {
 async function read({ file, path, text, harness }: ReadOptions): Promise<LoadedSource> {
   if (TARGET_FILES.data.includes(extname(file).toLowerCase())) {
     const { dataFile } = await import('./data-file.ts');
-    return Object.assign(dataFile(file, text), { advice: 'add fields such as name, ports and operations' });
+    const data = dataFile(file, text);
+    // This key tells editors where the JSON Schema is.
+    Reflect.deleteProperty(Object(data.value), '$schema');
+    return Object.assign(data, { advice: 'add fields such as name, ports and operations' });
   }
   if (extname(file) !== '' && !TARGET_FILES.code.includes(extname(file)) && !/^\.[jt]sx$/.test(extname(file))) {
     const endings = [...TARGET_FILES.data, ...TARGET_FILES.code].join(', ');

@@ -56,7 +56,7 @@ export const maelstromSchema = strictFields({
     .min(1, 'expected at least one name')
     .optional()
     .describe('The names of the nodes; default: n0, n1 and so on'),
-  environment,
+  environment: environment.describe('Environment variables of each node'),
   forbiddenLogs,
   allowedLogs,
 });

@@ -162,23 +162,23 @@ const isWorkload = (value: unknown): value is AnyWorkload =>
 const workload = z.custom<string | AnyWorkload>((value) => isWorkload(value) || KNOWN.includes(String(value)), {
   error: ({ input }) =>
     `expected one of ${KNOWN.join(', ')}${typeof input === 'string' ? didYouMean(input, KNOWN) : ', or a workload object'}`,
-});
+}).meta({ type: 'string', enum: KNOWN });
 
 const setting = z.union(
   [
     z.array(nonEmptyText).min(1, 'expected at least one value'),
     strictFields({
-      kind: z.literal('choice'),
-      describe: nonEmptyText,
-      values: z.array(nonEmptyText).min(1),
-      fallback: nonEmptyText,
+      kind: z.literal('choice').describe('`choice`: one of `values`.'),
+      describe: nonEmptyText.describe('One line for --help.'),
+      values: z.array(nonEmptyText).min(1).describe('The allowed values. This list alone is the short form of a setting.'),
+      fallback: nonEmptyText.describe('The default.'),
     }),
     strictFields({
-      kind: z.literal('whole'),
-      describe: nonEmptyText,
-      low: z.number(),
-      high: z.number(),
-      fallback: z.number(),
+      kind: z.literal('whole').describe('`whole`: a whole number from `low` to `high`.'),
+      describe: nonEmptyText.describe('One line for --help.'),
+      low: z.number().describe('The lowest number.'),
+      high: z.number().describe('The highest number.'),
+      fallback: z.number().describe('The default.'),
     }),
   ],
   { error: 'expected a list of values, the default first, such as [low, high]' },
@@ -195,7 +195,7 @@ const local = strictFields({
   prepare: words.optional(),
   workingDirectory: nonEmptyText.optional(),
   user: nonEmptyText.optional(),
-  requires: z.custom<readonly Binary[]>(Array.isArray, 'expected a list of programs').optional(),
+  requires: z.custom<readonly Binary[]>(Array.isArray, 'expected a list of programs').meta({ type: 'array' }).optional(),
 });
 
 const docker = strictFields({
@@ -254,8 +254,8 @@ const claim = strictFields({
   options: strictFields(hunt).optional(),
   expect: z.union(
     [
-      strictFields({ verdict: z.literal('holds') }),
-      strictFields({ verdict: z.literal('violated'), checker: nonEmptyText }),
+      strictFields({ verdict: z.literal('holds').describe('`holds`: every run is valid.') }),
+      strictFields({ verdict: z.literal('violated').describe('`violated`: some run is invalid.'), checker: nonEmptyText.describe('The checker that has to find the violation.') }),
     ],
     { error: "expected { verdict: 'holds' }, or { verdict: 'violated', checker }" },
   ),
@@ -318,7 +318,7 @@ const databaseService = strictFields({
 });
 
 const ownService = strictFields({
-  use: z.undefined().optional().describe('Only for a built-in service.'),
+  use: z.undefined().optional().describe('Your own services leave it out.'),
   command: commands.optional().describe('What each replica runs. In a container, the entry point receives it.'),
   prepare: words.optional().describe('Runs once for each replica before its first start, except in containers.'),
   image: nonEmptyText.optional().describe('The image for --env docker.'),

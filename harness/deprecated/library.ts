@@ -37,9 +37,11 @@ export async function loadTarget(options: LoadOptions): Promise<Target & OwnTarg
   return { ...loaded, target: inBothForms(loaded) };
 }
 
+/** True if the target is an external program, such as etcd. */
 export const isService = (target: Pick<Target, 'kind'> | AnyTarget): boolean =>
   'kind' in target ? target.kind === 'service' : target.openService !== undefined;
 
+/** The options of `planOf`. */
 export type PlanOptions = Omit<plans.PlanOptions, 'target' | 'minOkRate'> & {
   /** A name, the path of a file that has been loaded, or the target itself. */
   readonly target: string | Target | OwnTarget;
@@ -64,6 +66,7 @@ const currentPlan = (plan: AnyPlan): plans.TestPlan => ({
 /** The command line that repeats a run. It contains only what differs from the defaults. */
 export const replayLine = (plan: AnyPlan): string => plans.replayLine(currentPlan(plan));
 
+/** The options of `runTest`. */
 export interface AnyRunOptions extends Omit<RunOptions, 'target'> {
   /** The target as an object. Needed only if it has neither a built-in name nor a file that the plan names. */
   readonly target?: Target | AnyTarget | undefined;

@@ -16,6 +16,7 @@ interface Released<V extends Vocabulary> extends Workload<V> {
 const released = <V extends Vocabulary>(workload: Workload<V>): Released<V> => workload;
 
 // An object and no module, because TypeScript before 5.6 cannot read exports whose names have a dash.
+/** The built-in workloads, by name. */
 export const workloads = {
   ...ready,
   /** @deprecated Name the workload: `'register'`. */

@@ -25,6 +25,7 @@ import type { CausalEvent } from './causality.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
+/** Where clusters run. It deploys them, and says which faults it offers. */
 export interface Environment {
   readonly name: string;
   readonly summary: string;
@@ -50,6 +51,7 @@ export const ANY_FABRIC = 'auto';
 
 export type RunStep = <T>(title: string, work: () => Promise<T>) => Promise<T>;
 
+/** What an environment gets to deploy a cluster. */
 export interface DeployRequest extends GivenOptions {
   readonly program: Program | Service;
   /** Lets a node process load the program again. Required everywhere except in the simulation. */
@@ -151,6 +153,7 @@ export interface RunClock {
   at(timeNs: number, fire: () => void): Timer;
 }
 
+/** A running cluster: its nodes, clients, clock and faults. */
 export interface Cluster {
   readonly nodes: readonly NodeId[];
   readonly clock: RunClock;
@@ -210,6 +213,7 @@ export interface Isolation {
   readonly hasSetup: boolean;
 }
 
+/** What the environment saw during a run, such as crashes and broken invariants. */
 export interface ClusterReport {
   /** Counters by name, such as messages sent, delivered and dropped, events, and syncs. */
   readonly counts: { readonly [name: string]: number };

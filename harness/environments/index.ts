@@ -7,8 +7,10 @@ import { local } from './local/index.ts';
 import { sim } from './sim/index.ts';
 import { ssh } from './ssh/index.ts';
 
+/** The built-in environments, by name. */
 export const environments = { sim, local, docker, ssh, existing } as const satisfies Readonly<
   Record<string, Environment>
 >;
 
+/** A value of `--env`. */
 export type EnvironmentName = keyof typeof environments;

@@ -13,6 +13,7 @@ import type { Random } from '../core/random.ts';
  */
 export type Thread = number | 'nemesis';
 
+/** What a generator knows when it is asked: the time, the free threads and a random stream. */
 export interface GeneratorContext {
   /** Nanoseconds since the run began. */
   readonly time: number;
@@ -95,6 +96,7 @@ export type ClientEvent<V extends Vocabulary> = {
   } & ({ readonly type: 'invoke' | 'fail' | 'info' } | { readonly type: 'ok'; readonly output: V[F]['output'] });
 }[keyof V & string];
 
+/** A value that decides which operation comes next, for which thread, and when. */
 export interface Generator<O> {
   /** The next operation. Calling this without using the result changes nothing except the random stream. */
   op(context: GeneratorContext): Next<O>;
@@ -102,6 +104,7 @@ export interface Generator<O> {
   update(context: GeneratorContext, event: GeneratorEvent<O>): Generator<O>;
 }
 
+/** Converts the event that a generator gets into an event of a client. */
 export function clientEventOf<V extends Vocabulary>(event: GeneratorEvent<Invocation<V>>): ClientEvent<V> {
   const { type, thread, time, op, output } = event;
   const { f, value: input } = op;

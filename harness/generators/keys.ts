@@ -5,6 +5,7 @@
  */
 import { type Generator, type GeneratorContext, type GeneratorEvent, type Next, withRest } from './generator.ts';
 
+/** The options of `rotatingKeys`. */
 export interface RotatingKeysOptions<O> {
   /** The number of keys in use at the same time. */
   readonly keyCount: number;

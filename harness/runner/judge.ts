@@ -24,6 +24,7 @@ import { judgeLimits } from './limits.ts';
 import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
 
+/** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
 export interface JudgedRun {
   readonly valid: Validity;
   readonly checkers: { readonly [name: string]: Verdict };
@@ -183,11 +184,13 @@ function nemesisCounts(history: readonly Op[], name: string, noun: string): Neme
   return { decisions, bites, noun, ...(Object.keys(effects).length > 0 && { effects }) };
 }
 
+/** The options of `judgeHistory`. */
 export interface JudgeOptions extends LinearizableOptions {
   readonly model: string;
   readonly signal?: AbortSignal;
 }
 
+/** What `judgeHistory` returns. */
 export interface JudgedHistory {
   readonly valid: Validity;
   readonly model: string;

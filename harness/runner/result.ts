@@ -17,6 +17,7 @@ export interface OpCounts {
   readonly info: number;
 }
 
+/** What one nemesis did in a run. */
 export interface NemesisCounts {
   /** Decisions that were carried out, without healing. */
   readonly decisions: number;
@@ -28,20 +29,26 @@ export interface NemesisCounts {
   readonly effects?: { readonly [unit: string]: number };
 }
 
+/** The result of a run, as `run` returns it and `results.json` stores it. */
 export interface TestResult {
+  /** The version of the format. */
   readonly version: number;
+  /** The verdict of the run: `true`, `false` or `'unknown'`. */
   readonly valid: Validity;
+  /** The seed of the run. */
   readonly seed: number;
   /** The run's folder; null if it was not stored. */
   readonly run: string | null;
   /** The command line that repeats the run. */
   readonly replay: string;
+  /** The verdict of each checker, by its name. */
   readonly checkers: { readonly [name: string]: Verdict };
   /**
    * Operations before the faults were healed. A function that was used only in the recovery phase has its counts from
    * there.
    */
   readonly ops: { readonly [f: string]: OpCounts };
+  /** The decisions and effects of each nemesis, by its name. */
   readonly nemesis: { readonly [name: string]: NemesisCounts };
   /** How hard the system was tested. Results of version 0.2.0 and earlier do not have it. */
   readonly tested?: Tested;
@@ -57,6 +64,7 @@ export interface TestResult {
   readonly operations: number;
   /** Duration of the run on its own clock, which is virtual in the simulation. */
   readonly virtualMs: number;
+  /** Duration of the run in real time. */
   readonly wallMs: number;
   /** Parts of the deployment that took long, such as pulling an image. */
   readonly steps?: readonly DeploymentStep[];
@@ -72,6 +80,7 @@ export interface TestResult {
   readonly answers?: { readonly [node: string]: string };
   /** The versions of the harness and of what it tested. Only stored runs have them. */
   readonly madeWith?: MadeWith;
+  /** All options of the run. */
   readonly plan: TestPlan;
 }
 

@@ -40,6 +40,7 @@ export interface RunOptions {
 
 export type LiveOptions = RunOptions & Pick<DeployRequest, 'onThreadReuse'>;
 
+/** How far a run has come. */
 export interface RunProgress {
   readonly phase: 'running' | 'healing' | 'recovering' | 'checking';
   /** Time on the run's own clock, which is virtual in the simulation. */

@@ -12,6 +12,7 @@ import type { Test } from '../test.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
 
+/** How hard a run has tested the system: its faults, the load that was served, and what was left out. */
 export interface Tested {
   /** By the full name of the nemesis. */
   readonly faults: { readonly [nemesis: string]: InjectedFaults };

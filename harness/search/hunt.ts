@@ -9,6 +9,7 @@ import { DEFAULTS, defaultsFor, planOf, replayLine, type TestPlan } from '../pla
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { type RunOutcome, type RunPool, sameThreadPool } from './run-pool.ts';
 
+/** The result of the hunt for one planted bug. */
 export interface HuntedBug {
   readonly name: string;
   readonly target: string;

@@ -45,6 +45,7 @@ export interface PoolRunOptions extends Pick<RunOptions, 'target' | 'isTrial' | 
   readonly keepsResult?: boolean;
 }
 
+/** Runs simulated plans on several cores. */
 export interface RunPool {
   /** The maximum number of runs at the same time. */
   readonly jobs: number;

@@ -20,6 +20,7 @@ export interface TargetClaim {
 /** `otherwise`: runs were invalid, but not by the checker that the claim names. */
 export type ClaimVerdict = 'holds' | 'violated' | 'unknown' | 'otherwise';
 
+/** The result of testing one claim with many seeds. */
 export interface TriedClaim {
   readonly name: string;
   readonly target: string;

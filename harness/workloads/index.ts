@@ -61,4 +61,5 @@ export const workloads = {
   'leadership-lease': leadershipLease,
 } as const;
 
+/** The name of a built-in workload. */
 export type WorkloadName = keyof typeof workloads;

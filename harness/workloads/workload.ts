@@ -14,6 +14,7 @@ import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import type { Generator } from '../generators/generator.ts';
 
+/** The options of the plan that a workload gets. */
 export interface WorkloadOptions {
   /** The number of objects, such as registers or locks, that are in use at the same time. */
   readonly keyCount: number;

@@ -7,6 +7,7 @@ import { WellFormedness } from '../history.ts';
 import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
 
+/** A history that was read from a file, with the line of each event. */
 export interface Decoded {
   readonly history: readonly Op[];
   /** One message for each ignored or changed part of the file, with file and line. */

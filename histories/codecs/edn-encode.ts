@@ -10,6 +10,7 @@ import type { Op, Vocabulary } from '../op.ts';
 import { isEdnText } from '../vocabularies.ts';
 import { isKv, kvDialect } from './dialects/registers.ts';
 
+/** Writes a history in Jepsen's EDN format. */
 export function encodeEdn<V extends Vocabulary>(history: readonly Op<V>[]): string {
   // A cas with a key can belong to a register or to a map.
   const isPlain = history.some(({ process, f }) => process !== 'nemesis' && !JEPSEN_FUNCTIONS.has(f));

@@ -41,9 +41,12 @@ function heldFile(file: string): HeldText {
   return new HeldText((limit) => new UserError(`${file}: too large: the limit for this format is ${limit}; ${advice}`));
 }
 
+/** The name of a file format of histories. */
 export type HistoryFormat = keyof typeof decoders;
+/** The names of the file formats that `decodeHistory` reads. */
 export const historyFormats = Object.keys(decoders) as readonly HistoryFormat[];
 
+/** What `decodeHistory` returns: the events, and the format of the file. */
 export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts'> {
   readonly format: HistoryFormat;
   readonly history: readonly Op[];
@@ -54,6 +57,7 @@ export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts'> {
   readonly isNilSeen: boolean;
 }
 
+/** The options of `decodeHistory`. */
 export interface DecodeOptions {
   /** Default: detected from the content. */
   readonly format?: HistoryFormat;

@@ -22,10 +22,12 @@ export function encodeOp<V extends Vocabulary>(op: Op<V>): string {
   return stringifyJson({ index, time, process, type, f, value, error, node });
 }
 
+/** Writes a history in the format of `history.jsonl`. */
 export function encodeJsonl<V extends Vocabulary>(history: readonly Op<V>[]): string {
   return history.map((op) => `${encodeOp(op)}\n`).join('');
 }
 
+/** Reads a history in the format of `history.jsonl`. `file` is its name in messages. */
 export function decodeJsonl(text: string, file: string): Decoded {
   return decodeText(jsonlDecoder(file), text);
 }

@@ -31,8 +31,10 @@ export const RUN_VERSION = 1;
 /** The default store. */
 export const DEFAULT_STORE = 'store';
 
+/** The content of a stored JSON file. */
 export type JsonObject = { readonly [name: string]: Json | undefined };
 
+/** A stored run, as `openRun` returns it. */
 export interface OpenedRun {
   readonly path: string;
   /** `<timestamp>-<seed>` */

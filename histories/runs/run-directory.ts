@@ -13,16 +13,21 @@ import { codeOf, storeError, withStoreError, writeFileAtomically } from './json-
 import { pointLatest } from './latest.ts';
 import { AppendFile, HistoryWriter, NodeLog } from './writers.ts';
 
+/** The file of a run with its events. */
 export const historyFile = 'history.jsonl';
+/** The file of a run with its options. */
 export const planFile = 'plan.json';
+/** The file of a run with its verdicts. */
 export const resultsFile = 'results.json';
 export const statesFile = 'states.jsonl';
+/** The file of a run with its report for browsers. */
 export const reportFile = 'report.html';
 export const messagesFile = 'messages.bin';
 /** Two bytes for each message, the lower one first. */
 export const checksumsFile = 'checksums.bin';
 export const causeFile = 'cause.json';
 
+/** The folder of a run that is being written. */
 export class RunDirectory {
   /** The store that contains the run. */
   readonly store: string;
@@ -82,6 +87,7 @@ export class RunDirectory {
   }
 }
 
+/** A run in the list of a store. */
 export interface RunListing {
   readonly path: string;
   /** `<target>-<workload>` */

@@ -12,6 +12,7 @@ import { codeOf, storeError, withStoreError } from './json-file.ts';
 
 const bufferedChars = 256 * 1024;
 
+/** A file of a run that grows at its end. */
 export class AppendFile {
   readonly path: string;
   readonly #fd: number;
