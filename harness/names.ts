@@ -92,6 +92,11 @@ export const workloadNames = ({ workloads }: Target): readonly string[] =>
 
 /** Returns a workload of the target by its name; without a name, the default one. */
 export function workloadOf(target: Target, name: string | undefined = workloadNames(target)[0]): AnyWorkload {
+  if (target.services !== undefined && target.workloads.length === 0) {
+    throw new UserError(
+      `${target.file?.path ?? target.name}: there is nothing to test yet: add requests, which clients send, and rules, which must hold`,
+    );
+  }
   if (name === undefined) throw new UserError(`target ${target.name} has no workload`);
   const ownOrName = target.workloads.find((one) => (typeof one === 'string' ? one : one.name) === name);
   if (typeof ownOrName === 'object') return ownOrName;

@@ -363,8 +363,8 @@ export interface DatabaseService {
   readonly use: DatabaseName;
   /** Settings of the server, such as `{ max_connections: 20 }` or `{ appendfsync: 'everysec' }`. */
   readonly options?: { readonly [name: string]: string | number | boolean } | undefined;
-  /** For PostgreSQL: a file of SQL, from the folder of the target file. It runs before any other service starts. */
-  readonly schema?: string | undefined;
+  /** For PostgreSQL: files of SQL, from the folder of the target file. They run before any other service starts. */
+  readonly schema?: string | readonly string[] | undefined;
   /** For Redis and Valkey: the number of independent servers. */
   readonly replicas?: number | undefined;
   /** For `--env docker`, in place of the official image. */

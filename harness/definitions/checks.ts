@@ -57,7 +57,8 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     yield* unknownPort(['requests', request, 'port'], fields.port, definition);
     yield* ambiguousStatuses(['requests', request], fields);
   }
-  if (operations === undefined && open === undefined && requests === undefined) {
+  // `harness init` writes services without a client. They load, and `workloadOf` refuses to run them.
+  if ((operations ?? open ?? requests ?? definition.services) === undefined) {
     const text =
       'there is no client: add operations (HTTP requests) or the function open, or for your own API requests';
     yield { path: [], text };

@@ -26,6 +26,19 @@ interface DataFile extends Source {
 }
 
 export function dataFile(file: string, saved: string): DataFile {
+  const { document, value, lineAt } = yamlDocument(file, saved);
+  return {
+    file,
+    value,
+    lineOf(path) {
+      const start = startOf(document, path);
+      return start === undefined ? undefined : lineAt(start);
+    },
+  };
+}
+
+/** For readers that need the tags of values, or the places behind aliases. */
+export function yamlDocument(file: string, saved: string) {
   const text = withoutDecoration(file, saved);
   refuseDeepNesting(file, text);
   const counter = new LineCounter();
@@ -36,12 +49,9 @@ export function dataFile(file: string, saved: string): DataFile {
     throw new UserError(`${file}:${line}: ${sentenceOf(error.message)}${hint(text, line)}`);
   }
   return {
-    file,
+    document,
     value: parsedValue(document, file, counter),
-    lineOf(path) {
-      const start = startOf(document, path);
-      return start === undefined ? undefined : counter.linePos(start).line;
-    },
+    lineAt: (offset: number): number => counter.linePos(offset).line,
   };
 }
 

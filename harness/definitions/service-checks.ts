@@ -171,12 +171,24 @@ function* contactProblems(definition: AnyDefinition): Generator<Problem> {
   yield { path: ['services'], text: `clients have no service to contact: give one of your own a port${or}` };
 }
 
+const OF_TARGETS = ['requests', 'rules', 'operations', 'open', 'contacts', 'environment', 'settings'];
+const OF_SERVICES = ['use', 'port', 'ready', 'dependsOn', 'once', 'replicas', 'workingDirectory', 'docker'];
+
+/** A Compose file has `services`, too, but no field that only a target has, and each of its services is an image. */
+export function isComposeFile(value: unknown): boolean {
+  const has = (fields: unknown, names: readonly string[]) => names.some((name) => Object.hasOwn(Object(fields), name));
+  const services = Object.values(Object(Object(value).services));
+  if (has(value, OF_TARGETS) || services.some((one) => typeof one === 'string' || has(one, OF_SERVICES))) return false;
+  return has(value, ['include']) || services.some((one) => has(one, ['image', 'build', 'extends']));
+}
+
 /** A schema file that is missing. */
 export function schemaProblem(definition: AnyDefinition, folder: string): Problem | undefined {
   for (const [name, fields] of serviceEntries(definition)) {
     if (fields.use === undefined || fields.schema === undefined) continue;
-    if (isFile(resolve(folder, fields.schema))) continue;
-    const text = `${fields.schema} is no file: give a path from the folder of the target file`;
+    const missing = [fields.schema].flat().find((file) => !isFile(resolve(folder, file)));
+    if (missing === undefined) continue;
+    const text = `${missing} is no file: give a path from the folder of the target file`;
     return { path: ['services', name, 'schema'], text };
   }
   return undefined;

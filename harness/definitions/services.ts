@@ -80,15 +80,16 @@ export function pathInFile(definition: AnyDefinition, name: string, path: FieldP
 
 /** The absolute paths of the schema files. */
 export const schemaFiles = (definition: AnyDefinition, folder: string): readonly string[] =>
-  serviceEntries(definition).flatMap(([, fields]) =>
-    fields.use && fields.schema ? resolve(folder, fields.schema) : [],
-  );
+  serviceEntries(definition).flatMap(([, fields]) => schemaOf(fields, folder));
+
+const schemaOf = (fields: ServiceFields, folder: string): readonly string[] =>
+  [(fields.use && fields.schema) ?? []].flat().map((file) => resolve(folder, file));
 
 /** For other threads, which do not know the folder of the target file. */
 export function withSchemaPaths(definition: AnyDefinition, folder: string): AnyDefinition {
   if (definition.services === undefined) return definition;
   const located = serviceEntries(definition).map(([name, fields]) => {
-    return [name, fields.use && fields.schema ? { ...fields, schema: resolve(folder, fields.schema) } : fields];
+    return [name, fields.use && fields.schema ? { ...fields, schema: schemaOf(fields, folder) } : fields];
   });
   return { ...definition, services: Object.fromEntries(located) };
 }
@@ -160,7 +161,7 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
   const addressIn = (inquiry: Inquiry) => clusterContext(definition, inquiry, {}).addressOf(named.name);
   const databases = all.flatMap((other) => (other.named.use === undefined ? [] : [other.named.name]));
   const ready = fields.use === undefined ? fields.ready : undefined;
-  const { schema } = fields.use === undefined ? { schema: undefined } : fields;
+  const schema = schemaOf(fields, folder);
   return {
     ...named,
     dependsOn: fields.use === undefined ? [...databases, ...(fields.dependsOn ?? [])] : [],
@@ -178,13 +179,16 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
       if (typeof ready !== 'function') return service.complaint?.(own);
       return (await service.ready(inquiry)) ? undefined : `${named.name}: ${await service.complaint?.(inquiry)}`;
     },
-    ...(schema !== undefined && {
-      setup: (inquiry) =>
-        applySchema(addressIn(inquiry), resolve(folder, schema)).catch((error: unknown) => {
-          throw error instanceof Error
-            ? new StartFailure(`the schema of ${named.name} failed: ${error.message}`)
-            : error;
-        }),
+    ...(schema.length > 0 && {
+      async setup(inquiry) {
+        for (const file of schema) {
+          await applySchema(addressIn(inquiry), file).catch((error: unknown) => {
+            throw error instanceof Error
+              ? new StartFailure(`the schema of ${named.name} failed: ${error.message}`)
+              : error;
+          });
+        }
+      },
     }),
   };
 }

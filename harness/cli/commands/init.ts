@@ -1,11 +1,18 @@
 /**
  * `harness init`: writes an example target file, a small server and a test into a project, and runs the test. All of it
- * works unchanged, so that the user can adapt it step by step to their own service.
+ * works unchanged, so that the user can adapt it step by step to their own service. In a project with a Compose file, it
+ * writes a target with the services of that file instead.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { codeOf } from '../../../histories/runs/json-file.ts';
 import { UserError } from '../../core/errors.ts';
+import { shellWord } from '../../core/wording.ts';
+import { isFile } from '../../environments/executables.ts';
+import { findUp } from '../../environments/launch/project.ts';
+import { paragraph } from '../../report/layout.ts';
 import { type Command, OUTPUT_FLAGS, type Session } from '../command.ts';
+import type { ProjectOptions } from '../compose/project.ts';
 import { EXIT } from '../io.ts';
 
 const FOLDER = 'consistency';
@@ -13,14 +20,42 @@ const PACKAGE = 'consistency-harness';
 
 export const init: Command = {
   name: 'init',
-  summary: 'Create an example target and a test in your project, and run the test',
-  positional: { name: 'folder', describe: `Folder for the files; default: ${FOLDER}` },
+  summary: 'Create a target from your Compose file, or an example with a test',
+  positional: { name: 'folder', describe: `Folder for the files, or a Compose file; default: ${FOLDER}` },
   flags: {
+    compose: {
+      group: 'Compose:',
+      describe:
+        'Compose file; repeat it to add override files. Default: compose.yaml or docker-compose.yml, with its override file',
+      isConfigurable: false,
+    },
+    profile: { group: 'Compose:', describe: 'Also take the services of these profiles', isConfigurable: false },
+    example: {
+      group: 'Compose:',
+      describe: 'Write the example, although there is a Compose file',
+      isSwitch: true,
+      isConfigurable: false,
+    },
     ...OUTPUT_FLAGS,
   },
   examples: [['', 'Start in a project that has the package installed']],
-  async run({ positional = FOLDER }, session) {
-    const { cwd } = session.io;
+  async run({ positional = FOLDER, values }, session) {
+    const { cwd, env } = session.io;
+    const isFileNamed = /\.ya?ml$/i.test(positional) || isFile(resolve(cwd, positional));
+    const named = [...(isFileNamed ? [positional] : []), ...values.list('compose')];
+    const profiles = values.commaList('profile');
+    if (values.isOn('example') && named.length > 0)
+      throw new UserError('--example reads no Compose file: leave out one of them');
+    const { composeFilesIn } = await import('../compose/project.ts');
+    const composed = named.length > 0 || values.isOn('example') ? named : composeFilesIn(cwd);
+    if (composed.length > 0) {
+      return fromCompose(
+        { files: composed, profiles, cwd, env },
+        resolve(cwd, isFileNamed ? FOLDER : positional),
+        session,
+      );
+    }
+    if (profiles.length > 0) throw new UserError('--profile needs a Compose file: name one with --compose');
     const runner = runnerOf(cwd);
     const folder = resolve(cwd, positional);
     const place = (name: string): string => `./${relative(cwd, join(folder, name))}`;
@@ -43,6 +78,47 @@ export const init: Command = {
     return code === 0 ? EXIT.valid : EXIT.invalid;
   },
 };
+
+/** Runs no test, because only the user knows the requests and the rules. */
+async function fromCompose(options: ProjectOptions, folder: string, session: Session): Promise<number> {
+  const { cwd, files } = options;
+  const path = join(folder, 'target.yaml');
+  const file = relative(cwd, path);
+  const { translate } = await import('../compose/translation.ts');
+  const { NOTES_TITLE, noteLines, targetText } = await import('../compose/target-text.ts');
+  const translation = await translate(options, folder);
+  const command = `npx harness test --target ${shellWord(file)}`;
+  const schema = findUp(join('node_modules', PACKAGE, 'docs/reference/target.schema.json'), folder);
+  try {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(path, targetText(translation, files, { command, schema: schema && relative(folder, schema) }), {
+      flag: 'wx',
+    });
+  } catch (error) {
+    const code = codeOf(error);
+    if (code === undefined) throw error;
+    const what = existsSync(path) ? 'exists already' : `cannot be written (${code})`;
+    throw new UserError(
+      `${file} ${what}: choose another folder, such as harness init tests --compose ${shellWord(files[0] ?? '')}`,
+    );
+  }
+  const services = Object.entries(translation.services).map(([name, { use, replicas }]) => {
+    const details = [...(use ? [`built-in ${use}`] : []), ...(replicas ? [`${replicas} replicas`] : [])];
+    return details.length === 0 ? name : `${name} (${details.join(', ')})`;
+  });
+  const { width } = session;
+  session.print(paragraph(`Wrote ${file} from ${files.join(' and ')}, with ${services.join(', ')}.`, width));
+  const notes = noteLines(translation).map((line) => paragraph(line, width, 4).slice(2));
+  if (notes.length > 0) session.print(`\n${NOTES_TITLE}\n${notes.join('\n')}`);
+  session.print(`\nNext, add requests and rules: the file has an example. Then run:\n  ${command}`);
+  session.printJson({
+    files: [`./${file}`],
+    command,
+    services: Object.keys(translation.services),
+    notes: translation.notes.map((note) => ({ ...note })),
+  });
+  return EXIT.valid;
+}
 
 /**
  * Chooses Vitest if the project has it, otherwise the test runner of Node. Refuses a project without the package,

@@ -1,0 +1,223 @@
+/**
+ * Replaces the hosts, ports, users and passwords in the variables and commands of a service by placeholders. Only the
+ * name of a variable tells a host from a word: `DB_HOST=postgres` changes, and `DB_TYPE=postgres` stays.
+ */
+import type { DatabaseName } from '../../../targets/named-service.ts';
+import type { Reader } from './project.ts';
+import type { Variable } from './variables.ts';
+
+/** A service as the others see it. */
+export interface Peer {
+  /** Its name in the target. */
+  readonly name: string;
+  readonly hosts: readonly string[];
+  readonly use: DatabaseName | undefined;
+  /** The one for clients first. */
+  readonly ports: readonly number[];
+  /** The ports on which this machine reaches a built-in service. */
+  readonly published: readonly string[];
+}
+
+export const portName = (port: number): string => `p${port}`;
+
+const HOST_NAME = /^(.*?)(?:HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT|SERVICE)$/i;
+const LOCAL = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|host\.docker\.internal)$/;
+const ADDRESS =
+  /(?<![\w.@/{-])(?:([a-z][\w+:-]{0,30}):\/\/([^\s/]*@)?([\w.-]+)(?::(\d+))?([^\s,;'"]*)|([\w.-]+):(\d+)(?![\w.]))/gi;
+const CONNECTION_STRING = /(?:^|[\s;])(?:host|server)=([\w.-]+)/i;
+const POSTGRES_LOGIN = /^(?:USER(?:_?NAME)?|PASS(?:WORD|WD)?|PWD|NAME|DB|DATABASE|(?:DB|DATABASE)_?NAME)$/i;
+/** The variables of drivers and images, whose host may have another name or be part of a URL. */
+const USUAL_PREFIXES = {
+  postgres: ['PG', 'POSTGRES_', 'DB_', 'DATABASE_'],
+  redis: ['REDIS_'],
+  valkey: ['REDIS_', 'VALKEY_'],
+};
+
+/** The addresses with a port in these texts: `api:3000`. */
+export const addressesIn = (texts: readonly string[]): readonly (readonly [host: string, port: number])[] =>
+  texts.flatMap((text) =>
+    [...text.matchAll(ADDRESS)].flatMap(([, scheme, , inUrl, urlPort, , host = inUrl ?? '', port = urlPort]) =>
+      port === undefined && scheme !== 'http' ? [] : [[host, Number(port ?? 80)] as const],
+    ),
+  );
+
+/** The hosts in variables such as `DB_HOST`, with the port in `DB_PORT`. */
+export function hostsIn(environment: ReadonlyMap<string, Variable>) {
+  return [...environment].flatMap(([variable, { value: host }]) => {
+    const [, prefix] = HOST_NAME.exec(variable) ?? [];
+    if (prefix === undefined || !/^[\w.-]+$/.test(host) || /^\{\{/.test(host)) return [];
+    const port = (environment.get(`${prefix}PORT`) ?? environment.get(`${prefix}port`))?.value;
+    return [{ variable, prefix, host, port }];
+  });
+}
+
+export class Addresses {
+  readonly #self: Peer;
+  readonly #peers: readonly Peer[];
+  readonly #reader: Reader;
+  /** The services to which it refers. */
+  readonly reached = new Set<Peer>();
+
+  constructor(self: Peer, peers: readonly Peer[], reader: Reader) {
+    this.#self = self;
+    this.#peers = peers;
+    this.#reader = reader;
+  }
+
+  environment(written: ReadonlyMap<string, Variable>): ReadonlyMap<string, Variable> {
+    const hosts = hostsIn(written);
+    const changed = new Map<string, string>();
+    const groups = new Map<string, Peer>();
+    for (const { variable, prefix, host, port } of hosts) {
+      const usual = this.#peers.find(({ use }) => use && USUAL_PREFIXES[use].includes(prefix));
+      const peer = this.#peerAt(host, port ?? usual?.published[0]);
+      if (peer === undefined) continue;
+      groups.set(prefix, peer);
+      changed.set(variable, this.#placeholder(peer, 'host'));
+    }
+    const inTexts = new Map(
+      [...written].map(([name, variable]) => [name, changed.get(name) ?? this.text(variable, name)]),
+    );
+    for (const peer of this.reached) {
+      for (const prefix of peer.use ? USUAL_PREFIXES[peer.use] : []) {
+        if (!groups.has(prefix) && !hosts.some((one) => one.prefix === prefix)) groups.set(prefix, peer);
+      }
+    }
+    const result = new Map<string, Variable>();
+    for (const [name, variable] of written) {
+      const [prefix, peer] =
+        [...groups].filter(([one]) => one !== '' && name.startsWith(one)).sort(([a], [b]) => b.length - a.length)[0] ??
+        [];
+      const ofGroup = peer && this.#inGroup(peer, name.slice(prefix?.length), variable.value);
+      const isForeign = hosts.some((one) => one.prefix !== '' && name === `${one.prefix}PORT` && !LOCAL.test(one.host));
+      const own = isForeign ? undefined : this.#listening(name, variable.value);
+      result.set(name, { ...variable, value: changed.get(name) ?? ofGroup ?? own ?? inTexts.get(name) ?? '' });
+    }
+    for (const { variable, prefix, host, port } of hosts) {
+      const at = written.get(variable) ?? { place: '' };
+      const peer = groups.get(prefix);
+      if (
+        peer === undefined &&
+        /HOST/i.test(variable) &&
+        prefix !== '' &&
+        result.get(variable)?.value === host &&
+        host !== '0.0.0.0'
+      ) {
+        this.#reader.note(at, `${this.#self.name}: ${variable} names a host that is no service of the target`);
+      } else if (peer !== undefined && peer !== this.#self && port === undefined) {
+        this.#reader.note(
+          at,
+          `${this.#self.name}: ${variable} comes without a port; for --env local, also pass {{${peer.name}.port}}`,
+        );
+      }
+    }
+    return result;
+  }
+
+  /** An option says what its value is, as the name of a variable does. */
+  words(words: readonly string[], place: string): readonly string[] {
+    return words.map((word, i) => {
+      const [, prefix = '', value = word] = /^(--?[\w-]+=)(.*)$/s.exec(word) ?? [];
+      const option = (prefix.slice(0, -1) || words[i - 1] || '').replace(/^-p$/, '--port').replace(/^-h$/i, '--host');
+      const name = option.startsWith('-') ? option.replace(/^-+/, '') : '';
+      const peer = HOST_NAME.test(name) ? this.#peerAt(value, undefined) : undefined;
+      const isPort = /port$/i.test(name) && !this.#self.ports.includes(Number(value));
+      const store = isPort ? [...this.reached].find(({ ports }) => ports.includes(Number(value))) : undefined;
+      const ofPeer = (peer && this.#placeholder(peer, 'host')) ?? (store && this.#placeholder(store, 'port', value));
+      return prefix + (ofPeer ?? this.#listening(name, value) ?? this.text({ place, value }, 'its command'));
+    });
+  }
+
+  /** URLs, `host:port` and connection strings, anywhere in a text. */
+  text({ place, value }: Variable, what: string): string {
+    const rewritten = this.#connectionString({ place, value }, what).replaceAll(
+      ADDRESS,
+      (all: string, ...groups: (string | undefined)[]) => {
+        const [scheme, login = '', inUrl, urlPort, rest = '', host = inUrl ?? '', port = urlPort] = groups;
+        const usual = scheme?.includes('postgres')
+          ? '5432'
+          : /^(?:redis|valkey)/.test(scheme ?? '')
+            ? '6379'
+            : scheme && '80';
+        const peer = this.#peerAt(host, port ?? usual);
+        if (peer === undefined) {
+          if (scheme === undefined || (LOCAL.test(host) && scheme.startsWith('http'))) return all;
+          this.#reader.note({ place }, `${this.#self.name}: ${what} names a host that is no service of the target`);
+          return all;
+        }
+        const address = this.#placeholder(peer, 'address', port);
+        if (scheme === undefined) return address;
+        if (peer.use === undefined)
+          return scheme === 'http' && login === ''
+            ? this.#placeholder(peer, 'url', port) + rest
+            : `${scheme}://${login}${address}${rest}`;
+        const [path = '', query = ''] = rest.split(/\?(.*)/s);
+        const kept = query
+          .split('&')
+          .filter((pair) => pair !== '' && !/^(?:user|password|dbname|ssl(?!mode=disable)\w*)=/.test(pair));
+        const tail = `${peer.use === 'postgres' ? '' : path}${kept.length > 0 ? `?${kept.join('&')}` : ''}`;
+        if (/^(?:postgres(?:ql)?|rediss?|valkeys?)$/.test(scheme)) return `{{${peer.name}.url}}${tail}`;
+        if (peer.use !== 'postgres') return `${scheme}://${address}${tail}`;
+        return `${scheme}://${scheme.startsWith('jdbc:') ? '' : 'postgres@'}${address}/postgres${tail}`;
+      },
+    );
+    return this.#reader.variables.withoutSecrets(value, rewritten);
+  }
+
+  /** `host=db user=app`, or `Host=db;Username=app`. */
+  #connectionString({ place, value: text }: Variable, what: string): string {
+    const [, host] = CONNECTION_STRING.exec(text) ?? [];
+    const peer = host === undefined ? undefined : this.#peerAt(host, /\bport=(\d+)/i.exec(text)?.[1] ?? '5432');
+    if (peer?.use !== 'postgres') {
+      if (peer)
+        this.#reader.note(
+          { place },
+          `${this.#self.name}: in ${what}, replace ${host} by ${this.#placeholder(peer, 'host')}`,
+        );
+      return text;
+    }
+    const port = /\bport=/i.test(text) ? '' : `${text.includes(';') ? ';' : ' '}port={{${peer.name}.port}}`;
+    return text.replaceAll(
+      /\b(host|server|port|user(?:name| id)?|password|dbname|database)=[^\s;]*/gi,
+      (_, key: string) => {
+        const value = /^(?:host|server)$/i.test(key)
+          ? this.#placeholder(peer, 'host') + port
+          : /^port$/i.test(key)
+            ? this.#placeholder(peer, 'port')
+            : 'postgres';
+        return `${key}=${value}`;
+      },
+    );
+  }
+
+  #inGroup(peer: Peer, suffix: string, value: string): string | undefined {
+    if (/^PORT$/i.test(suffix)) return this.#placeholder(peer, 'port', value);
+    if (peer.use === 'postgres') return POSTGRES_LOGIN.test(suffix) ? 'postgres' : undefined;
+    return peer.use !== undefined && /^(?:USER(?:NAME)?|PASS(?:WORD)?|AUTH)$/i.test(suffix) ? '' : undefined;
+  }
+
+  /** Where the service itself listens. */
+  #listening(name: string, value: string): string | undefined {
+    const self = this.#self;
+    if (self.ports.length === 0 || name.startsWith('inspect')) return undefined;
+    const isOwn = (port: string | undefined) => self.ports.includes(Number(port));
+    if (/PORT$/i.test(name) && isOwn(value)) return this.#placeholder(self, 'port', value);
+    if (value === '0.0.0.0' || (/^HOST(?:NAME)?$/i.test(name) && /^(?:localhost|127\.0\.0\.1|::)$/.test(value)))
+      return '{{host}}';
+    const [, scheme = '', port] = /^(http:\/\/)?(?:0\.0\.0\.0|\[::\]|[*+])?:(\d+)$/.exec(value) ?? [];
+    return isOwn(port) ? scheme + this.#placeholder(self, 'address', port) : undefined;
+  }
+
+  /** `localhost` with a published port is the database of the Compose file. A run must not write to the real one. */
+  #peerAt(host: string, port: string | undefined): Peer | undefined {
+    return this.#peers.find(({ hosts, ports, published }) =>
+      LOCAL.test(host) ? published.includes(port ?? '') : hosts.includes(host) && ports.length > 0,
+    );
+  }
+
+  #placeholder(peer: Peer, part: 'url' | 'host' | 'port' | 'address', port?: string): string {
+    const suffix = peer.ports.indexOf(Number(port)) > 0 ? `.${portName(Number(port))}` : '';
+    if (peer !== this.#self) this.reached.add(peer);
+    return `{{${peer === this.#self && part !== 'url' ? '' : `${peer.name}.`}${part}${suffix}}}`;
+  }
+}

@@ -1,0 +1,330 @@
+/** `harness init` with Compose files: what it writes, what it lists, and what it refuses. No service is started. */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { loadTarget } from '../../definitions/load.ts';
+import { expectRefusal, Sandbox } from '../cli.support.ts';
+import { Variables } from './variables.ts';
+
+const box = new Sandbox();
+const TARGET = 'consistency/target.yaml';
+
+type Texts = { readonly [name: string]: string };
+
+function write(files: Texts): void {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(box.path(name)), { recursive: true });
+    box.write(name, text);
+  }
+}
+
+const load = () => loadTarget({ file: TARGET, cwd: box.path(), harness: async () => ({}) });
+
+/** Every written target must load, and have each note as a comment. */
+async function init(files: Texts, words = '', env: Texts = {}) {
+  write({ 'api.js': '', Dockerfile: 'FROM node:22\nWORKDIR /app\nCOPY . .\nCMD ["node", "api.js"]\n', ...files });
+  const { result } = await box.json<{ notes: { place: string; text: string }[] }>(`init ${words}`, { env });
+  const text = readFileSync(box.path(TARGET), 'utf8');
+  const notes = result.notes.map(({ place, text: note }) => `${place}: ${note}`);
+  for (const note of notes) expect(text).toContain(`#   ${note}\n`);
+  await load();
+  const target = parse(text);
+  return { text, notes, target, services: target.services };
+}
+
+const PAYMENTS = `name: payments
+services:
+  db:
+    image: postgres:15
+    environment: { POSTGRES_HOST_AUTH_METHOD: trust }
+    volumes: ["./schema.sql:/docker-entrypoint-initdb.d/schema.sql"]
+    healthcheck: { test: pg_isready }
+  api:
+    build: .
+    command: tsx api.ts
+    deploy: { replicas: 2 }
+    depends_on: { db: { condition: service_healthy } }
+    environment: { DATABASE_URL: "postgres://postgres@db:5432/postgres", PORT: 8080 }
+`;
+const payments = (compose = PAYMENTS) => ({ 'compose.yaml': compose, 'schema.sql': '', 'api.ts': '' });
+const STORES = 'services:\n  db: { image: postgres, ports: ["5433:5432"] }\n  redis: { image: redis }\n';
+/** A file whose service `api` has these further lines. */
+const withApi = (...lines: readonly string[]) => ({
+  'compose.yaml': `${STORES}  api:\n    build: .\n${lines.map((line) => `    ${line}\n`).join('')}`,
+});
+
+describe('the written target', () => {
+  test.each([
+    ['clean', PAYMENTS],
+    ['saved on Windows', `\uFEFF${PAYMENTS.replaceAll('\n', '\r\n')}`],
+    ['copied from a page', `\`\`\`yaml\n${PAYMENTS.replaceAll('  ', '\u00a0\u00a0')}\`\`\`\n`],
+  ])('of the payments app, %s', async (_, compose) => {
+    const { target, notes } = await init(payments(compose));
+    expect(notes).toEqual([]);
+    expect(target).toEqual({
+      name: 'payments',
+      services: {
+        db: { use: 'postgres', image: 'postgres:15', schema: '../schema.sql' },
+        api: {
+          command: 'tsx api.ts',
+          workingDirectory: '..',
+          image: 'payments-api',
+          replicas: 2,
+          port: 8080,
+          environment: { DATABASE_URL: '{{db.url}}', PORT: '{{port}}' },
+        },
+      },
+    });
+  });
+
+  test('runs only with requests and rules, such as those of its example', async () => {
+    const { text } = await init(payments());
+    expectRefusal(await box.run(`test --target ${TARGET}`), `${TARGET}: there is nothing to test yet: add requests`);
+    box.write(TARGET, text.replaceAll(/^# (?=requests|rules| )/gm, ''));
+    expect((await load()).workloads).toHaveLength(1);
+  });
+
+  test('is never overwritten', async () => {
+    write({ ...payments(), [TARGET]: 'mine' });
+    expectRefusal(await box.run('init'), `${TARGET} exists already`);
+    expect(readFileSync(box.path(TARGET), 'utf8')).toBe('mine');
+  });
+
+  test('has the program of the project if the file has only databases', async () => {
+    const { services, text } = await init({
+      'docker-compose.yml': STORES,
+      'package.json': '{ "scripts": { "start": "node api.js" } }',
+      '.env': 'DATABASE_URL=postgres://me:hunter22@localhost:5433/shop\nPORT=4000\n',
+    });
+    expect(services.app).toEqual({
+      command: 'npm start',
+      workingDirectory: '..',
+      port: 4000,
+      environment: { DATABASE_URL: '{{db.url}}', REDIS_URL: '{{redis.url}}', PORT: '{{port}}' },
+    });
+    expect(text).not.toContain('hunter22');
+  });
+});
+
+describe('fields of a service', () => {
+  test.each<[string, object]>([
+    ['ports: ["127.0.0.1:81:8080/tcp"]', { port: 8080 }],
+    ['ports: [9229, "[::1]:81:8080"]', { port: 8080 }],
+    ['ports: [{ target: 8080, published: "81" }]', { port: 8080 }],
+    ['ports: ["53:53/udp", "9000-9001:8080-8081"]', { port: 8080 }],
+    ['expose: ["8080"]', { port: 8080, environment: { PORT: '{{port}}' } }],
+    ['scale: 3', { replicas: 3 }],
+    ['restart: unless-stopped', { restart: 'always' }],
+    ['deploy: { restart_policy: { condition: on-failure } }', { restart: 'on-failure' }],
+    ['healthcheck: { test: [CMD, curl, -f, "http://localhost:81/up"] }', { port: 81, ready: { http: '/up' } }],
+    ['healthcheck: { test: "wget -qO- 127.0.0.1:81/up || exit 1" }', { port: 81, ready: { http: '/up' } }],
+    ['healthcheck: { test: nc -z localhost 81 }', { port: 81 }],
+    ['entrypoint: [node, /app/api.js]', { command: 'node ./api.js', docker: { entrypoint: 'node /app/api.js' } }],
+    [`command: node api.js --name 'a b'`, { command: ['node', 'api.js', '--name', 'a b'] }],
+    [
+      'command: sh -c "npm ci && node api.js up && exec node api.js"',
+      { prepare: 'node api.js up', command: 'node api.js' },
+    ],
+    [
+      'command: ./wait-for-it.sh db:5432 -- node api.js --cache redis:6379',
+      { command: 'node api.js --cache {{redis.address}}' },
+    ],
+  ])('%s', async (line, expected) => {
+    expect((await init(withApi(line))).services.api).toMatchObject(expected);
+  });
+
+  test.each<[Texts, Texts]>([
+    [{ URL: 'postgresql://a:b@db/shop?schema=x&sslmode=require' }, { URL: '{{db.url}}?schema=x' }],
+    [{ URL: 'jdbc:postgresql://db:5432/shop' }, { URL: 'jdbc:postgresql://{{db.address}}/postgres' }],
+    [{ URL: 'redis://:pw@redis:6379/2' }, { URL: '{{redis.url}}/2' }],
+    [
+      { DSN: 'host=db user=a password=b' },
+      { DSN: 'host={{db.host}} port={{db.port}} user=postgres password=postgres' },
+    ],
+    [
+      { DB_TYPE: 'db', DB_HOST: 'db', DB_PORT: '5432', DB_USER: 'a', DB_PASSWORD: 'b', DB_NAME: 'c', DB_POOL: '5' },
+      {
+        DB_TYPE: 'db',
+        DB_HOST: '{{db.host}}',
+        DB_PORT: '{{db.port}}',
+        DB_USER: 'postgres',
+        DB_NAME: 'postgres',
+        DB_POOL: '5',
+      },
+    ],
+    [
+      { QUEUE_HOST: 'redis', QUEUE_PASSWORD: 'b' },
+      { QUEUE_HOST: '{{redis.host}}', QUEUE_PASSWORD: '' },
+    ],
+    [
+      { HOST: '0.0.0.0', LISTEN: ':80', HTTP_PORT: '80' },
+      { HOST: '{{host}}', LISTEN: '{{address}}', HTTP_PORT: '{{port}}' },
+    ],
+    [
+      { MAIL_HOST: 'example.org', MAIL_PORT: '80' },
+      { MAIL_HOST: 'example.org', MAIL_PORT: '80' },
+    ],
+  ])('variables %j', async (given, expected) => {
+    const { services } = await init(withApi('expose: [80]', `environment: ${JSON.stringify(given)}`));
+    expect(services.api.environment).toMatchObject(expected);
+  });
+
+  test('come from the chosen stage of the Dockerfile', async () => {
+    const { services } = await init({
+      'compose.yaml': 'services:\n  api: { build: { context: ., target: run, args: [P=81] } }',
+      'server/main.js': '',
+      Dockerfile: [
+        ...[
+          'FROM node AS base',
+          'ARG P=80',
+          'ENV PORT=$P \\',
+          '  MODE="a b"',
+          'WORKDIR /srv',
+          'COPY server/ ./',
+          'CMD old',
+        ],
+        ...['FROM base AS run', 'RUN <<END', 'CMD wrong', 'END', 'ENTRYPOINT ["tini", "--"]', 'CMD node main.js $PORT'],
+        ...['HEALTHCHECK --interval=1s CMD curl localhost:$PORT/up', 'FROM base', 'CMD other'],
+      ].join('\r\n'),
+    });
+    expect(services.api).toMatchObject({
+      command: 'node main.js {{port}}',
+      workingDirectory: '../server',
+      port: 81,
+      ready: { http: '/up' },
+      environment: { MODE: 'a b' },
+    });
+  });
+});
+
+test('roles, anchors, extends, include, profiles and override files', async () => {
+  const { services, target, notes } = await init({
+    'compose.yaml': `include: [stores.yaml]
+x-app: &app
+  build: .
+  cap_add: [ALL]
+  environment: [PORT=80, DB=postgres://db/shop, OLD=1]
+services:
+  migrate: { <<: *app }
+  API:
+    <<: *app
+    ports: ["80:80"]
+    depends_on: { migrate: { condition: service_completed_successfully } }
+  worker: { extends: { file: base.yaml, service: base }, environment: { API: "http://API/jobs" } }
+  proxy: { image: nginx, ports: ["81:80"], depends_on: [API] }
+  debug: { build: ., profiles: [tools] }`,
+    'stores.yaml': 'services: { db: { image: postgres } }',
+    'base.yaml': 'services: { base: { build: ., environment: [A=1.10] } }',
+    'compose.override.yaml':
+      'services:\n  API:\n    environment: { OLD: !reset null }\n    ports: !override ["80"]\n    scale: 2',
+  });
+  expect(Object.keys(services)).toEqual(['db', 'migrate', 'api', 'worker']);
+  expect(services.migrate).toMatchObject({ once: true, environment: { DB: '{{db.url}}', OLD: '1' } });
+  expect(services.api).toMatchObject({ replicas: 2, port: 80, dependsOn: ['migrate'] });
+  expect(services.api.environment).toEqual({ PORT: '{{port}}', DB: '{{db.url}}' });
+  expect(services.worker.environment).toEqual({ A: '1.10', API: '{{api.url}}/jobs' });
+  expect([services.worker.port, target.contacts]).toEqual([undefined, undefined]);
+  expect(notes.map((note) => note.split(/[,;]/)[0])).toEqual([
+    'compose.yaml:4: migrate.cap_add: a target has no such field',
+    'compose.yaml:4: API.cap_add: a target has no such field',
+    'compose.yaml:8: API is called api',
+    'compose.yaml:13: proxy: left out',
+    'compose.yaml:14: debug: left out',
+  ]);
+});
+
+test('a port that only another service names, and a database that none names', async () => {
+  const { services, notes } = await init({
+    'compose.yaml': `services:
+  db: { image: postgres }
+  api: { build: ., expose: [80], environment: [A=http://store:81/a, B=store:82] }
+  store: { image: my-store }`,
+  });
+  expect(services.store.port).toEqual({ main: 81, p82: 82 });
+  expect(services.api.environment).toMatchObject({ A: '{{store.url}}/a', B: '{{store.address.p82}}' });
+  expect(notes[0]).toBe('compose.yaml:2: db: no variable or command names it; give your services {{db.url}}');
+});
+
+test('a named file, with a profile', async () => {
+  const file = 'services:\n  api: { build: .., expose: [80] }\n  jobs: { build: .., profiles: [all] }';
+  expect(Object.keys((await init({ 'deploy/stack.yml': file }, 'deploy/stack.yml --profile all')).services)).toEqual([
+    'api',
+    'jobs',
+  ]);
+});
+
+test('secrets of the shell and of env files are not copied', async () => {
+  const { services, text, notes } = await init(
+    {
+      ...withApi(
+        'env_file: app.env',
+        'command: node api.js --token=$TOKEN',
+        'environment: [JWT_SECRET, "DB=postgres://a:$PASSWORD@db/x", LEVEL=$LEVEL]',
+      ),
+      '.env': 'PASSWORD=hidden1\nTOKEN=hidden2\nLEVEL=info\n',
+      'app.env': 'BROKER=amqp://a:hidden3@example.org\nHOOK=hidden4aaaaaaaaaaaaaaaaaaaa\nTOKEN_TTL=60\nCOPY=x-$TOKEN\n',
+    },
+    '',
+    { JWT_SECRET: 'hidden5', LEVEL: 'debug' },
+  );
+  expect(text).not.toContain('hidden');
+  expect(services.api.command).toBe('node api.js --token={{secret.TOKEN}}');
+  expect(services.api.environment).toMatchObject({
+    BROKER: '{{secret.BROKER}}',
+    DB: '{{db.url}}',
+    LEVEL: 'debug',
+    TOKEN_TTL: '60',
+  });
+  expect(notes.flatMap((note) => /value of (\w+) is not copied/.exec(note)?.[1] ?? []).sort()).toEqual([
+    'BROKER',
+    'HOOK',
+    'JWT_SECRET',
+    'TOKEN',
+  ]);
+});
+
+/** `#` stands for the dollar sign before a brace. */
+test.each([
+  ['$A-#{A}', 'a-a'],
+  ['#{EMPTY:-x}#{EMPTY-y}#{NONE-z}', 'xz'],
+  ['#{NONE:-#{NONE:-#{A}}}!', 'a!'],
+  ['#{A:+x}#{EMPTY:+y}#{EMPTY+z}', 'xz'],
+  ['$$A 5$', '$A 5$'],
+  ['v # comment', 'v'],
+  ['v# text', 'v# text'],
+  ['"v # text" # comment', 'v # text'],
+  [String.raw`'$A\t\'s'`, String.raw`$A\t's`],
+  [String.raw`"\"$A\"\t\$A"`, '"a"\t$A'],
+  ['"two\nlines"', 'two\nlines'],
+  ['', ''],
+])('the value %j in an env file', (written, value) => {
+  const variables = new Variables({ A: 'a', EMPTY: '' }, () => {});
+  const found = variables.envFile('.env', `# comment\r\n\r\nexport V = ${written.replaceAll('#{', '${')}\r\nW=1`);
+  expect([found.get('V')?.value, found.get('W')?.value]).toEqual([value, '1']);
+});
+
+test.each<[Texts, string]>([
+  [{ 'compose.yaml': '' }, 'compose.yaml:1: there are no services'],
+  [{ 'compose.yaml': 'hello' }, 'compose.yaml:1: this is no Compose file'],
+  [{ 'compose.yaml': 'services: [api]' }, 'compose.yaml:1: services: expected fields'],
+  [{ 'compose.yaml': 'services:\n\tapi: 1' }, 'compose.yaml:2: '],
+  [{ 'compose.yaml': 'services:\n  api:' }, 'compose.yaml:2: api has neither image nor build'],
+  [{ 'compose.yaml': 'include: [compose.yaml]' }, 'compose.yaml:1: include: the files include each other'],
+  [{ 'compose.yaml': STORES }, 'compose.yaml:1: no service of your own listens'],
+  [withApi('ports: [http]'), 'compose.yaml:6: api.ports: expected a port'],
+  [withApi('scale: many'), 'compose.yaml:6: api.scale: expected a whole number'],
+  [withApi('scale: 99'), 'compose.yaml:4: api.replicas: expected a whole number from 1 to 64'],
+  [withApi('depends_on: [reddis]'), 'compose.yaml:6: api depends on reddis, which is no service (did you mean redis?)'],
+  [withApi('depends_on: [api]'), 'compose.yaml:4: api.dependsOn: api -> api is a cycle'],
+  [withApi('extends: api'), 'compose.yaml:6: api.extends: the services extend each other'],
+  [withApi('command: node "a'), 'compose.yaml:6: api.command: a quote is not closed'],
+  [withApi(`image: a\${TAG`), 'compose.yaml:6: invalid variable'],
+  [withApi(`image: a\${TAG:?}`), 'compose.yaml:6: the variable TAG is required'],
+  [{ ...withApi(), '.env': 'A=1\nB="open\n' }, '.env:2: expected NAME=value'],
+  [{ ...withApi(), '.env': `A=aa\n${'A=$A$A\n'.repeat(40)}` }, '.env:16: this value is too long'],
+])('refuses bad input %#', async (files, message) => {
+  write(files);
+  expectRefusal(await box.run('init'), message);
+  expect(existsSync(box.path('consistency'))).toBe(false);
+});

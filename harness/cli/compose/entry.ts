@@ -1,0 +1,112 @@
+/**
+ * The values of a Compose file, each with its place. Anchors and `<<` are resolved, variables are not. Scalars stay the
+ * text that was written, because `1.10` is no number in an environment variable.
+ */
+import { isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
+import { UserError } from '../../core/errors.ts';
+import { yamlDocument } from '../../definitions/data-file.ts';
+
+export interface Entry {
+  /** `compose.yaml:12` */
+  readonly place: string;
+  /** The folder at which a relative path in it begins. */
+  readonly folder: string;
+  /** `!reset` or `!override` change how it is merged. */
+  readonly tag?: string | undefined;
+  readonly value: string | null | readonly Entry[] | Entries;
+}
+
+export type Entries = ReadonlyMap<string, Entry>;
+
+/** Something that was not taken over, or not as it was written. */
+export type Note = (at: Pick<Entry, 'place'>, text: string) => void;
+
+export const refusal = ({ place }: Pick<Entry, 'place'>, text: string): UserError => new UserError(`${place}: ${text}`);
+
+export const isEntries = (value: Entry['value'] | undefined): value is Entries => value instanceof Map;
+export const isList = (value: Entry['value'] | undefined): value is readonly Entry[] => Array.isArray(value);
+
+export function entryOf(file: string, text: string, folder: string): Entry {
+  const { document, lineAt } = yamlDocument(file, text);
+  const anchored = new Map<string, Entry>();
+  const placeOf = (node: unknown): string => `${file}:${lineAt(isNode(node) ? (node.range?.[0] ?? 0) : 0)}`;
+  function read(node: unknown, place: string): Entry {
+    if (isAlias(node)) return { folder, value: null, ...anchored.get(node.source), place };
+    const entry = { place, folder, tag: isNode(node) ? node.tag : undefined, value: valueIn(node) };
+    if (isNode(node) && node.anchor !== undefined) anchored.set(node.anchor, entry);
+    return entry;
+  }
+  function valueIn(node: unknown): Entry['value'] {
+    if (isSeq(node)) return node.items.map((item) => read(item, placeOf(item)));
+    if (isScalar(node)) return node.value === null ? null : (node.source ?? String(node.value));
+    if (!isMap(node)) return null;
+    const fields = new Map<string, Entry>();
+    for (const { key, value } of node.items) {
+      const entry = read(value, placeOf(key));
+      if (!isScalar(key)) throw refusal(entry, 'expected the name of a field: write text before the colon');
+      if (typeof key.value !== 'symbol') fields.set(key.source ?? String(key.value), entry);
+      else
+        for (const [name, merged] of itemsOf(entry).flatMap((one) => [...entriesOf(one, '<<')])) {
+          if (!fields.has(name)) fields.set(name, merged);
+        }
+    }
+    return fields;
+  }
+  return read(document.contents, placeOf(document.contents));
+}
+
+/** A single value stands for a list of one. */
+export const itemsOf = (entry: Entry | undefined): readonly Entry[] =>
+  entry === undefined || entry.value === null ? [] : isList(entry.value) ? entry.value : [entry];
+
+export function entriesOf(entry: Entry | undefined, what: string): Entries {
+  if (entry === undefined || entry.value === null) return new Map();
+  if (isEntries(entry.value)) return entry.value;
+  throw refusal(
+    entry,
+    `${what}: expected fields, but got ${isList(entry.value) ? 'a list' : 'text'}: write name: value`,
+  );
+}
+
+/** Remembers which fields were read, so that all others can be listed. */
+export class Fields {
+  readonly #entries: Entries;
+  readonly #taken = new Set<string>();
+  readonly #inner = new Map<string, Fields>();
+  /** The path for messages, such as `api.deploy`. */
+  readonly path: string;
+
+  constructor(entry: Entry | undefined, path: string) {
+    this.#entries = entriesOf(entry, path);
+    this.path = path;
+  }
+
+  /** Undefined also for null. */
+  take(name: string): Entry | undefined {
+    this.#taken.add(name);
+    const entry = this.#entries.get(name);
+    return entry?.value === null ? undefined : entry;
+  }
+
+  inner(name: string): Fields {
+    const fields = this.#inner.get(name) ?? new Fields(this.take(name), `${this.path}.${name}`);
+    this.#inner.set(name, fields);
+    return fields;
+  }
+
+  /** Extensions (`x-`) mean nothing to Compose either. */
+  noteRest(note: Note): void {
+    for (const [name, entry] of this.#entries) {
+      if (this.#taken.has(name) || name.startsWith('x-')) continue;
+      note(entry, `${this.path}.${name}: ${REASONS.get(name) ?? 'a target has no such field'}`);
+    }
+    for (const fields of this.#inner.values()) fields.noteRest(note);
+  }
+}
+
+const REASONS: ReadonlyMap<string, string> = new Map([
+  ['networks', 'all services reach each other, unless a fault cuts them off'],
+  ['secrets', 'no files are mounted; use {{secret.NAME}} in environment or files'],
+  ['configs', 'no files are mounted; use files'],
+  ['resources', 'processor time and memory are not limited'],
+]);

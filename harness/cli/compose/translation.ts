@@ -1,0 +1,289 @@
+/**
+ * Turns the services of a Compose project into those of a target: decides which ones belong to the test, names them, and
+ * connects them. Everything that it leaves out or changes becomes a note. It writes no file.
+ */
+import { join, relative } from 'node:path';
+import type { AnyDefinition, DatabaseService, OwnService } from '../../../targets/definition.ts';
+import { didYouMean } from '../../core/input.ts';
+import { secretsIn } from '../../core/secret-variables.ts';
+import { firstProblem } from '../../definitions/checks.ts';
+import { checkShape } from '../../definitions/schema.ts';
+import { namedServiceProblems } from '../../definitions/service-checks.ts';
+import { isFile } from '../../environments/executables.ts';
+import { contactsIn } from '../../environments/launch/named-services.ts';
+import { Addresses, type Peer } from './addresses.ts';
+import { builtInOf, databaseIn } from './built-in.ts';
+import { sourceOf } from './command.ts';
+import { type Container, containerOf } from './container.ts';
+import { Fields, type Note, refusal } from './entry.ts';
+import { type Own, ownServiceOf } from './own-service.ts';
+import { healthOf, portsOf, WORKER } from './ports.ts';
+import { type Project, type ProjectOptions, readProject } from './project.ts';
+
+export interface Translation {
+  readonly name: string;
+  readonly services: { readonly [name: string]: DatabaseService | OwnService };
+  readonly contacts: readonly string[] | undefined;
+  /** The services that clients contact. */
+  readonly servers: readonly string[];
+  readonly notes: readonly { readonly place: string; readonly text: string }[];
+}
+
+/** `folder` is that of the target file. */
+export async function translate(options: ProjectOptions, folder: string): Promise<Translation> {
+  const notes = new Map<string, Translation['notes'][number]>();
+  const note: Note = ({ place }, text) => notes.set(`${place}: ${text}`, { place, text });
+  const project = await readProject(options, note);
+  const containers = await containersOf(project);
+  const taken = new Set<string>();
+  const services = new Map<string, DatabaseService | OwnService>();
+  const peers = new Map<Container, Peer>();
+  const located = (path: string): string => relative(folder, path) || '.';
+  for (const container of containers) {
+    const use = databaseIn(container);
+    if (use === undefined) continue;
+    const name = nameOf(container, taken, note);
+    const published = container.ports.flatMap((port) => port.published || []);
+    peers.set(container, { name, hosts: container.hosts, use, ports: [use === 'postgres' ? 5432 : 6379], published });
+    const service = await builtInOf(container, use, project);
+    const [schema, ...more] = [service.schema ?? []].flat().map(located);
+    services.set(name, { ...service, ...(schema && { schema: more.length > 0 ? [schema, ...more] : schema }) });
+    container.fields.noteRest(note);
+  }
+  const kept = ownServices(
+    containers.filter((container) => !peers.has(container)),
+    { project, peers, taken },
+  );
+  for (const [{ container, peer }, { workingDirectory, ...service }] of kept) {
+    const names = container.dependencies.map(
+      (other) => [...kept.keys()].find((one) => one.container.name === other.name)?.peer.name,
+    );
+    const dependsOn = [...new Set(names.flatMap((name) => name ?? []))];
+    const directory = workingDirectory === undefined ? '.' : located(workingDirectory);
+    services.set(peer.name, {
+      ...service,
+      ...(directory !== '.' && { workingDirectory: directory }),
+      ...(dependsOn.length > 0 && { dependsOn }),
+    });
+  }
+  for (const [container, peer] of peers) {
+    if (peer.use === undefined || [...kept.keys()].some(({ addresses }) => addresses.reached.has(peer))) continue;
+    note(container, `${container.name}: no variable or command names it; give your services {{${peer.name}.url}}`);
+  }
+  const name = targetName(project.name);
+  const definition = { name, services: Object.fromEntries(services) };
+  const servers = serversOf([...kept.keys()], definition);
+  const usual = contactsIn(definition);
+  const contacts = String(contactsIn({ ...definition, contacts: servers })) === String(usual) ? undefined : servers;
+  refuseProblems({ ...definition, contacts }, peers, project);
+  for (const secret of new Set(secretsIn(definition))) {
+    const place = project.variables.secrets.get(`{{${secret}}}`) ?? project.root.place;
+    note(
+      { place },
+      `the value of ${secret.replace('secret.', '')} is not copied: set this variable in the shell that runs the test`,
+    );
+  }
+  const sorted = [...notes.values()].sort((a, b) => a.place.localeCompare(b.place, 'en', { numeric: true }));
+  return { ...definition, contacts, servers, notes: sorted };
+}
+
+async function containersOf(project: Project): Promise<readonly Container[]> {
+  const all: Container[] = [];
+  for (const [name, entry] of project.services) all.push(await containerOf(name, entry, project));
+  const names = all.map(({ name }) => name);
+  for (const { name, dependencies } of all) {
+    for (const other of dependencies.filter((one) => !names.includes(one.name))) {
+      if (other.isRequired && !project.inactive.includes(other.name)) {
+        throw refusal(
+          other,
+          `${name} depends on ${other.name}, which is no service${didYouMean(other.name, names)}: correct the name`,
+        );
+      }
+      project.note(other, `${name} does not wait for ${other.name}, which is left out`);
+    }
+  }
+  // A worker or a migration often runs the image that another service builds.
+  const builderOf = ({ image }: Container) =>
+    all.find((other) => other.build !== undefined && (other.image ?? `${project.name}-${other.name}`) === image);
+  return all.flatMap((container) => {
+    if (container.replicas > 0) return [{ ...container, build: container.build ?? builderOf(container)?.build }];
+    project.note(container, `${container.name}: left out, because it has no replicas`);
+    return [];
+  });
+}
+
+interface Naming {
+  readonly project: Project;
+  /** Has the built-in services, and gets the others. */
+  readonly peers: Map<Container, Peer>;
+  readonly taken: Set<string>;
+}
+
+/** A guess for a service whose port is written nowhere. It gets the variable PORT. */
+const USUAL_PORT = 3000;
+
+function ownServices(given: readonly Container[], { project, peers, taken }: Naming): ReadonlyMap<Own, OwnService> {
+  // What is noted about a service counts only if the service stays.
+  const pending = new Map<Container, Parameters<Note>[]>();
+  const readerOf = (container: Container): Project => {
+    const notes = pending.get(container) ?? [];
+    pending.set(container, notes);
+    return { ...project, note: (...note) => notes.push(note) };
+  };
+  const listenerOf = (container: Container) => ({
+    container,
+    health: healthOf(container, readerOf(container)),
+    source: sourceOf(container, readerOf(container)),
+    isOnce: given.some(({ dependencies }) =>
+      dependencies.some(({ name, mustComplete }) => mustComplete && name === container.name),
+    ),
+  });
+  const listeners = given.map(listenerOf);
+  const ports = new Map(listeners.map((own) => [own, portsOf(own, listeners, readerOf(own.container))]));
+  const isProgram = ({ source, container }: (typeof listeners)[number]) =>
+    source.folder !== undefined && !isProxy(container) && !/^mail(?:hog|dev|pit|catcher)$/.test(container.name);
+  const hasCode = listeners.some(isProgram);
+  if (!listeners.some((own) => (isProgram(own) || (!hasCode && !isTool(own.container))) && ports.get(own)?.length)) {
+    const guessed =
+      listeners.find((own) => isProgram(own) && !own.isOnce && !WORKER.test(own.container.name)) ??
+      listenerOf(projectContainer(project, [...peers.values()]));
+    if (!listeners.includes(guessed)) listeners.push(guessed);
+    ports.set(guessed, [Number(guessed.container.environment.get('PORT')?.value) || USUAL_PORT]);
+    project.note(
+      guessed.container,
+      `${guessed.container.name}: its port is written nowhere; it has to listen on the variable PORT`,
+    );
+  }
+  const named = listeners.map((own) => {
+    const { container } = own;
+    const peer = {
+      name: nameOf(container, taken, readerOf(container).note),
+      hosts: container.hosts,
+      use: undefined,
+      ports: ports.get(own) ?? [],
+      published: [],
+    };
+    peers.set(container, peer);
+    return { ...own, peer };
+  });
+  const all = named.map((own) => ({
+    ...own,
+    addresses: new Addresses(own.peer, [...peers.values()], readerOf(own.container)),
+  }));
+  const services = new Map(all.map((own) => [own, ownServiceOf(own, readerOf(own.container))]));
+  const kept = new Set(all.filter(all.some(isProgram) ? isProgram : ({ container }) => !isTool(container)));
+  for (const { container, addresses } of kept) {
+    const isNeeded = (other: Own) =>
+      addresses.reached.has(other.peer) || container.dependencies.some(({ name }) => name === other.container.name);
+    for (const other of all.filter(isNeeded)) kept.add(other);
+  }
+  for (const own of all) {
+    const { container } = own;
+    if (kept.has(own)) {
+      for (const note of pending.get(container) ?? []) project.note(...note);
+      container.fields.noteRest(project.note);
+    } else {
+      project.note(
+        container,
+        `${container.name}: left out, because clients reach your services directly, and none of them needs it`,
+      );
+      services.delete(own);
+    }
+  }
+  return services;
+}
+
+const imageName = ({ build, image = '' }: Container): string => (build?.stage?.base ?? image).replace(/:[^/]*$/, '');
+const isProxy = (container: Container): boolean =>
+  /(?:^|\/)(?:nginx[\w-]*|traefik|caddy|haproxy|envoy)$/.test(imageName(container));
+/** Images that no team tests as its own service. */
+const isTool = (container: Container): boolean =>
+  isProxy(container) ||
+  /adminer|pgadmin|pgweb|redis-?(?:commander|insight)|mail(?:hog|dev|pit|catcher)|minio|localstack|mysql|mariadb|mongo|rabbitmq|kafka|zookeeper|elasticsearch|prometheus|grafana|jaeger/.test(
+    imageName(container),
+  );
+
+/** Many Compose files have only the databases, and the program of the project runs beside them with `.env`. */
+function projectContainer({ root, dotEnv, note }: Project, databases: readonly Peer[]): Container {
+  const { place, folder } = root;
+  if (!isFile(join(folder, 'package.json'))) {
+    throw refusal(
+      root,
+      'no service of your own listens on a port: add one with build and ports, or run harness init --example',
+    );
+  }
+  note(
+    root,
+    'no service of your own has a port, so app was added, which runs npm start; check its command and variables',
+  );
+  const urls = databases.map(({ use, hosts }) =>
+    use === 'postgres'
+      ? (['DATABASE_URL', { place, value: `postgres://${hosts[0]}` }] as const)
+      : (['REDIS_URL', { place, value: `redis://${hosts[0]}` }] as const),
+  );
+  return {
+    name: 'app',
+    place,
+    fields: new Fields(undefined, 'app'),
+    hosts: [],
+    image: undefined,
+    build: undefined,
+    entrypoint: undefined,
+    command: { place, words: ['npm', 'start'] },
+    environment: new Map([...urls.reverse(), ...dotEnv]),
+    ports: [],
+    mounts: [{ place, from: folder, to: '/' }],
+    replicas: 1,
+    restart: 'no',
+    dependencies: [],
+  };
+}
+
+/** Of a frontend and its backend, the test is about the one that uses a database. */
+function serversOf(own: readonly Own[], definition: Pick<AnyDefinition, 'services'>): readonly string[] {
+  const usual = contactsIn(definition) ?? [];
+  const listening = own.filter(({ peer }) => peer.ports.length > 0);
+  const storing = listening.filter(
+    ({ addresses, source }) => source.folder !== undefined && [...addresses.reached].some(({ use }) => use),
+  );
+  const fronts = listening.filter(({ peer }) =>
+    contactsIn({ ...definition, contacts: [peer.name] })?.some((node) => usual.includes(node)),
+  );
+  const both = fronts.filter((one) => storing.includes(one));
+  return ([both, storing, fronts].find((some) => some.length > 0) ?? listening).map(({ peer }) => peer.name);
+}
+
+const plainName = (name: string, separators: RegExp): string =>
+  name
+    .toLowerCase()
+    .replaceAll(separators, '-')
+    .replace(/^[^a-z]+/, '')
+    .slice(0, 30)
+    .replace(/[-_]+$/, '');
+
+function targetName(written: string): string {
+  const name = plainName(written, /[^a-z0-9]+/g) || 'my-backend';
+  return firstProblem({ name })?.path[0] === 'name' ? `my-${name}` : name;
+}
+
+/** A target allows fewer names than Compose. */
+function nameOf({ name: written, place }: Container, taken: Set<string>, note: Note): string {
+  const plain = plainName(written, /[^a-z0-9]{2,}|[^a-z0-9_]/g) || 'service';
+  const isFree = (name: string): boolean =>
+    ![...taken].some(
+      (other) => [other.replace(/-\d+$/, ''), other].includes(name) || other === name.replace(/-\d+$/, ''),
+    ) && ![...namedServiceProblems({ name, services: { [name]: 'redis' } })].some(({ path }) => path[1] === name);
+  const name = [plain, `my-${plain}`].find(isFree) ?? `my-${plain}_${taken.size}`;
+  taken.add(name);
+  if (name !== written) note({ place }, `${written} is called ${name}, because a target does not allow its name`);
+  return name;
+}
+
+/** Such as a cycle of dependencies. No file is written that would not load. */
+function refuseProblems(definition: AnyDefinition, peers: ReadonlyMap<Container, Peer>, { root }: Project): void {
+  const checked = checkShape(definition);
+  const problem = 'problem' in checked ? checked.problem : firstProblem(checked.definition);
+  if (problem === undefined) return;
+  const [container] = [...peers].find(([, { name }]) => name === problem.path[1]) ?? [];
+  throw refusal(container ?? root, `${container ? `${problem.path.slice(1).join('.')}: ` : ''}${problem.text}`);
+}
