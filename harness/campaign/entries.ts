@@ -173,6 +173,8 @@ const FIELDS = {
 } as const satisfies { readonly [field: string]: keyof EntryRequest };
 
 function workloadsOf(target: Target, names: readonly string[] | undefined): readonly string[] {
+  // Refuses a target that has no requests yet.
+  workloadOf(target);
   return names?.map((name) => workloadOf(target, name).name) ?? workloadNames(target);
 }
 

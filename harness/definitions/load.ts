@@ -9,13 +9,14 @@ import { dirname, extname, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { shellWord } from '../core/wording.ts';
 import { withoutOpenService } from '../deprecated/files.ts';
 import { firstProblem } from './checks.ts';
 import { maelstromTargetOf } from './maelstrom-file.ts';
 import { secretsOf, type TargetWithSecrets } from './needed-secrets.ts';
 import { errorAt, type Source } from './problems.ts';
 import { checkShape } from './schema.ts';
-import { schemaProblem } from './service-checks.ts';
+import { isComposeFile, schemaProblem } from './service-checks.ts';
 import { targetOf } from './target.ts';
 import { TARGET_FILES } from './target-files.ts';
 import type { UserCode } from './user-code.ts';
@@ -38,6 +39,11 @@ export async function loadTarget({ file, cwd, harness }: LoadOptions): Promise<T
   const source = await read({ file, path, text, harness });
   if (source.value === undefined || source.value === null) {
     throw new UserError(`${file}: the file contains no target: ${source.advice}`);
+  }
+  if (isComposeFile(source.value)) {
+    throw new UserError(
+      `${file} is a Compose file, not a target: turn it into one with harness init ${shellWord(file)}`,
+    );
   }
   const sha256 = createHash('sha256').update(text).digest('hex');
   return { ...checkedTarget(source, dirname(path)), file: { path: file, sha256 }, location: path };

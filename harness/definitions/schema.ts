@@ -311,7 +311,10 @@ const databaseService = strictFields({
   )
     .optional()
     .describe('Settings of the server. Without them, a kill loses nothing that was acknowledged.'),
-  schema: nonEmptyText.optional().describe('For postgres: a file of SQL that runs first, from the target file.'),
+  schema: z
+    .union([nonEmptyText, z.array(nonEmptyText)], { error: 'expected a file of SQL, or a list of them' })
+    .optional()
+    .describe('For postgres: one or more files of SQL that run first, from the target file.'),
   replicas: replicas.describe('For redis and valkey: the number of independent servers.'),
   image: nonEmptyText.optional().describe('The image for --env docker, in place of the official one.'),
   restart,
