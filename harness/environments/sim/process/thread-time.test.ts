@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest';
-import { countedMs } from './thread-time.ts';
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { expect, onTestFinished, test } from 'vitest';
+import { countedMs, usageOf } from './thread-time.ts';
 
 test.each([
   ['computes all the time', 500, false, 500],
@@ -9,4 +11,11 @@ test.each([
   ['is measured together with other threads', 1500, true, 500],
 ])('of 500 ms in which a thread %s', (_name, processorMs, isSleeping, expected) => {
   expect(countedMs({ processorMs: 70, isSleeping }, { processorMs: 70 + processorMs, isSleeping }, 500)).toBe(expected);
+});
+
+test.runIf(process.platform === 'linux')('a thread that works and has not told its id is not asleep', async () => {
+  const worker = new Worker('for (;;);', { eval: true });
+  onTestFinished(async () => void (await worker.terminate()));
+  await once(worker, 'online');
+  await expect.poll(() => usageOf(0).isSleeping, { timeout: 60_000 }).toBe(false);
 });

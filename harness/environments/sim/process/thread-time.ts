@@ -2,7 +2,7 @@
  * Measures how long a thread has been in its turn. Time in which it waited for a processor does not count, so a busy
  * machine ends no turn. Time in which it sleeps counts, because it may never wake up.
  */
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** Linux counts processor time in these units. */
 const TICK_MS = 10;
@@ -24,12 +24,26 @@ export interface ThreadUsage {
 /** Without an id, this is the usage of the whole process, which is at least that of the thread. */
 export function usageOf(threadId: number): ThreadUsage {
   try {
-    const stat = readFileSync(`/proc/self/task/${threadId}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const fields = statusOf(threadId);
     return { processorMs: (Number(fields[11]) + Number(fields[12])) * TICK_MS, isSleeping: fields[0] === 'S' };
   } catch {
     const { user, system } = process.cpuUsage();
-    return { processorMs: (user + system) / 1000, isSleeping: true };
+    return { processorMs: (user + system) / 1000, isSleeping: !isOtherThreadAwake() };
+  }
+}
+
+function statusOf(threadId: number): readonly string[] {
+  const stat = readFileSync(`/proc/self/task/${threadId}/stat`, 'latin1');
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+/** A new thread tells its id only when it has loaded its code. On a busy machine it waits long for a processor. */
+function isOtherThreadAwake(): boolean {
+  try {
+    const own = ownThreadId();
+    return readdirSync('/proc/self/task').some((id) => Number(id) !== own && statusOf(Number(id))[0] !== 'S');
+  } catch {
+    return false;
   }
 }
 

@@ -8,8 +8,9 @@ import { resolve } from 'node:path';
 import { inspect, parseEnv } from 'node:util';
 import { workerData } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
-import type { ThreadData } from '../process-thread.ts';
+import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
+import { ownThreadId } from '../thread-time.ts';
 import { installClocks } from './clocks.ts';
 import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
@@ -29,6 +30,7 @@ import { refuseUnsupported } from './unsupported.ts';
 
 /** Returns the kernel. `start` is called with the options of the process, when its host is ready. */
 export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
+  Atomics.store((workerData as ThreadData).turns, THREAD_ID, ownThreadId());
   const kernel = new ProcessKernel(workerData as ThreadData);
   try {
     install(kernel, start);

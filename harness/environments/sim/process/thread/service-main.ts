@@ -4,16 +4,12 @@ import { existsSync, realpathSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { workerData } from 'node:worker_threads';
-import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
-import { ownThreadId } from '../thread-time.ts';
 import { boot } from './boot.ts';
 import { runLogTransportsInThread } from './log-transports.ts';
 import { isPath, ModuleHooks } from './module-hooks.ts';
 import { declaredFormat, fileAt, isTypeScript, TypeScriptModules } from './typescript-modules.ts';
 
-Atomics.store((workerData as ThreadData).turns, THREAD_ID, ownThreadId());
 const hooks = new ModuleHooks();
 hooks.install();
 runLogTransportsInThread();
