@@ -1,10 +1,15 @@
 # Prepares a Debian machine for .ci/run: packages, FUSE, a Docker engine and images. Needs root.
 
-install_packages() {
+install_packages() (
+  # Debian starts a server when it installs it, sshd on all addresses. The tests start their own.
+  if [[ ! -e /usr/sbin/policy-rc.d ]]; then
+    trap 'rm /usr/sbin/policy-rc.d' EXIT
+    install -m 755 <(printf '#!/bin/sh\nexit 101\n') /usr/sbin/policy-rc.d
+  fi
   apt-get update -qq &&
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >"$work/apt.log" 2>&1 ||
     { tail -20 "$work/apt.log" && return 1; }
-}
+)
 
 # Disk faults of services need FUSE, which not every container allows.
 has_fuse() {

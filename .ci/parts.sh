@@ -7,9 +7,11 @@ FULL_PARTS=(simulation versions soak fuzz)
 packages_of() {
   local faults='nftables iproute2 faketime util-linux procps python3'
   local servers='etcd-server redis-server postgresql zookeeper nats-server'
+  local databases='postgresql redis-server gcc libc6-dev'
   case $1$all in
-    readme* | package* | suites | processes | soak*) echo "$faults" ;;
-    suites--all) echo "$faults $servers chromium" ;;
+    readme* | package* | processes | soak*) echo "$faults" ;;
+    suites) echo "$faults $databases" ;;
+    suites--all) echo "$faults $servers $databases openssh-server openssl sudo chromium" ;;
     processes--all) echo "$faults $servers" ;;
     containers*) echo "$faults docker.io curl" ;;
     browser*) echo chromium ;;
@@ -43,7 +45,7 @@ part_package() { side_by_side lint_and_types installations; }
 part_suites() {
   local files=()
   is_full || mapfile -t files < <(grep '^[^#]' .ci/gate-suites)
-  step 'slow suites' counted npm run test:slow -- "${files[@]}"
+  HARNESS_REQUIRE+=,servers${all:+,ssh} step 'slow suites' counted npm run test:slow -- "${files[@]}"
   # The full run has these among its slow suites, and also with real processes.
   is_full || step 'pairs in the simulation' vitest harness/environments/pairs -t '^sim'
 }
