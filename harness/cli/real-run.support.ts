@@ -13,7 +13,7 @@ import type { Op } from '../../histories/op.ts';
 import { root } from '../built.support.ts';
 import type { Json } from '../core/json.ts';
 
-interface RealRun {
+export interface RealRun {
   readonly code: number | undefined;
   /** The output of the command, for messages of a test. */
   readonly output: string;
