@@ -159,10 +159,12 @@ const KNOWN = Object.keys(workloads);
 const isWorkload = (value: unknown): value is AnyWorkload =>
   typeof value === 'object' && value !== null && 'generator' in value && 'checkers' in value && 'name' in value;
 
-const workload = z.custom<string | AnyWorkload>((value) => isWorkload(value) || KNOWN.includes(String(value)), {
-  error: ({ input }) =>
-    `expected one of ${KNOWN.join(', ')}${typeof input === 'string' ? didYouMean(input, KNOWN) : ', or a workload object'}`,
-}).meta({ type: 'string', enum: KNOWN });
+const workload = z
+  .custom<string | AnyWorkload>((value) => isWorkload(value) || KNOWN.includes(String(value)), {
+    error: ({ input }) =>
+      `expected one of ${KNOWN.join(', ')}${typeof input === 'string' ? didYouMean(input, KNOWN) : ', or a workload object'}`,
+  })
+  .meta({ type: 'string', enum: KNOWN });
 
 const setting = z.union(
   [
@@ -170,7 +172,10 @@ const setting = z.union(
     strictFields({
       kind: z.literal('choice').describe('`choice`: one of `values`.'),
       describe: nonEmptyText.describe('One line for --help.'),
-      values: z.array(nonEmptyText).min(1).describe('The allowed values. This list alone is the short form of a setting.'),
+      values: z
+        .array(nonEmptyText)
+        .min(1)
+        .describe('The allowed values. This list alone is the short form of a setting.'),
       fallback: nonEmptyText.describe('The default.'),
     }),
     strictFields({
@@ -195,7 +200,10 @@ const local = strictFields({
   prepare: words.optional(),
   workingDirectory: nonEmptyText.optional(),
   user: nonEmptyText.optional(),
-  requires: z.custom<readonly Binary[]>(Array.isArray, 'expected a list of programs').meta({ type: 'array' }).optional(),
+  requires: z
+    .custom<readonly Binary[]>(Array.isArray, 'expected a list of programs')
+    .meta({ type: 'array' })
+    .optional(),
 });
 
 const docker = strictFields({
@@ -255,7 +263,10 @@ const claim = strictFields({
   expect: z.union(
     [
       strictFields({ verdict: z.literal('holds').describe('`holds`: every run is valid.') }),
-      strictFields({ verdict: z.literal('violated').describe('`violated`: some run is invalid.'), checker: nonEmptyText.describe('The checker that has to find the violation.') }),
+      strictFields({
+        verdict: z.literal('violated').describe('`violated`: some run is invalid.'),
+        checker: nonEmptyText.describe('The checker that has to find the violation.'),
+      }),
     ],
     { error: "expected { verdict: 'holds' }, or { verdict: 'violated', checker }" },
   ),

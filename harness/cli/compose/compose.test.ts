@@ -91,6 +91,12 @@ describe('the written target', () => {
     expect(readFileSync(box.path(TARGET), 'utf8')).toBe('mine');
   });
 
+  test('--target refuses the Compose file, and --example ignores it', async () => {
+    write(payments());
+    expectRefusal(await box.run('test --target compose.yaml'), 'is a Compose file', 'harness init compose.yaml');
+    expectRefusal(await box.run('init --example'), 'there is no package.json');
+  });
+
   test('has the program of the project if the file has only databases', async () => {
     const { services, text } = await init({
       'docker-compose.yml': STORES,
@@ -195,6 +201,27 @@ describe('fields of a service', () => {
       ready: { http: '/up' },
       environment: { MODE: 'a b' },
     });
+  });
+
+  test('of databases', async () => {
+    const { services, notes } = await init({
+      'compose.yaml': `services:
+  db: { image: postgres, command: postgres -c max_connections=9, volumes: ["./sql:/docker-entrypoint-initdb.d:ro"] }
+  kv: { image: valkey/valkey, command: --appendfsync everysec --requirepass x --dir /x }
+  api: { build: ., expose: [80], environment: [A=postgres://db, B=kv:6379] }`,
+      'sql/2.sql': '',
+      'sql/1.sql': '\n\\connect shop\n',
+      'sql/3.sh': '',
+    });
+    expect(services.db).toEqual({
+      use: 'postgres',
+      schema: ['../sql/1.sql', '../sql/2.sql'],
+      options: { max_connections: '9' },
+    });
+    expect(services.kv).toEqual({ use: 'valkey', options: { appendfsync: 'everysec' } });
+    expect(notes.join('\n')).toMatch(
+      /^compose.yaml:2: db: 3.sh does not run.*\n.*:3: kv.command: dir is left.*\nsql\/1.sql:2: .*psql.*$/,
+    );
   });
 });
 
