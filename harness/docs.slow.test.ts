@@ -1,4 +1,4 @@
-/** Compares the documents with the code: examples compile, and transcripts and tables are current. */
+/** Compares the documents with the code: examples compile, and transcripts are current. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +36,6 @@ const withGeneratedParts: readonly (readonly [name: string, parts: readonly stri
   ['docs/five-ways-to-agree.md', ['delays', 'kill:']],
   ['docs/zones.md', ['epaxos', 'LOCAL_QUORUM', 'Stale read']],
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
-  ['docs/targets.md', ['votes-twice', 'survives-all', 'split vote']],
 ];
 
 test.each(withGeneratedParts)(

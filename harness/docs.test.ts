@@ -2,18 +2,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { anchorOf } from './docs/markdown.support.ts';
 import { ROOT, repository, type TextFile } from './tidy/source.support.ts';
 
-const isDocument = ({ path }: TextFile): boolean => /^(?:[^/]+|docs\/[^/]+|[^/]+\/README)\.md$/.test(path);
+const isDocument = ({ path }: TextFile): boolean => /^(?:[^/]+|docs\/.+|[^/]+\/README)\.md$/.test(path);
 const documents = repository().filter(isDocument);
 const read = (name: string): string => readFileSync(`${ROOT}${name}`, 'utf8');
-
-/** The anchor that GitHub creates for a heading. */
-const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replaceAll(/[^\w\- ]/g, '')
-    .replaceAll(' ', '-');
 
 const anchorsOf = (markdown: string): readonly string[] =>
   [...markdown.replaceAll(/^```[\s\S]*?^```$/gm, '').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>

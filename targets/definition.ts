@@ -47,6 +47,7 @@ export type {
 export interface AnyDefinition extends Deployment, Api {
   /** The name in reports and in the store, in lower case with dashes: `my-store`. */
   readonly name: string;
+  /** One line about the target. */
   readonly summary?: string | undefined;
   /**
    * The minimum number of nodes, or the minimum and the maximum: `[1, 1]` for a server without replicas. The default is
@@ -55,7 +56,7 @@ export interface AnyDefinition extends Deployment, Api {
   readonly nodes?: number | readonly [fewest: number, most: number] | undefined;
   /**
    * The workloads that the client supports, the default first. Built-in workloads are given by name, your own as
-   * objects.
+   * objects. With `operations` or `requests` it can be left out.
    */
   readonly workloads?: readonly WorkloadRef[] | undefined;
   /** The target's settings. Each one becomes a command-line flag of the same name. */
@@ -113,7 +114,9 @@ export interface AnyDefinition extends Deployment, Api {
    */
   readonly isolation?: LevelName | { readonly [setting: string]: LevelName } | undefined;
 
+  /** Deliberate defects, which `--bug` plants and `harness bugs` has to find. */
   readonly bugs?: readonly PlantedBug[] | undefined;
+  /** Statements about the target, which `harness verdicts` tests with many seeds. */
   readonly claims?: readonly Claim[] | undefined;
   /**
    * Situations that a good test should reach, such as a split vote, with a sentence that explains each one. Nodes
@@ -155,6 +158,7 @@ export function defineTarget<
   return definition;
 }
 
+/** The name of a built-in workload, or a workload object. */
 export type WorkloadRef = keyof typeof workloads | AnyWorkload;
 
 /** The operations that a client needs: those of the workload, or those out of which its recipe builds them. */
@@ -188,8 +192,10 @@ type OutputOf<V> = V[keyof V & string] extends { output: infer O } ? O : never;
 
 /** A setting, or in short form the list of its allowed values, the default first. */
 export type SettingDefinition = Setting | readonly [string, ...string[]];
+/** The field `settings`. */
 export type SettingDefinitions = { readonly [name: string]: SettingDefinition };
 
+/** The values of the settings that `S` declares. */
 export type SettingValues<S extends SettingDefinitions> = {
   readonly [N in keyof S & string]: S[N] extends readonly string[]
     ? S[N][number]
@@ -214,7 +220,9 @@ export interface ClusterContext extends Inquiry {
   nodesOf(service: string): readonly NodeId[];
 }
 
+/** The cluster and one of its nodes, as the functions of a definition see them. */
 export interface NodeContext extends ClusterContext {
+  /** The name of this node, such as `n1`. For a client: the node that it contacts first. */
   readonly node: NodeId;
   /** The address of this node, on its first port. */
   readonly address: Endpoint;
@@ -225,6 +233,7 @@ export interface Session<S extends Settings = Settings>
   extends Omit<NodeContext, 'settings'>,
     Endpoints,
     Pick<ClientOptions, 'bug' | 'timeoutMs' | 'zones'> {
+  /** The values of the target's settings. */
   readonly settings: S;
   /**
    * The client's network, clock and timers in the simulation. Only programs have it. Clients of real systems use
@@ -238,6 +247,7 @@ export interface Session<S extends Settings = Settings>
  * vacuum:primaries`.
  */
 export interface NemesisDefinition {
+  /** One line for `harness list`. */
   readonly summary?: string | undefined;
   /**
    * Injects the fault into one node. The history records the returned value. If it throws, the history records the
@@ -299,6 +309,7 @@ export interface TraitorDefinition {
   turn(node: NemesisContext, conduct: string): unknown;
 }
 
+/** What the functions of a nemesis get. */
 export interface NemesisContext extends NodeContext {
   /** The network, clock and timers of the nemesis in the simulation. Only programs have it. */
   readonly runtime: Runtime;
@@ -325,8 +336,8 @@ export interface Deployment {
   /** How a node runs in containers, for `--env docker`. */
   readonly docker?: DockerStart | undefined;
   /**
-   * Environment variables of each node. Local processes also get `PATH` and `HARNESS_NODE`, and no other variable of
-   * your shell.
+   * Environment variables of each node. Local processes also get `PATH`, `HARNESS_NODE` (their name) and what their
+   * tools need to find the project, and no other variable of your shell.
    */
   readonly environment?: { readonly [name: string]: string | number | boolean } | undefined;
   /** Files that are written before a node's first start. The keys are paths in the directory of the node. */
@@ -372,6 +383,7 @@ export interface DatabaseService {
   readonly restart?: RestartRule | undefined;
 }
 
+/** A service that runs your own program. */
 export interface OwnService extends Pick<Deployment, 'environment' | 'files' | 'lists' | 'status'> {
   readonly use?: undefined;
   /** What each replica runs. In a container, the entry point of the image receives it. */
@@ -399,11 +411,13 @@ export interface OwnService extends Pick<Deployment, 'environment' | 'files' | '
   readonly user?: string | undefined;
 }
 
+/** The field `ready` of a service. */
 export interface ServiceReadyCheck extends ReadyCheck {
   /** A text that each replica has to print. */
   readonly log?: string | undefined;
 }
 
+/** What the function `status` returns: the role of a node, or undefined if it is not known. */
 export type NodeAnswer = NodeStatus | undefined;
 
 /** The fields that differ in the other version. */
@@ -417,6 +431,7 @@ export type CommandLine = string | readonly string[];
 /** The command of a node's only process, or several commands by process name, which start in this order. */
 export type Commands = CommandLine | { readonly [process: string]: CommandLine };
 
+/** The field `local`. */
 export interface LocalStart {
   /** What runs on each node. Every node has its own directory. */
   readonly command: Commands;
@@ -435,7 +450,9 @@ export interface LocalStart {
   readonly requires?: readonly Binary[] | undefined;
 }
 
+/** The field `docker`. */
 export interface DockerStart {
+  /** The image. `--image` names another one. */
   readonly image: string;
   /** Replaces the command of the image. The entry point of the image receives it. */
   readonly command?: Commands | undefined;
@@ -447,6 +464,7 @@ export interface DockerStart {
   readonly user?: string | undefined;
 }
 
+/** An entry of `lists`. */
 export interface List {
   /** The text for one node. Placeholders refer to that node: `{{node}}=http://{{address}}`. */
   readonly each: string;
@@ -456,14 +474,17 @@ export interface List {
   readonly join?: string | undefined;
 }
 
+/** The field `ready`, as an HTTP request or a text over TCP. */
 export interface ReadyCheck {
   /** An HTTP path that each node must answer with one of the statuses in `status`. The default status is `2xx`. */
   readonly http?: string | undefined;
+  /** The statuses that mean ready: `204`, `2xx`, or a list. */
   readonly status?: Statuses | undefined;
   /** Headers of the request in `http`. */
   readonly headers?: { readonly [name: string]: string } | undefined;
   /** A text that the harness sends to each node over TCP. The reply must contain the text in `answer`. */
   readonly tcp?: string | undefined;
+  /** The text that the reply to `tcp` must contain. */
   readonly answer?: string | undefined;
   /** The name of the port. The default is the first port. */
   readonly port?: string | undefined;
@@ -471,6 +492,7 @@ export interface ReadyCheck {
   readonly within?: number | undefined;
 }
 
+/** The field `status`, as an HTTP request or a text over TCP. */
 export interface StatusCheck {
   /** An HTTP path that reports the role. Give either `http` or `tcp`. */
   readonly http?: string | undefined;
@@ -487,18 +509,26 @@ export interface StatusCheck {
   readonly primary: string;
   /** Where the term is in the answer, in the same form as `role`. */
   readonly term?: string | undefined;
+  /** The name of the port. The default is the first port. */
   readonly port?: string | undefined;
 }
 
 /** A client without code: the HTTP request that each operation sends. */
 export interface Operations {
+  /** Reads `{{key}}`. */
   readonly read: ReadRequest;
+  /** Writes `{{value}}` to `{{key}}`. */
   readonly write: HttpRequest;
-  /** The request for a write of null. The default is the request of `write`. */
+  /**
+   * Removes `{{key}}`, in the workload `rw-register`. Without it nothing is removed, unless `workloads` names
+   * `rw-register`: a removal is then a write of null.
+   */
   readonly remove?: HttpRequest | undefined;
+  /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. The workload `register` needs it. */
   readonly cas?: CasRequest | undefined;
 }
 
+/** The field `operations.read`. */
 export interface ReadRequest extends HttpRequest {
   /** Where the value is in the answer, such as `body.value`. The default is the whole body. */
   readonly value?: string | undefined;
@@ -509,6 +539,7 @@ export interface ReadRequest extends HttpRequest {
   readonly absent?: Statuses | undefined;
 }
 
+/** The field `operations.cas`. */
 export interface CasRequest extends HttpRequest {
   /** Statuses that mean that the current value was not `from`, so nothing changed. */
   readonly refused?: Statuses | undefined;

@@ -27,15 +27,24 @@ const text = z.string('expected text').min(1, 'expected text that is not empty')
 const OPTION_KINDS = { text, file: text, list: words, nodes: words, switch: z.boolean('expected true or false') };
 /** By their flags. The type knows them only after they have moved to the field `options`. */
 const optionFields: object = Object.fromEntries(
-  Object.values(ENVIRONMENT_OPTIONS).map(({ flag, kind, describe }) => [flag, OPTION_KINDS[kind].optional().describe(describe)]),
+  Object.values(ENVIRONMENT_OPTIONS).map(({ flag, kind, describe }) => [
+    flag,
+    OPTION_KINDS[kind].optional().describe(describe),
+  ]),
 );
 const entryFields = strictFields({
   ...optionFields,
   target: words.optional().describe('Built-in targets, or paths from the folder of this file'),
   workload: words.optional().describe('Workloads to choose from'),
-  settings: z.record(z.string(), values, 'expected settings by name').optional().describe('A value, or a list of values, for each setting of the target'),
+  settings: z
+    .record(z.string(), values, 'expected settings by name')
+    .optional()
+    .describe('A value, or a list of values, for each setting of the target'),
   env: words.optional().describe('Environments to run in; default: sim'),
-  fabric: z.string('expected the name of a fabric').optional().describe('The network between real processes, as in --fabric'),
+  fabric: z
+    .string('expected the name of a fabric')
+    .optional()
+    .describe('The network between real processes, as in --fabric'),
   nemesis: words.optional().describe('Nemeses to choose from'),
   bug: words.optional().describe('Bugs to plant, one in each run; random chooses any bug of the target'),
   nodes: amount.optional().describe('The number of nodes'),
@@ -46,8 +55,12 @@ const entryFields = strictFields({
   'key-count': amount.optional().describe('The number of keys in use at the same time'),
   'ops-per-key': amount.optional().describe('Operations on a key before a new key replaces it'),
   'op-timeout': amount.optional().describe('Seconds that a client waits for a response'),
-  share: positive('a number above 0').optional().describe('Its weight among the entries: 2 gives it twice as many runs; default: 1'),
-  runs: whole(1, 'a whole number above 0').optional().describe('The number of runs outside the simulation, in all shards together'),
+  share: positive('a number above 0')
+    .optional()
+    .describe('Its weight among the entries: 2 gives it twice as many runs; default: 1'),
+  runs: whole(1, 'a whole number above 0')
+    .optional()
+    .describe('The number of runs outside the simulation, in all shards together'),
 });
 const entry = entryFields.transform((fields): EntryRequest => {
   const byFlag = new Map(Object.entries(fields));
@@ -59,11 +72,17 @@ export const requestSchema = strictFields({
   name: z
     .string('expected a name')
     .regex(/^[\w.-]+$/, 'expected a name of letters, digits, dots and dashes')
-    .optional().describe('The name of the campaign and of its folder in the store; default: the time'),
+    .optional()
+    .describe('The name of the campaign and of its folder in the store; default: the time'),
   seed: whole(0, 'a whole number').optional().describe('Determines the plans of all runs; default: a new one'),
   minutes: positive('a number of minutes above 0').optional().describe('Stop after this many minutes'),
-  runs: whole(1, 'a whole number above 0').optional().describe('Stop after this many simulated runs, in all shards together'),
-  entries: z.array(entry, 'expected a list of entries').min(1, 'expected at least one entry').describe('What to test. What an entry leaves out is drawn'),
+  runs: whole(1, 'a whole number above 0')
+    .optional()
+    .describe('Stop after this many simulated runs, in all shards together'),
+  entries: z
+    .array(entry, 'expected a list of entries')
+    .min(1, 'expected at least one entry')
+    .describe('What to test. What an entry leaves out is drawn'),
 });
 
 export type CampaignRequest = z.infer<typeof requestSchema>;

@@ -157,7 +157,10 @@ export function overview(lists: { readonly [kind: string]: readonly CatalogueIte
   });
   return [
     ...blocks,
-    paragraph('harness list KIND describes them, harness list NAME shows the details of one, and --target those of a target.', canvas.width),
+    paragraph(
+      'harness list KIND describes them, harness list NAME shows the details of one, and --target those of a target.',
+      canvas.width,
+    ),
   ].join('\n\n');
 }
 

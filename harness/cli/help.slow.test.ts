@@ -111,7 +111,7 @@ describe.each(all.map((command) => [command.name, command] as const))('harness %
     expect(text?.code).toBe(0);
     for (const [line] of command.examples) {
       const flags = line.split(' ').filter((word) => word.startsWith('--'));
-      for (const flag of flags) expect(Object.keys(command.flags)).toContain(flag.slice(2));
+      for (const flag of flags) expect(['help', ...Object.keys(command.flags)]).toContain(flag.slice(2));
     }
   });
 });

@@ -26,7 +26,9 @@ function isInput(value: unknown): boolean {
   return low <= high || value === 'unique' || value === 'uuid' || value === 'pool';
 }
 
-const input = z.custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool').meta({ anyOf: [{ type: 'string' }, { type: 'array', minItems: 1 }] });
+const input = z
+  .custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool')
+  .meta({ anyOf: [{ type: 'string' }, { type: 'array', minItems: 1 }] });
 const TWICE = 'expected true, or a share from 0 to 1';
 
 const rule = strictFields({

@@ -1,19 +1,14 @@
 /**
- * Regenerates the generated parts of a document: transcripts of commands, files of the examples, and the tables of
- * planted bugs, claims and situations. The speed and the path of a run differ each time, so they are masked before
- * documents are compared.
+ * Regenerates the generated parts of a document: transcripts of commands, and files of the examples. The speed and the
+ * path of a run differ each time, so they are masked before documents are compared.
  */
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
-import { targetNamed } from '../names.ts';
-import { describeVariant } from '../plan.ts';
-import { claimPlan } from '../search/trial.ts';
 import { ROOT } from '../tidy/source.support.ts';
 
 const TRANSCRIPT =
   /<!-- transcript: exit (\d+)(?:, until (\w+))? -->\n```console\n\$ ((?:.+ \\\n)*.+)\n[\s\S]*?```\n<!-- end -->/g;
 const FILES = /<!-- file (\S+) -->\n```(\w+)\n[\s\S]*?```\n<!-- end -->/g;
-const TABLES = /<!-- (bugs|claims|situations) ([\w-]+) -->\n[\s\S]*?<!-- end -->/g;
 
 /** Returns the document with new generated parts. Runs the commands of its transcripts. */
 export async function generated(markdown: string, store: string): Promise<string> {
@@ -24,12 +19,9 @@ export async function generated(markdown: string, store: string): Promise<string
     const made = `${marker}\n\`\`\`console\n$ ${command}\n${output}\n\`\`\`\n<!-- end -->`;
     document = document.replace(block, () => made);
   }
-  document = document.replace(FILES, (_block, file: string, language: string) => {
+  return document.replace(FILES, (_block, file: string, language: string) => {
     const text = readFileSync(`${ROOT}${file}`, 'utf8');
     return `<!-- file ${file} -->\n\`\`\`${language}\n${text}\`\`\`\n<!-- end -->`;
-  });
-  return document.replace(TABLES, (_block, kind: string, target: string) => {
-    return `<!-- ${kind} ${target} -->\n${tableOf(kind, target)}<!-- end -->`;
   });
 }
 
@@ -63,27 +55,4 @@ function upTo(word: string | undefined, output: string): string {
   const end = output.indexOf(`\n${word}`);
   if (end === -1) throw new Error(`no line begins with ${word}:\n${output}`);
   return `${output.slice(0, end).trimEnd()}\n...`;
-}
-
-function tableOf(kind: string, target: string): string {
-  if (kind === 'bugs') return bugTable(target);
-  return kind === 'claims' ? claimTable(target) : situationTable(target);
-}
-
-function situationTable(target: string): string {
-  const rows = Object.entries(targetNamed(target).situations).map(([name, sentence]) => `| ${name} | ${sentence} |`);
-  return ['| situation | |', '| --- | --- |', ...rows, ''].join('\n');
-}
-
-function bugTable(target: string): string {
-  const rows = targetNamed(target).bugs.map(({ name, rule }) => `| \`${name}\` | ${rule} |`);
-  return ['| bug | the rule that it breaks |', '| --- | --- |', ...rows, ''].join('\n');
-}
-
-function claimTable(target: string): string {
-  const rows = targetNamed(target).claims.map((claim) => {
-    const variant = describeVariant(claimPlan(target, claim, 1)).replace(`${target}, `, '');
-    return `| \`${claim.name}\` | ${claim.claim} | ${variant} | ${claim.expect.verdict} |`;
-  });
-  return ['| claim | | variant | |', '| --- | --- | --- | --- |', ...rows, ''].join('\n');
 }

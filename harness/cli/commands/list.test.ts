@@ -89,17 +89,19 @@ describe('harness list', () => {
 
   test('names the checkers of all workloads, planted bugs and claims', async () => {
     const plan = planOf({ ...DEFAULTS, seed: 1 });
-    const named = [...Object.values<Target>(targets), { ...targetNamed('raft'), ...maelstromTarget }].flatMap((target) => {
-      const settings = Object.fromEntries(Object.entries(target.settings).map(([name, of]) => [name, of.fallback]));
-      const checkers = workloadNames(target).flatMap((name) =>
-        workloadOf(target, name).checkers({ ...plan, settings, bounds: {} }),
-      );
-      return [
-        ...checkers.map(({ name }) => name),
-        ...target.bugs.map((bug) => bug.expect),
-        ...target.claims.flatMap((claim) => ('checker' in claim.expect ? [claim.expect.checker] : [])),
-      ];
-    });
+    const named = [...Object.values<Target>(targets), { ...targetNamed('raft'), ...maelstromTarget }].flatMap(
+      (target) => {
+        const settings = Object.fromEntries(Object.entries(target.settings).map(([name, of]) => [name, of.fallback]));
+        const checkers = workloadNames(target).flatMap((name) =>
+          workloadOf(target, name).checkers({ ...plan, settings, bounds: {} }),
+        );
+        return [
+          ...checkers.map(({ name }) => name),
+          ...target.bugs.map((bug) => bug.expect),
+          ...target.claims.flatMap((claim) => ('checker' in claim.expect ? [claim.expect.checker] : [])),
+        ];
+      },
+    );
     expect(named).toEqual(expect.arrayContaining(['invariants', 'limits', 'committed-offsets']));
     const { out } = await sandbox.run('list checkers');
     expect([...new Set(named)].filter((name) => !out.includes(`\n  ${name} `))).toEqual([]);

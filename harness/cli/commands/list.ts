@@ -5,7 +5,16 @@ import type { Json } from '../../core/json.ts';
 import { findTarget } from '../../definitions/loaded.ts';
 import { lookUp, targets } from '../../names.ts';
 import { paragraph } from '../../report/layout.ts';
-import { briefly, type CatalogueItem, catalogue, type Kind, kinds, kindsOf, overview, RUN_CHECKERS } from '../catalogue.ts';
+import {
+  briefly,
+  type CatalogueItem,
+  catalogue,
+  type Kind,
+  kinds,
+  kindsOf,
+  overview,
+  RUN_CHECKERS,
+} from '../catalogue.ts';
 import type { Command } from '../command.ts';
 import { OUTPUT_FLAGS } from '../command.ts';
 
@@ -67,7 +76,9 @@ const mapped = <A, B>(all: { readonly [kind: string]: A }, map: (value: A) => B)
 function requestOf(words: readonly string[], all: { readonly [kind: string]: Kind }) {
   const [first, name, ...surplus] = words;
   if (surplus.length > 0) {
-    throw new UserError(`harness list: unexpected argument ${surplus.join(' ')}; run harness list --help for its usage`);
+    throw new UserError(
+      `harness list: unexpected argument ${surplus.join(' ')}; run harness list --help for its usage`,
+    );
   }
   if (first === undefined || name !== undefined || Object.hasOwn(all, first)) return { kind: first, name };
   const items = [...Object.values(all).flatMap((of) => of()), ...('checkers' in all ? RUN_CHECKERS : [])];

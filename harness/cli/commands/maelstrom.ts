@@ -137,7 +137,7 @@ export const maelstrom: Command = {
   positional: { name: 'command', describe: 'The only command is test' },
   subcommands: [maelstromTest],
   flags: { ...OUTPUT_FLAGS },
-  examples: [['test', 'Test a node; add --help to see the flags']],
+  examples: [['test --help', 'Show the flags that test a node']],
   async run({ positional }) {
     if (positional === 'serve') throw new UserError('run harness serve, which shows the runs of all commands');
     const what = positional === undefined ? 'needs a command' : `has no command ${positional}`;

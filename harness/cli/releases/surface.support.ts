@@ -12,6 +12,10 @@ export class Item {
   isRequired = false;
   /** The item that lists the members, if the same type has been listed elsewhere. */
   sameAs: Item | undefined;
+  /** For the reference: its comment or description. The text form leaves it out. */
+  about = '';
+  /** For the reference: how it is declared. */
+  signature = '';
 
   /** Returns the member with this name, and adds it if it is new. */
   at(name: string): Item {
@@ -83,4 +87,4 @@ const PRIMITIVE = /^(?:string|number|boolean)$/;
 
 /** Users write target files and pass arguments. The arguments of a function that they pass come from us. */
 const isInput = (path: readonly string[]): boolean =>
-  path.filter((name) => /^(?:\(\d+\)|target files)$/.test(name)).length % 2 === 1;
+  path.filter((name) => /^(?:\(\d+\)|(?:target|campaign) files.*)$/.test(name)).length % 2 === 1;

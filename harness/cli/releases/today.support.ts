@@ -5,8 +5,9 @@
 
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
 import { root } from '../../built.support.ts';
+import { requestSchema } from '../../campaign/plan-file.ts';
+import { maelstromSchema } from '../../definitions/maelstrom-file.ts';
 import { definitionSchema } from '../../definitions/schema.ts';
 import { nemeses, shapesOf, type Target, targets } from '../../index.ts';
 import { serverOf } from '../../serve/serve.support.ts';
@@ -14,18 +15,14 @@ import { workloads as builtInWorkloads } from '../../workloads/index.ts';
 import type { Command } from '../command.ts';
 import { EXIT, INTERRUPTED } from '../io.ts';
 import { commands } from '../main.ts';
+import { addFields, addType, jsonSchemaOf } from './fields.support.ts';
 import { printedBy } from './releases.support.ts';
 import { Item } from './surface.support.ts';
 import { addExports } from './types.support.ts';
 
 /** `folder` is empty, and gets the runs of the commands. */
 export async function surfaceOfToday(folder: string): Promise<Item> {
-  const surface = new Item();
-  addPackage(surface);
-  for (const command of commands) addCommand(surface.at('commands'), command);
-  addBuiltIns(surface);
-  for (const code of Object.values({ ...EXIT, ...INTERRUPTED })) surface.at('exit codes').at(String(code));
-  addFields(surface.at('target files'), z.toJSONSchema(definitionSchema, { unrepresentable: 'any', io: 'input' }));
+  const surface = declaredSurface();
   for (const { method, path } of serverOf(folder).app.routes) {
     if (!path.endsWith('*')) surface.at('routes').at(`${method} ${path}`);
   }
@@ -38,6 +35,19 @@ export async function surfaceOfToday(folder: string): Promise<Item> {
     if ('error' in printed && name !== 'error') throw new Error(`harness ${line} failed: ${printed.error}`);
     addJson(surface.at('--json').at(name), printed);
   }
+  return surface;
+}
+
+/** The part of the surface that is known without running a command. */
+export function declaredSurface(): Item {
+  const surface = new Item();
+  addPackage(surface);
+  for (const command of commands) addCommand(surface.at('commands'), command);
+  addBuiltIns(surface);
+  for (const code of Object.values({ ...EXIT, ...INTERRUPTED })) surface.at('exit codes').at(String(code));
+  addFields(surface.at('target files'), jsonSchemaOf(definitionSchema));
+  addFields(surface.at('target files with protocol'), jsonSchemaOf(maelstromSchema));
+  addFields(surface.at('campaign files'), jsonSchemaOf(requestSchema));
   return surface;
 }
 
@@ -94,29 +104,6 @@ function addBuiltIns(surface: Item): void {
   for (const name of Object.keys(nemeses)) {
     for (const shape of shapesOf(name)) surface.at('--nemesis').at(name).at(shape);
   }
-}
-
-function addFields(item: Item, schema: z.core.JSONSchema._JSONSchema): void {
-  if (typeof schema === 'boolean') return;
-  const {
-    type,
-    properties = {},
-    required = [],
-    anyOf = [],
-    items = [],
-    additionalProperties,
-    enum: values = [],
-  } = schema;
-  if (type !== undefined) addType(item, String(type));
-  for (const value of values) item.at(JSON.stringify(value));
-  for (const alternative of anyOf) addFields(item, alternative);
-  for (const [name, field] of Object.entries(properties)) addFields(item.at(name), field);
-  for (const name of required) item.at(name).isRequired = true;
-  for (const element of [items, additionalProperties || []].flat()) addFields(item.at('[]'), element);
-}
-
-function addType(item: Item, type: string): void {
-  item.type = [...new Set([...item.type.split(' | ').filter(Boolean), type])].sort().join(' | ');
 }
 
 const FAILING =

@@ -53,8 +53,10 @@ class TypeWalk {
       if (names?.includes(name) === false) continue;
       const symbol = flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
       if (symbol.flags & ts.SymbolFlags.Type) {
+        this.#describe(item.at(`type ${name}`), [symbol]);
         this.#open.push([item.at(`type ${name}`), [checker.getDeclaredTypeOfSymbol(symbol)]]);
       }
+      if (symbol.flags & ts.SymbolFlags.Value) this.#describe(item.at(name), [symbol]);
       if (symbol.flags & ts.SymbolFlags.Module) this.addModule(item.at(name), symbol);
       if (symbol.flags & ts.SymbolFlags.Value & ~ts.SymbolFlags.Module)
         this.#open.push([item.at(name), [checker.getTypeOfSymbol(symbol)]]);
@@ -78,9 +80,25 @@ class TypeWalk {
       for (const { value } of choices) item.at(JSON.stringify(value));
       for (const [name, all] of members) {
         item.at(name).isRequired = parts.every((part) => this.#requires(part, name));
+        this.#describe(
+          item.at(name),
+          parts.flatMap((part) => part.getProperty(name) ?? []),
+        );
         this.#open.push([item.at(name), all]);
       }
     }
+  }
+
+  /** Takes the first comment of these symbols, and the signatures of all. */
+  #describe(item: Item, symbols: readonly ts.Symbol[]): void {
+    const checker = this.#checker;
+    const comments = symbols.map((symbol) => {
+      const deprecated = symbol.getJsDocTags(checker).filter(({ name }) => name === 'deprecated');
+      const notes = deprecated.map(({ text }) => `Deprecated. ${ts.displayPartsToString(text)}`);
+      return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...notes].join(' ').trim();
+    });
+    item.about = comments.find((comment) => comment !== '') ?? '';
+    item.signature = [...new Set(symbols.map((symbol) => signatureOf(symbol, checker)))].join(' | ');
   }
 
   /** The members of a union. A generic interface stands for all its uses, of which there can be infinitely many. */
@@ -138,6 +156,36 @@ class TypeWalk {
     const text = [...new Set(texts)].join(' | ');
     return text.length > MAX_TYPE_CHARS ? `${text.slice(0, MAX_TYPE_CHARS)}...` : text;
   }
+}
+
+const MAX_INFERRED_CHARS = 50;
+
+/** A signature as it is written in the source, where types have the names that readers can look up. */
+function signatureOf(symbol: ts.Symbol, checker: ts.TypeChecker): string {
+  const [node] = symbol.declarations ?? [];
+  if (node === undefined || ts.isSourceFile(node)) return '';
+  if (ts.isTypeAliasDeclaration(node)) return node.type.getText();
+  if (ts.isInterfaceDeclaration(node) || ts.isClassDeclaration(node)) {
+    const heritage = node.heritageClauses?.map((clause) => clause.getText()) ?? [];
+    return [ts.isClassDeclaration(node) ? 'class' : 'interface', ...heritage].join(' ');
+  }
+  if ((ts.isPropertySignature(node) || ts.isVariableDeclaration(node)) && node.type) return node.type.getText();
+  const type = checker.getNonNullableType(checker.getTypeOfSymbol(symbol));
+  const signature = type.getCallSignatures().at(-1);
+  if (signature === undefined) {
+    // The order in a long inferred type can change with any edit of the sources.
+    const text = checker.typeToString(type);
+    return text.length <= MAX_INFERRED_CHARS ? text : checker.isArrayLikeType(type) ? 'Array' : 'object';
+  }
+  const parameters = signature.parameters.map((parameter) => {
+    const declared = parameter.valueDeclaration;
+    if (declared === undefined || !ts.isParameter(declared)) return parameter.name;
+    const name = `${declared.dotDotDotToken ? '...' : ''}${ts.isIdentifier(declared.name) ? parameter.name : 'options'}`;
+    const text = declared.type?.getText() ?? checker.typeToString(checker.getTypeOfSymbol(parameter));
+    return `${name}${checker.isOptionalParameter(declared) ? '?' : ''}: ${text}`;
+  });
+  const result = signature.getDeclaration()?.type?.getText() ?? checker.typeToString(signature.getReturnType());
+  return `(${parameters.join(', ')}) => ${result}`;
 }
 
 const isReference = (type: ts.Type): type is ts.TypeReference =>
