@@ -37,9 +37,9 @@ export function firstLine(usesSudo: boolean): string {
   return `exec ${usesSudo ? 'sudo -n ' : ''}sh -c ${quoted(loader)} ${AGENT} "$SSH_CONNECTION"`;
 }
 
-/** `mark` is a random number, by which the processes of the node are found. */
-export const secondLine = (mark: number): string =>
-  `new_mark=${mark}; export DISPATCHER=${quotedInLine(FUNCTIONS + DISPATCHER)}; eval ${quotedInLine(FUNCTIONS + GUARD)}`;
+/** `mark` is a random number, by which the processes of the node are found. Runs that find the lock taken see `holder`. */
+export const secondLine = (mark: number, holder: string): string =>
+  `new_mark=${mark} holder=${quotedInLine(holder)}; export DISPATCHER=${quotedInLine(FUNCTIONS + DISPATCHER)}; eval ${quotedInLine(FUNCTIONS + GUARD)}`;
 
 /**
  * The mark is the limit of file locks, which Linux ignores. Unlike a variable or a session, a daemon keeps it even if it
@@ -98,7 +98,10 @@ uptime_ms() { read -r up idle </proc/uptime; echo $((\${up%.*} * 1000 + 1\${up#*
 set_clock() { ms=$(($1 + $(uptime_ms))); date -u -s "$(printf '@%s.%03d' $((ms / 1000)) $((ms % 1000)))" >/dev/null; }
 `;
 
-/** Everything that must be undone is written to the folder first, so the next run can heal after a killed guard. */
+/**
+ * Everything that must be undone is written to the folder first, so the next run can heal after a killed guard. Hosts may
+ * share /var/tmp, so the folder and the lock are named after what has the rules: the kernel and its network namespace.
+ */
 const GUARD = `
 refuse() { echo "${AGENT} refused $*"; exit 1; }
 heal() {
@@ -114,26 +117,43 @@ heal() {
 
 export LC_ALL=C connection="$1" login_path="$PATH" PATH="$PATH:/usr/sbin:/sbin"
 cd / && [ -r /proc/self/limits ] || refuse 'it does not run Linux'
-for tool in awk base64 dd find flock fold grep setsid tar; do
+for tool in awk base64 dd find flock fold grep readlink setsid tar; do
   command -v $tool >/dev/null || refuse "$tool is not on its PATH: install it"
 done
-export folder="/var/tmp/harness-ssh-$(id -u)" boot="$(cat /proc/sys/kernel/random/boot_id)"
-lock=/var/tmp/harness-ssh.lock
+export boot="$(cat /proc/sys/kernel/random/boot_id)"
+network=$(readlink /proc/self/ns/net | tr -cd 0-9)
+host=/var/tmp/harness-ssh-\${boot%%-*}-$network
+export folder="$host-$(id -u)"
+lock=$host.lock
+# Unlike the boot id, the name and the address of the host survive a reboot.
+machine="$(uname -n) $(echo "$connection" | awk '{ print $3 }')"
 [ -w /var/tmp ] || refuse 'its folder /var/tmp is not writable'
 trap : HUP INT PIPE TERM
+
+lock_holder() {
+  { read -r pid who <$lock/holder && [ -d "/proc/$pid" ]; } 2>/dev/null || who='a run of another user or container'
+  printf %.200s "$who" | tr -cd ' -~'
+}
 
 # The run before may still heal. It removes the lock before it releases it, so only one that still exists counts.
 attempts=50
 until mkdir -m 755 $lock 2>/dev/null; { command exec 9<$lock; } 2>/dev/null && flock -n 9 && [ /proc/$$/fd/9 -ef $lock ]; do
   attempts=$((attempts - 1))
-  [ $attempts -gt 0 ] || refuse 'another run uses it, or --hosts names it twice: wait for that run, or choose other hosts'
+  [ $attempts -gt 0 ] ||
+    refuse "another run uses it, or --hosts names it twice (the lock $lock is held by $(lock_holder)): wait for that run, or choose other hosts"
   sleep 0.1
 done
+[ ! -O $lock ] || [ -L $lock ] || (umask 022; printf '%s\\n' "$$ $holder" >$lock/holder)
+for old in /var/tmp/harness-ssh-*-"$(id -u)"; do
+  [ -O "$old" ] && [ ! -L "$old" ] && [ "$(cat "$old/machine")" = "$machine" ] && [ "$(cat "$old/boot")" != "$boot" ] &&
+    rm -rf "$old" "\${old%-*}.lock"
+done 2>/dev/null
 heal || refuse "what an earlier run left in $folder cannot be undone: look at its files undo-*, and remove it"
 export mark=$new_mark
 (set_mark && grep -q "^Max file locks .* $mark " /proc/self/limits) || refuse 'ulimit cannot set the limit of file locks'
 mkdir -m 700 "$folder" || refuse "$folder belongs to another user: remove it"
-echo $mark >"$folder/mark" && echo "$boot" >"$folder/boot" || { heal; refuse "$folder cannot be written"; }
+echo $mark >"$folder/mark" && echo "$boot" >"$folder/boot" && echo "$machine" >"$folder/machine" ||
+  { heal; refuse "$folder cannot be written"; }
 
 exec 8<&0
 setsid sh -c 'eval "$DISPATCHER"' ${AGENT} <&8 8<&- &
@@ -143,7 +163,7 @@ wait $dispatcher 2>/dev/null
 attempts=100
 while kill -KILL -$dispatcher 2>/dev/null && [ $attempts -gt 0 ]; do attempts=$((attempts - 1)); sleep 0.01; done
 heal || exit ${NOT_HEALED}
-rmdir $lock 2>/dev/null
+[ -L $lock ] || { rm -f $lock/holder; rmdir $lock; } 2>/dev/null
 exit 0
 `;
 

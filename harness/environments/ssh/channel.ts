@@ -4,6 +4,7 @@
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import { AGENT, firstLine, HEALS_AFTER_SECONDS, NOT_HEALED, quoted, quotedInLine, secondLine } from './agent.ts';
@@ -219,7 +220,9 @@ export class Channel {
     if (event === 'refused') this.#lose(rest);
     if (event === 'started' && this.#state === 'login') {
       this.#state = 'started';
-      this.#send(secondLine(randomInt(1e9, 2e9)));
+      this.#send(
+        secondLine(randomInt(1e9, 2e9), `process ${process.pid} on ${hostname()}, which calls it ${this.name}`),
+      );
     }
     if (event === 'ready' && this.#state === 'started') {
       [this.#state, this.#folder, this.#silentSeconds] = ['ready', rest, 0];

@@ -243,6 +243,30 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     expect([first.lostMachines, await faultsOf(first, 'process').kill('n1')]).toEqual([[], true]);
   });
 
+  test('hosts that share /var/tmp have their own locks and folders, and a refusal names the holder', async () => {
+    const shared = join(lab.folder, 'shared');
+    await lab.on('a', `mkdir -p -m 1777 ${shared}`);
+    for (const host of ['a', 'b']) await lab.on(host, `mount --bind ${shared} /var/tmp`);
+    try {
+      // What a run had on `a` before a reboot, and what one has on a host with another kernel.
+      const folderOf = (boot: string, machine: string): string =>
+        `mkdir /var/tmp/harness-ssh-${boot}-1-0; cd /var/tmp/harness-ssh-${boot}-1-0; echo ${boot} >boot; echo ${machine} >machine`;
+      await lab.on('a', `${folderOf('old', `a ${ADDRESSES.a}`)}; ${folderOf('other', 'd 192.0.2.4')}`);
+      const cluster = await deploy(IDLE, { hosts: ['a', 'b'] });
+      expect((await lab.on('a', 'ls -d /var/tmp/harness-ssh-boot-*/nodes/*')).match(/n\d$/gm)?.sort()).toEqual([
+        'n1',
+        'n2',
+      ]);
+      const held = `the lock /var/tmp/harness-ssh-boot-\\d+\\.lock is held by process ${process.pid} on \\S+, which calls it`;
+      await expect(deploy(IDLE, { hosts: ['c', 'tester@b'] })).rejects.toThrow(new RegExp(`${held} b\\)`));
+      await cluster.stop();
+      await expect(deploy(IDLE, { hosts: ['a', 'root@a'] })).rejects.toThrow(new RegExp(`names it twice \\(${held}`));
+      expect(await lab.on('a', 'ls /var/tmp')).toBe('harness-ssh-other-1-0');
+    } finally {
+      for (const host of ['a', 'b']) await lab.on(host, 'umount -l /var/tmp');
+    }
+  });
+
   test('what cannot work is refused before a node starts', async () => {
     const install = { debian: 'p', brew: 'p' };
     const python = { name: 'python3', versionArguments: ['--version'], version: /(\d+\.\d+)/, least: '99', install };
