@@ -23,6 +23,11 @@ export interface CausalEvent {
   readonly writes: readonly FileWrite[];
   /** What a program passed to `Runtime.log`. */
   readonly logs: readonly LogEntry[];
+  /**
+   * A Node.js process has one alarm for all its timers, so the trigger says only how long it slept. This is the delay of the
+   * timer that the program has set, in the event of the alarm or in a callback of it. 0 if no timer ran.
+   */
+  readonly timerMs?: number | undefined;
   /** The status of a running node after the event. */
   readonly status?: NodeStatus | undefined;
   /** Set if an invariant was broken for the first time after this event. */

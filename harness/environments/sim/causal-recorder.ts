@@ -15,6 +15,7 @@ interface OpenEvent extends CausalEvent {
   readonly sent: number[];
   readonly writes: FileWrite[];
   readonly logs: LogEntry[];
+  timerMs?: number | undefined;
   status?: NodeStatus | undefined;
   violation?: Violation | undefined;
 }
@@ -60,6 +61,11 @@ export class CausalRecorder {
 
   logged(host: NamedHost, entry: LogEntry): void {
     this.#current(host).logs.push(copyOf(entry));
+  }
+
+  /** See `CausalEvent.timerMs`. */
+  ranTimer(host: NamedHost, ms: number): void {
+    this.#current(host).timerMs = ms;
   }
 
   /** The node has finished its event. */

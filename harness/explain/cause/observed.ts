@@ -14,7 +14,7 @@ import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
 import { meanwhileText, withNode } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
-import { phraseOf } from './operation-text.ts';
+import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import { type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { type Reign, Reigns, roleText } from './reigns.ts';
 import type { Cause } from './steps.ts';
@@ -166,7 +166,7 @@ function operationSteps(told: Told, times: readonly number[], isWrong: boolean):
   const { process, node, fromNs, toNs, outcome, error } = told.attempt;
   const { request, answer, label } = told.phrase;
   const [start, isViolation] = [`Client ${process} ${request}`, isWrong || undefined];
-  if (outcome === 'info') return [{ timeNs: fromNs, text: `${start}, and gets no answer.`, isViolation }];
+  if (outcome === 'info') return [{ timeNs: fromNs, text: `${start}${unknownOutcomeText(told.attempt)}`, isViolation }];
   const failure = `fails${error === undefined ? '' : `: ${error}`}`;
   const arrows = arrowsOf(told);
   if (!times.some((timeNs) => timeNs > fromNs && timeNs < toNs)) {

@@ -32,6 +32,15 @@ export function phraseOf(attempt: Attempt, all: readonly Attempt[]): Phrase {
   return plainPhrase(request, onKey(input), answer === '' ? 'ok' : answer);
 }
 
+/** How clients say that nothing came. `etcdserver: request timed out` and `answered 504` are answers. */
+const SILENCE = /^(?:\S+ did not answer |(?:\S+ \S+: )?no answer (?:within|from) |timeout$|timed out\b)/i;
+
+/** Continues `Client 0 sends read` if its outcome is unknown. The client may have got an error, or a malformed answer. */
+export const unknownOutcomeText = ({ error }: Attempt): string =>
+  error === undefined || SILENCE.test(error)
+    ? ', and gets no answer.'
+    : `. Its outcome is unknown: ${error.replace(/\.$/, '')}.`;
+
 /** `sends refund #15 for pay #12`, answered by `201 {"id":3}` */
 function requestPhrase(f: string, input: RequestInput, output: JsonObject | undefined): Phrase {
   const answer = output === undefined ? 'ok' : answerText(output as RequestAnswer, valueText);

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { joinNames } from '../telling.ts';
 import { type Moment, placeOf } from './moment.ts';
-import { phraseOf } from './operation-text.ts';
+import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import type { Phrase } from './phrases.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import type { TurnWords } from './turn-text.ts';
@@ -83,7 +83,7 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
   const missing = [...new Set(lost.map(({ to }) => to))];
   const known = { attempt, phrase, turns: own, missing };
   if (endPlace === undefined || outcome === 'info') {
-    const text = outcome === 'info' ? `${start}, and gets no answer.` : begin.text;
+    const text = outcome === 'info' ? `${start}${unknownOutcomeText(attempt)}` : begin.text;
     const begins = outcome === 'info' ? undefined : `c${process}`;
     const whole = { ...begin, text, begins, context: [...requests.slice(0, 1), ...requests.slice(-1)] };
     return { ...known, answer: undefined, decision: undefined, whole, halves: undefined };

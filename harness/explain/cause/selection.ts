@@ -11,7 +11,7 @@ import type { Telling } from './operations.ts';
 import type { Suspicion } from './ranking.ts';
 import type { TracedMessage } from './trace.ts';
 import { hostName, LATE_NS } from './turn-text.ts';
-import { becomesPrimary, haveSameBytes, type Turn } from './turns.ts';
+import { becomesPrimary, haveSameBytes, isBlank, type Turn } from './turns.ts';
 import type { Sources } from './wrong-value.ts';
 
 /** A story is longer only if what is always told leaves no room for its faults. */
@@ -63,7 +63,9 @@ export function choose(choice: Choice, telling: Telling): readonly Candidate[] {
     telling.traced.history.some(({ process, time }) => time === timeNs && `c${process}` === host);
   const likely = [...suspicion.keys()].sort((a, b) => (worth.get(b) ?? 0) - (worth.get(a) ?? 0)).slice(0, MAX_TURNS);
   const receivers = [...suspicion.keys()].filter(({ received, cause }) => received && cause && likely.includes(cause));
-  const turns = [...new Set([...likely, ...receivers.slice(0, MAX_TURNS)])].filter((turn) => !isOfOperation(turn));
+  const turns = [...new Set([...likely, ...receivers.slice(0, MAX_TURNS)])].filter(
+    (turn) => !isOfOperation(turn) && !isBlank(turn),
+  );
   const optional = [
     ...needed.map((event) => candidateOfEvent(event, telling)),
     ...turns.map((turn) => {

@@ -21,9 +21,9 @@ import { type Interleaving, interleavingOf } from './services/interleaving.ts';
 import { standstill, titleOf, type WrongState } from './title.ts';
 import { type Trace, type TracedMessage, trace } from './trace.ts';
 import { TurnWords } from './turn-text.ts';
-import { type Turn, Turns } from './turns.ts';
+import { isBlank, type Turn, Turns } from './turns.ts';
 import { type Violation, violationOf } from './violation.ts';
-import { sourcesOf } from './wrong-value.ts';
+import { lossesOfElement, type Sources, sourcesOf } from './wrong-value.ts';
 
 export interface Cause {
   /** One sentence. */
@@ -109,7 +109,8 @@ async function explain(traced: Trace, passes: Passes): Promise<Cause> {
   const { plan } = traced;
   const violation = violationOf(traced);
   const turns = new Turns(traced);
-  const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values) };
+  const losses = lossesOfElement(violation, traced);
+  const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, losses) };
   // What happens after an invariant is broken is no cause.
   const endPlace = violation.event?.id ?? Number.POSITIVE_INFINITY;
   const events = eventsOf(telling, operationsOf(telling, endPlace)).filter(({ moment }) => moment.place < endPlace);
@@ -118,7 +119,10 @@ async function explain(traced: Trace, passes: Passes): Promise<Cause> {
   const suspicion = suspicionOf(violation, needed, telling);
   const { required, state } = endingOf(violation, { events, needed }, telling);
   const culprit = events.find(({ operation }) => operation && operation.attempt.id === violation.culprit)?.operation;
-  const sources = sourcesOf(state === undefined ? culprit : undefined, violation, telling);
+  const sources: Sources =
+    losses.length > 0
+      ? { last: [...new Set(losses.flatMap((message) => turns.senderOf(message) ?? []))] }
+      : sourcesOf(state === undefined ? culprit : undefined, violation, telling);
   const candidates = choose({ required, needed, suspicion, sources }, telling);
   const proven = new Set(
     candidates.filter(({ moment, tells }) =>
@@ -162,7 +166,8 @@ function endingOf(
   if (event !== undefined && broken !== undefined && clause !== undefined) {
     const one = candidateOfTurn([broken], needed, telling);
     const untilNs = Math.max(broken.untilNs, event.timeNs);
-    const last = marked(one, { isViolation: true, untilNs, text: `${one.moment.text} Now ${clause}.` });
+    const text = isBlank(broken) ? `${clause}.` : `${one.moment.text} Now ${clause}.`;
+    const last = marked(one, { isViolation: true, untilNs, text });
     return { required: [last], state: { clause, timeNs: event.timeNs } };
   }
   const { checker } = traced.plan.reproduction.failure;

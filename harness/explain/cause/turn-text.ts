@@ -6,7 +6,7 @@ import { count, duration } from '../../core/wording.ts';
 import { joinNames } from '../telling.ts';
 import { contentText, type Field, fieldsOf, textOfValue } from './content.ts';
 import type { Trace, TracedMessage } from './trace.ts';
-import { haveSameBytes, type Turn, type Turns } from './turns.ts';
+import { haveSameBytes, newRoleOf, type Turn, type Turns } from './turns.ts';
 
 /** A part of a sentence, and the messages that it names. */
 export interface Told {
@@ -28,12 +28,17 @@ export class TurnWords {
   readonly #traced: Trace;
   readonly #turns: Turns;
   readonly #values: ReadonlySet<unknown>;
+  readonly #wanted: readonly TracedMessage[];
   readonly #texts = new Map<string, string>();
   /** By the name of a message: the fields that differ among the messages of this name. */
   readonly #varying = new Map<string | undefined, ReadonlySet<string>>();
 
-  /** `values` are those that the violation is about. A shortened content keeps them. */
-  constructor(traced: Trace, turns: Turns, values: ReadonlySet<unknown>) {
+  /**
+   * `values` are those that the violation is about. A shortened content keeps them. A turn that sends many messages names
+   * those that are `wanted`.
+   */
+  constructor(traced: Trace, turns: Turns, values: ReadonlySet<unknown>, wanted: readonly TracedMessage[] = []) {
+    this.#wanted = wanted;
     this.#traced = traced;
     this.#turns = turns;
     this.#values = values;
@@ -45,7 +50,10 @@ export class TurnWords {
     const verb = (word: string): string => (others.length === 0 ? `${word}s` : word);
     const sent = (part: (one: Turn) => readonly TracedMessage[]): readonly Told[] =>
       group.some((one) => part(one).length > 0) ? [prefixed(`${verb('send')} `, this.#sent(group.flatMap(part)))] : [];
-    const { became, files, sentBeforeSync } = turn;
+    const { files, sentBeforeSync } = turn;
+    const became = newRoleOf(turn);
+    // What a node answers to its set-up is not recorded.
+    const isSilent = turn.sent.length + files.length === 0 && became === undefined && turn.trigger.kind !== 'start';
     const isSyncedFirst = sentBeforeSync === 0;
     const late = sent((one) => one.sent.slice(one.sentBeforeSync ?? one.sent.length));
     const parts: readonly Told[] = [
@@ -55,7 +63,7 @@ export class TurnWords {
       ...sent((one) => one.sent.slice(0, one.sentBeforeSync)),
       ...(sentBeforeSync === undefined || (isSyncedFirst && files.length > 0) ? [] : [plain(verb('sync'))]),
       ...late,
-      ...(turn.sent.length + files.length === 0 && became === undefined ? [plain(`${verb('send')} nothing`)] : []),
+      ...(isSilent ? [plain(`${verb('send')} nothing`)] : []),
     ];
     const texts = parts.map(({ text }) => text);
     const deeds = texts.length === 1 ? texts.join('') : `${texts.slice(0, -1).join(', ')}, and ${texts.at(-1)}`;
@@ -149,7 +157,8 @@ export class TurnWords {
   #sent(messages: readonly TracedMessage[]): Told {
     const { nodes } = this.#traced.plan.reproduction;
     const isAnswer = ([{ to }]: Group): number => (nodes.includes(to) ? 0 : 1);
-    const groups = groupsOf(messages).toSorted((a, b) => isAnswer(b) - isAnswer(a));
+    const rank = (group: Group): number => (group.some((one) => this.#wanted.includes(one)) ? 2 : isAnswer(group));
+    const groups = groupsOf(messages).toSorted((a, b) => rank(b) - rank(a));
     const shown = groups.slice(0, SENT_LENGTHS.length);
     const texts = shown.map((group, at) => {
       const receivers = (some: readonly TracedMessage[]) => [...new Set(some.map(({ to }) => hostName(to)))];

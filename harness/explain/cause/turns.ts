@@ -51,7 +51,7 @@ export class Turns {
     this.#traced = traced;
     const messages = new Map(traced.messages.map((message) => [message.number, message]));
     const statuses: (NodeStatus | undefined)[] = [];
-    for (const event of traced.events) {
+    for (const event of withTimersOfPrograms(traced.events)) {
       const before = statuses[event.previous ?? -1];
       statuses[event.id] = event.status ?? before;
       const turn = this.#continuedBy(event) ?? this.#begin(event, before, messages);
@@ -162,6 +162,34 @@ export class Turns {
     for (const { file } of writes) if (!turn.files.includes(file)) turn.files.push(file);
   }
 }
+
+/** Replaces each alarm of a Node.js process by the timer that it ran, or by a call if that timer was cancelled. */
+function withTimersOfPrograms(events: readonly CausalEvent[]): readonly CausalEvent[] {
+  const delays = new Map<CausalEvent, number>();
+  for (const event of events) {
+    if (event.timerMs === undefined) continue;
+    let alarm: CausalEvent | undefined = event;
+    while (alarm?.trigger.kind === 'callback') alarm = events[alarm.cause ?? -1];
+    if (alarm?.trigger.kind === 'timer' && alarm.timerMs !== undefined && !delays.get(alarm))
+      delays.set(alarm, event.timerMs);
+  }
+  return events.map((event) => {
+    const ms = delays.get(event);
+    return ms === undefined ? event : { ...event, trigger: ms === 0 ? { kind: 'call' } : { kind: 'timer', ms } };
+  });
+}
+
+/** The role of every node that reports none. */
+const NO_ROLE = 'node';
+
+/** Undefined unless the node has got a role that its program has named. */
+export const newRoleOf = ({ became }: Turn): NodeStatus | undefined => (became?.role === NO_ROLE ? undefined : became);
+
+/** Nothing is known of such a turn that a step could tell, for example of the set-up of a node. */
+export const isBlank = (turn: Turn): boolean =>
+  turn.sent.length + turn.files.length + turn.logs.length === 0 &&
+  newRoleOf(turn) === undefined &&
+  (turn.trigger.kind === 'start' ? turn.before === undefined : ['call', 'callback'].includes(turn.trigger.kind));
 
 /** The turn that sent the request to which the message of this turn is a reaction. */
 const originOf = ({ cause }: Turn): Turn | undefined => (cause?.received === undefined ? undefined : cause.cause);

@@ -54,5 +54,7 @@ function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Viola
   const crash = instant.find(({ trigger }) => trigger.kind === 'crash');
   const event = instant.find(({ id }) => id === crash?.previous);
   if (event === undefined || typeof error !== 'string') return { event: undefined, clause: undefined };
-  return { event, clause: `${node} fails with ${error.split('\n', 1)}` };
+  // An error of the node begins with its class, and a complaint of the harness is a sentence.
+  const [first = ''] = error.split('\n', 1);
+  return { event, clause: `${node} fails${/^[a-z]+ /.test(first) ? ':' : ' with'} ${first.replace(/\.$/, '')}` };
 }

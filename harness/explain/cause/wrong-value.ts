@@ -2,9 +2,10 @@
  * Follows a wrong answer back to the turns in which its node last got the wrong value, or news of its key. A node
  * answers from its state, so no recorded cause leads from the answer to these turns.
  */
+import { attemptsOf } from '../attempts.ts';
 import { type Field, fieldsOf } from './content.ts';
 import type { Operation, Telling } from './operations.ts';
-import type { TracedMessage } from './trace.ts';
+import type { Trace, TracedMessage } from './trace.ts';
 import { haveSameBytes, type Turn } from './turns.ts';
 import type { Violation } from './violation.ts';
 
@@ -47,6 +48,28 @@ export function sourcesOf(culprit: Operation | undefined, violation: Violation, 
   if (withValue === undefined || first === undefined || first === withValue) return { last };
   const timer = turns.chainTo(withValue).find(({ host, trigger }) => trigger.kind === 'timer' && nodes.includes(host));
   return { last, again: withValue, related: timer === undefined ? [first] : [first, timer] };
+}
+
+/**
+ * For an element that a read lacks: the first and the last lost message that had it. Those to the node that answered
+ * the read count first.
+ */
+export function lossesOfElement(violation: Violation, traced: Trace): readonly TracedMessage[] {
+  if (violation.kind !== 'lost-element' || traced.hasConnections) return [];
+  const attempts = attemptsOf(traced.history).filter(({ id }) => violation.operations.has(id));
+  const add = attempts.find(({ input }) => input.element !== undefined);
+  const read = attempts.find(({ id }) => id === violation.culprit);
+  if (add === undefined || read === undefined) return [];
+  const { nodes } = traced.plan.reproduction;
+  const hasElement = (message: TracedMessage): boolean =>
+    fieldsOf(traced.decoded(message)).some(({ value }) => [value].flat().includes(add.input.element));
+  const lost = traced.messages.filter(
+    (one) =>
+      one.isLost && one.sentNs >= add.fromNs && one.sentNs <= read.toNs && nodes.includes(one.to) && hasElement(one),
+  );
+  const reader = traced.messages.findLast(({ to, sentNs }) => to === `c${read.process}` && sentNs <= read.toNs)?.from;
+  const toReader = lost.filter(({ to }) => to === reader);
+  return (toReader.length > 0 ? toReader : lost).filter((_, at, all) => at === 0 || at === all.length - 1);
 }
 
 const KEY_NAMES = new Set(['key', 'resource']);

@@ -137,7 +137,7 @@ function operationProblems(span: Span, nextNs: number, hasEnd: boolean): readonl
   const at = own.findLastIndex(({ type, time }) => (type === 'invoke') !== isEnd && time === fromNs);
   if (at < 0) return [`false order: ${client} ${isEnd ? 'finishes' : 'sends'} no operation at this time`];
   const end = isEnd ? own[at] : own[at + 1];
-  if (step.text.endsWith('gets no answer.'))
+  if (step.text.endsWith('gets no answer.') || step.text.includes('. Its outcome is unknown: '))
     return end === undefined || end.type === 'info' ? [] : ['it has an answer'];
   const [, node, verb = '', rest = ''] =
     /\. (n\d+|It) (answers|refuses|has answered|has refused|returns|says|fails)(.*)/.exec(step.text) ?? [];

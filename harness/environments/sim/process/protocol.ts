@@ -86,6 +86,8 @@ export type ProcessEvent =
 export type ProcessEffect =
   /** Asks for the event `alarm` at this time on the monotonic clock, and no longer at the time asked for before. */
   | readonly ['alarm', timeNs: number, client: string]
+  /** The alarm has run a timer with this delay. It is only recorded, for explanations. */
+  | readonly ['timer', ms: number]
   | ConnectionEffect
   | readonly ['signal', processId: number, name: string]
   | readonly ['sendDatagram', socket: number, bytes: Uint8Array, to: SocketAddress, route: Route | undefined]

@@ -263,6 +263,9 @@ export class SimulatedProcess implements FileObserver {
       case 'alarm':
         this.#setAlarm(effect[1], effect[2]);
         return;
+      case 'timer':
+        this.#main.host.context.causes?.ranTimer(this.#main.host, effect[1]);
+        return;
       case 'signal':
         this.#environment.signal?.(effect[1], effect[2]);
         return;
@@ -329,12 +332,15 @@ export class SimulatedProcess implements FileObserver {
 
   #setAlarm(timeNs: number, client: string): void {
     this.#alarms.get(client)?.cancel();
-    const { timers } = this.#environment.hostOf(client).incarnation.runtime;
+    const { host, runtime } = this.#environment.hostOf(client).incarnation;
     const { monotonicNs, clientLeadsNs } = this.#hostState();
     const ms = (timeNs - monotonicNs - (clientLeadsNs?.[client] ?? 0)) / NS_PER_MS;
     this.#alarms.set(
       client,
-      timers.after(ms, () => this.deliver(['alarm', client])),
+      runtime.timers.after(ms, () => {
+        if (client === '') host.context.causes?.ranTimer(host, 0);
+        this.deliver(['alarm', client]);
+      }),
     );
   }
 }

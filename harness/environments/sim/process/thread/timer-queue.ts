@@ -6,10 +6,12 @@ import { NS_PER_MS } from '../../../../core/time.ts';
 import { Scheduler, SimEvent } from '../../scheduler.ts';
 
 export class QueuedTimer extends SimEvent {
+  readonly delayMs: number;
   readonly #callback: (timer: QueuedTimer) => void;
 
-  constructor(callback: (timer: QueuedTimer) => void) {
+  constructor(delayMs: number, callback: (timer: QueuedTimer) => void) {
     super();
+    this.delayMs = delayMs;
     this.#callback = callback;
   }
 
@@ -37,7 +39,7 @@ export class TimerQueue {
   }
 
   add(ms: number, callback: (timer: QueuedTimer) => void): QueuedTimer {
-    const timer = new QueuedTimer(callback);
+    const timer = new QueuedTimer(ms, callback);
     this.#timers.push(this.#host.nowNs() + ms * NS_PER_MS, timer);
     return timer;
   }

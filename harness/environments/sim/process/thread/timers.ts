@@ -256,6 +256,7 @@ function timerQueues(kernel: ProcessKernel): (client: string) => TimerQueue {
   });
   kernel.on('alarm', (client: string) => {
     const [first, ...others] = queueOf(client).takeDue();
+    if (first !== undefined && client === '') kernel.emit('timer', first.delayMs);
     // Each has its own macrotask, so that Node.js runs the microtasks between them.
     for (const timer of others) kernel.afterCallbacks(() => timer.fire());
     first?.fire();
