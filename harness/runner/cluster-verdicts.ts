@@ -59,5 +59,12 @@ const MAX_LATER = 3;
 
 function later(texts: readonly string[]): readonly string[] {
   const more = texts.length > MAX_LATER ? `; and ${texts.length - MAX_LATER} more` : '';
-  return texts.length === 0 ? [] : [`Later: ${texts.slice(0, MAX_LATER).join('; ')}${more}.`];
+  return texts.length === 0
+    ? []
+    : [
+        `Later: ${texts
+          .slice(0, MAX_LATER)
+          .map((text) => text.replace(/\.$/, ''))
+          .join('; ')}${more}.`,
+      ];
 }

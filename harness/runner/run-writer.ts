@@ -4,6 +4,7 @@
  * the first failure is reported, and the run continues.
  */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { checksumOf, FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
@@ -105,10 +106,10 @@ export class RunWriter {
   explainStartFailure(failure: StartFailure): StartFailure {
     const [message = '', ...output] = failure.message.split('\n');
     const details = [...output];
-    if (this.#directory !== undefined) {
-      this.flush();
-      details.push(`The logs of all nodes are in ${join(this.#directory.path, 'nodes')}`);
-    }
+    const { logFolder } = this;
+    this.flush();
+    // The folder is made for the first line, and an existing cluster has no logs.
+    if (logFolder !== undefined && existsSync(logFolder)) details.push(`The logs of all nodes are in ${logFolder}`);
     // The output of the one service that has failed says more than the last lines of all.
     for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
       // The message already quotes a process that ended unexpectedly.

@@ -55,6 +55,14 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
     expect(result.checkers).toEqual({ nodes: expect.objectContaining({ because: expect.stringMatching(message) }) });
     expect(result.virtualMs).toBeLessThan(500_000);
   });
+
+  test('a wrong line after init_ok is invalid, also during topology', async () => {
+    const { code, result } = await run('-w broadcast --node-count 2 print Hello');
+    expect(code).toBe(1);
+    expect(result.checkers).toEqual({
+      nodes: expect.objectContaining({ because: expect.stringContaining('`Hello`') }),
+    });
+  });
 });
 
 describe('the simulation', () => {
@@ -66,6 +74,41 @@ describe('the simulation', () => {
     const { result } = await sandbox.json(`replay latest`);
     expect(result).toMatchObject({ identical: true });
     expect(result.net?.servers['send-count']).toBe(3 * (result.ops.broadcast?.invoke ?? 0));
+  });
+
+  const flat = async (words: string) => (await sandbox.run(command(words))).out.replaceAll(/\s+/g, ' ');
+
+  test.each([
+    ['', /n0 sent \{"type":"echo_ok","echo":"Please echo \d+"\}, which has no in_reply_to: set it to the msg_id/],
+    ['77', /"in_reply_to":77\}, whose in_reply_to is 77: set it to the msg_id of the request, 1/],
+    ['"1"', /whose in_reply_to "1" is no number/],
+  ])('an answer with the in_reply_to `%s` is quoted', async (value, message) => {
+    const out = await flat(`-w echo --node-count 1 --time-limit 2 --recovery 5 --no-shrink reply-to ${value}`.trim());
+    expect(out).toMatch(message);
+    expect(out).not.toMatch(/did not answer|faults were healed|--nemesis-interval/);
+  });
+
+  test('the steps of a malformed answer name it, and no set-up', async () => {
+    const out = await flat('-w echo --node-count 1 --time-limit 1 --seed 1 --jobs 1 extra');
+    expect(out).toMatch(/Client 0 sends echo [^.]*\. Its outcome is unknown: malformed answer to echo/);
+    expect(out).not.toMatch(/gets no answer|becomes node|sends nothing/);
+  });
+
+  test('the step of a wrong line during the set-up tells only that', async () => {
+    const out = await flat('-w broadcast --node-count 2 --time-limit 1 --seed 1 --jobs 1 print Hello');
+    expect(out).toMatch(/\d n0 fails: it wrote the line `Hello`/);
+    expect(out).not.toMatch(/sends nothing|error\.[.;]/);
+  });
+
+  test('the steps of a lost element show its lost messages, and the timer that the program has set', async () => {
+    const out = await flat(
+      '-w broadcast --node-count 2 --time-limit 2 --nemesis partition@1000 --seed 1 --jobs 1 repeat',
+    );
+    const [, element] = /(?:sends broadcast element|gets broadcast \(message) (\d+)/.exec(out) ?? [];
+    expect(out).toMatch(
+      new RegExp(`runs a timer of 500 ms, and sends gossip \\(message ${element}\\) to n\\d \\(lost\\)`),
+    );
+    expect(out).not.toMatch(/a timer of (?!500 ms|100 ms)/);
   });
 
   test('a killed node gets init and topology again', async () => {
@@ -102,6 +145,17 @@ describe('the simulation', () => {
     const { code, err } = await sandbox.run(command(`-w echo --node-count 1 ${mode}`));
     expect(err).toMatch(message);
     expect(code).toBe(254);
+  });
+
+  test('a failed start names the folder of the logs only if a node has logged', async () => {
+    const silent = sandbox.write('silent.mjs', '#!/usr/bin/env node\nprocess.stdin.resume();');
+    const words = '-w echo --node-count 1';
+    const { err } = await sandbox.run(command(words).replace(NODE, silent));
+    expect(err).toContain('n0 did not answer init');
+    expect(err).not.toContain('The logs');
+    const [, folder = ''] =
+      /logs of all nodes are in (\S+)/.exec((await sandbox.run(command(`${words} no-line-feed`))).err) ?? [];
+    expect(readdirSync(folder)).toEqual(['n0.log']);
   });
 
   test('the flags for logs print on standard error', async () => {

@@ -80,23 +80,26 @@ export class MaelstromCluster extends SimCluster {
 
   async #setUp(): Promise<void> {
     const members = this.#members;
-    await this.#askAll((node, done) => node.start(done));
-    await this.#askAll((node, done) => node.setUp(members.setUpRequests, done));
+    await this.#askAll('init', (node, done) => node.start(done));
+    if (this.report().crashes.length > 0) return;
+    await this.#askAll('workload', (node, done) => node.setUp(members.setUpRequests, done));
   }
 
-  async #askAll(ask: (node: MaelstromNode, done: () => void) => void): Promise<void> {
+  /** A node that fails after it has answered `init` has started. The run then ends at once, and is invalid. */
+  async #askAll(phase: 'init' | 'workload', ask: (node: MaelstromNode, done: () => void) => void): Promise<void> {
     const waiting = new Set(this.#members.running.values());
     const deadlineNs = this.clock.now() + secondsToNs(SET_UP_TIMEOUT_S);
     for (const node of [...waiting]) ask(node, () => waiting.delete(node));
     while (waiting.size > 0) {
       await new Promise<void>((resolve) => this.clock.at(this.clock.now() + POLL_NS, resolve));
       const { crashes, undecided: [obstacle] = [] } = this.report();
-      const [crash] = crashes;
-      if (crash !== undefined && obstacle !== undefined) throw new StartFailure(`node ${obstacle}: choose --env local`);
+      if (crashes.length > 0 && obstacle !== undefined) throw new StartFailure(`node ${obstacle}: choose --env local`);
+      const crash = crashes.find(({ node }) => phase === 'init' && [...waiting].some(({ id }) => id === node));
       if (crash !== undefined) {
         const [first, ...details] = crash.error.split('\n');
         throw new StartFailure(`node ${crash.node} failed during its start: ${first}`, details);
       }
+      if (crashes.length > 0) return;
       const [late] = waiting;
       if (late !== undefined && this.clock.now() > deadlineNs) throw new StartFailure(late.complaint(SET_UP_TIMEOUT_S));
     }

@@ -27,7 +27,15 @@ const reply = ({ src, body }, answer = {}) =>
 function spread({ src, body: { message } }) {
   if (seen.has(message)) return;
   seen.add(message);
-  for (const node of neighbours) if (node !== src) send(node, { type: 'gossip', message });
+  const tell = () => {
+    for (const node of neighbours) if (node !== src) send(node, { type: 'gossip', message });
+  };
+  tell();
+  if (mode !== 'repeat') return;
+  // The cancelled timer wakes the process before the other one is due.
+  setTimeout(tell, 500);
+  const limit = setTimeout(tell, 470);
+  setTimeout(() => clearTimeout(limit), 100);
 }
 
 /** Lets the service `value` answer. */
@@ -39,6 +47,9 @@ function ask(request) {
 /** What a node does in place of answering `echo`. */
 const mistakes = {
   print: () => write(value),
+  'reply-to': ({ src, body }) =>
+    send(src, { type: 'echo_ok', echo: body.echo, in_reply_to: value === '' ? undefined : JSON.parse(value) }),
+  extra: (request) => reply(request, { echo: request.body.echo, node: self }),
   exit() {
     console.error('giving up');
     process.exit(3);
@@ -70,7 +81,7 @@ const handlers = {
   ball: () => send(nodes[(nodes.indexOf(self) + 1) % nodes.length], { type: 'ball', padding: 'x'.repeat(40) }),
   noise: () => undefined,
   echo(request) {
-    if (mode in mistakes) mistakes[mode]();
+    if (mode in mistakes) mistakes[mode](request);
     else if (mode === 'forward' && self !== nodes[0]) send(nodes[0], request.body, request.src);
     else reply(request, { echo: request.body.echo });
   },
@@ -81,6 +92,7 @@ const handlers = {
   },
   topology(request) {
     neighbours = request.body.topology[self];
+    if (mode === 'print') write(value);
     reply(request);
   },
   broadcast(request) {
