@@ -1,4 +1,5 @@
 /** How PostgreSQL is deployed: a server on each node, and the script that makes one of them the primary. */
+import type { Client } from 'pg';
 import type { ClusterContext, Deployment, NodeContext } from '../definition.ts';
 import type { NodeId } from '../runtime.ts';
 import type { Binary, NodeStatus } from '../target.ts';
@@ -34,7 +35,7 @@ export const postgresDeployment: Deployment = {
     directory: '/var/lib/postgresql',
   },
   ready: isReady,
-  setup: ({ first, timeoutMs }) => withConnection(first, timeoutMs, (db) => db.query(TABLES)),
+  setup: ({ first, timeoutMs }) => withConnection(first, timeoutMs, createTables),
   status: statusOf,
 };
 
@@ -48,6 +49,20 @@ const TABLES = `
   create index on elements (key);
   create table accounts (id int primary key, balance int not null);
   insert into accounts select id, 100 from generate_series(0, 4) as id;`;
+
+const DUPLICATE_TABLE = '42P07';
+
+/** Tables with these names in an existing database may be the user's own, so they are neither used nor dropped. */
+export async function createTables(db: Pick<Client, 'query'>): Promise<void> {
+  try {
+    await db.query(TABLES);
+  } catch (error) {
+    if (!(error instanceof Error) || Reflect.get(error, 'code') !== DUPLICATE_TABLE) throw error;
+    throw new Error(
+      `${error.message}, and each run needs new tables: if an earlier run has left them, run "drop table objects, elements, accounts"`,
+    );
+  }
+}
 
 /** Whether each node is a primary, or receives from one. */
 async function isReady({ nodes, addressOf, timeoutMs }: ClusterContext): Promise<boolean> {

@@ -7,6 +7,7 @@ import type { Client as Connection } from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
 import { DidNotHappen } from '../client.ts';
 import { PostgresClient } from './client.ts';
+import { createTables } from './cluster.ts';
 import { postgres } from './index.ts';
 import { SUPERVISOR } from './supervisor.ts';
 
@@ -17,6 +18,12 @@ test('reads from replicas need a second node', () => {
 
 const answer = (code: string) => Object.assign(new Error(`error ${code}`), { severity: 'ERROR', code });
 const lost = new Error('Connection terminated unexpectedly');
+
+test('tables of an earlier run are refused with advice, and other errors stay as they are', async () => {
+  const failing = (code: string) => ({ query: () => Promise.reject(answer(code)) }) as unknown as Connection;
+  await expect(createTables(failing('42P07'))).rejects.toThrow('drop table objects, elements, accounts');
+  await expect(createTables(failing('42501'))).rejects.toThrow(/^error 42501$/);
+});
 
 const write = { f: 'write', value: { key: 1, value: 2 } } as const;
 const read = { f: 'read', value: { key: 1 } } as const;

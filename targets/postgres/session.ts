@@ -61,8 +61,10 @@ export class Session {
     for (const node of nodes) {
       let db: Client | undefined;
       try {
-        const limits = { connectTimeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS), queryTimeoutMs: timeoutMs };
-        db = await connect(addressOf(node), limits);
+        const address = addressOf(node);
+        // TLS and a password take several round trips, often to a server that is far away.
+        const connectTimeoutMs = address.tls === undefined ? Math.min(timeoutMs, CONNECT_TIMEOUT_MS) : timeoutMs;
+        db = await connect(address, { connectTimeoutMs, queryTimeoutMs: timeoutMs });
         if ((await isPrimary(db)) === (role === 'primary')) {
           // Replicas have no serializable transactions. This level is the next one.
           const level = role === 'replica' && isolation === 'serializable' ? 'repeatable read' : isolation;
