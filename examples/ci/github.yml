@@ -1,5 +1,5 @@
 # A campaign on four machines, every night. Copy this file to .github/workflows/nightly.yml.
-# It needs campaign.yaml in your project, and the harness in its package.json.
+# It needs campaign.yaml in your project (there is one next to this file), and the harness in its package.json.
 name: nightly
 on:
   schedule:
@@ -30,6 +30,8 @@ jobs:
         env:
           SEED: ${{ github.run_number }}
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+          # For {{secret.TOKEN}} in a target or an address. Add it under Settings > Secrets and variables > Actions.
+          TOKEN: ${{ secrets.TOKEN }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -1,5 +1,8 @@
 # A campaign on four machines. Add this to .gitlab-ci.yml, and a schedule under Build > Pipeline schedules.
-# It needs campaign.yaml in your project, and the harness in its package.json.
+# It needs campaign.yaml in your project (there is one next to this file), and the harness in its package.json.
+#
+# For {{secret.TOKEN}} in a target or an address, add the masked variable TOKEN under Settings > CI/CD > Variables. Each
+# job gets it from there. If you protect the variable, the schedule must run on a protected branch.
 hunt:
   image: node:24
   stage: test

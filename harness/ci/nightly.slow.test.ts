@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLinter } from 'actionlint';
 import { execa } from 'execa';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { entriesOf } from '../campaign/entries.ts';
 import { parsePlanFile } from '../campaign/plan-file.ts';
@@ -114,4 +114,14 @@ test('the plan in docs/nightly.md can be drawn', () => {
   const plan = blocksOf(document).find(({ attributes }) => attributes.get('check') === 'plan');
   const { request, locationOf } = parsePlanFile('campaign.yaml', plan?.text ?? '');
   expect(request.entries.flatMap((entry, i) => entriesOf(entry, locationOf(i))).length).toBeGreaterThan(2);
+});
+
+test('campaign.yaml can be drawn, also with its entry for an existing cluster', () => {
+  const text = manifest('campaign.yaml').replaceAll('./target.yaml', 'etcd');
+  const whole = text.replaceAll(/^ {2}# (?=- | {2})/gm, '  ');
+  const { request, locationOf } = parsePlanFile('campaign.yaml', whole.replace('etcd', 'raft'));
+  vi.stubEnv('TOKEN', 'long-enough-to-hide');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const entries = request.entries.flatMap((entry, i) => entriesOf(entry, locationOf(i)));
+  expect(entries.map(({ env }) => env)).toEqual(['sim', 'existing']);
 });

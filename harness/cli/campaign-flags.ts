@@ -55,7 +55,7 @@ const ENTRY_FLAGS = {
   bug: of(WHAT, 'Bugs to plant, one in each run; random chooses any bug of the target', { fallback: 'none' }),
   nodes: amount('Number of nodes', 'mostly 3 and 5'),
   concurrency: amount('Number of clients', '2..60'),
-  rate: amount('Operations per second', '3..1000'),
+  rate: amount('Operations per second, without the extra reads around faults', '3..1000'),
   'time-limit': amount('Seconds of load and faults', '1..60, mostly short'),
   'nemesis-interval': amount('Average seconds between two decisions of a nemesis', '0.05..10'),
   'key-count': amount('Number of keys in use at the same time', '1..100, mostly few'),
