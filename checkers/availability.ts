@@ -6,7 +6,7 @@
 import { NS_PER_S, nsToMs, secondsToNs } from '../harness/core/time.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker } from './checker.ts';
-import { underLoad } from './nemesis.ts';
+import { healingText, underLoad } from './nemesis.ts';
 import { type Contacts, type Side, sidesIn } from './sides.ts';
 
 const GAP_NS = NS_PER_S;
@@ -51,9 +51,7 @@ export const availabilityWith = (load?: Load): Checker => ({
     return {
       valid: 'unknown',
       because:
-        history.length < all.length
-          ? 'No operation succeeded before all faults were healed.'
-          : 'No operation succeeded.',
+        history.length < all.length ? `No operation succeeded before ${healingText(all)}.` : 'No operation succeeded.',
       evidence,
     };
   },

@@ -30,8 +30,14 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
   [
     'one client never gets an answer',
     false,
-    'did not recover for 1 of 2 clients: client 1 (read) never succeeded in the 8.0 s after all faults were healed.',
+    'did not recover for 1 of 2 clients: client 1 (read) never succeeded in the 8.0 s after the load ended.',
     [healed, ...attempt(0, 'ok'), ...attempt(1, 'info'), ...attempt(6, 'info'), over],
+  ],
+  [
+    'no client succeeds after a fault',
+    false,
+    'in the 8.0 s after all faults were healed.',
+    [[10, 'nemesis', 'info', 'start-kill', { nemesis: 'kill', bites: 1 }], healed, ...attempt(0, 'info'), over],
   ],
   [
     'one function never gets an answer',
@@ -54,7 +60,7 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
   [
     'every read of one client fails by a timeout',
     false,
-    'client 1 (read) never succeeded in the 8.0 s after all faults were healed. The most frequent error (once): "late".',
+    'client 1 (read) never succeeded in the 8.0 s after the load ended. The most frequent error (once): "late".',
     [healed, ...attempt(0, 'ok'), [1_600, 1, 'invoke', 'read'], [2_600, 1, 'fail', 'read', null, 'late'], over],
   ],
   [

@@ -9,7 +9,15 @@ import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { errorsOutside, isCrash, mostFrequentError } from './exceptions.ts';
-import { type EndedNodes, endedAfterDamage, healedAt, isRecoveryOver, latenessIn, nemesisValue } from './nemesis.ts';
+import {
+  healingText,
+  type EndedNodes,
+  endedAfterDamage,
+  healedAt,
+  isRecoveryOver,
+  latenessIn,
+  nemesisValue,
+} from './nemesis.ts';
 import { invalid, withAdvice, withMore } from './violation.ts';
 
 export interface LivenessOptions {
@@ -52,6 +60,7 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions)
     const verdict = verdictOf(attempts, nsToSeconds(spanNs), {
       isOver: isRecoveryOver(history),
       ended: endedAfterDamage(history),
+      healing: healingText(history),
     });
     if (verdict.valid === true) return withUnreadKeys(verdict, history, attempts);
     if (verdict.valid !== false) return verdict;
@@ -81,7 +90,7 @@ function withUnreadKeys(verdict: Verdict, history: readonly Op[], attempts: read
   const [first, ...others] = unreadIn(history);
   if (first === undefined) return verdict;
   const more = others.length === 0 ? '' : ` and ${others.length} more reads`;
-  const because = `The last writes were not checked: ${first}${more} did not succeed after all faults were healed.`;
+  const because = `The last writes were not checked: ${first}${more} did not succeed after ${healingText(history)}.`;
   return {
     ...verdict,
     valid: 'unknown',
@@ -137,9 +146,11 @@ interface Recovery {
   /** Whether the time of the plan is over. */
   readonly isOver: boolean;
   readonly ended: EndedNodes;
+  /** See `healingText`. */
+  readonly healing: string;
 }
 
-function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, ended }: Recovery): Verdict {
+function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, ended, healing }: Recovery): Verdict {
   const sum = (of: (one: Attempts) => number): number => attempts.reduce((total, one) => total + of(one), 0);
   const clients = new Set(attempts.map(({ thread }) => thread)).size;
   const unserved = attempts.filter(({ succeeded }) => succeeded === 0);
@@ -147,7 +158,7 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
   const [tried, succeeded] = [sum((one) => one.tried), sum((one) => one.succeeded)];
   const evidence = { clients, tried, succeeded, unserved: threadsOf(unserved).length };
   const unknown = (because: string): Verdict => ({ valid: 'unknown', because, evidence });
-  if (tried === 0) return unknown('No operation was tried after all faults were healed.');
+  if (tried === 0) return unknown(`No operation was tried after ${healing}.`);
   if (unserved.length === 0) return { valid: true, evidence };
   if (!isOver) return unknown('The run ended before every client had the time to be served again.');
   // Nodes that have ended refuse their clients, and all others must be served. If nobody is served, all clients may belong
@@ -165,17 +176,17 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
   if (succeeded === 0) {
     const because =
       `The cluster did not recover: none of ${tried} operations by ${clients} clients ` +
-      `succeeded in the ${seconds.toFixed(1)} s after all faults were healed.`;
+      `succeeded in the ${seconds.toFixed(1)} s after ${healing}.`;
     return { ...withMore(invalid('no-recovery', because), errorOf(unserved).trim()), evidence };
   }
   if (hanging.length > 0) {
     const because =
       `The cluster did not recover for ${threadsOf(hanging).length} of ${clients} clients: ${listed(hanging)} ` +
-      `never succeeded in the ${seconds.toFixed(1)} s after all faults were healed.`;
+      `never succeeded in the ${seconds.toFixed(1)} s after ${healing}.`;
     return { ...withMore(invalid('clients-not-served', because), errorOf(hanging).trim()), evidence };
   }
   return unknown(
-    `After all faults were healed, every request of ${threadsOf(refused).length} of ${clients} clients was refused: ${listed(refused)}.${errorOf(refused)}`,
+    `After ${healing}, every request of ${threadsOf(refused).length} of ${clients} clients was refused: ${listed(refused)}.${errorOf(refused)}`,
   );
 }
 

@@ -80,6 +80,14 @@ function missesOf<V extends Vocabulary>(history: readonly Op<V>[]): string[] {
   });
 }
 
+/** Whether a nemesis has begun a fault. A run without faults has a phase of healing, too. */
+export const hadFaults = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
+  nemesisEvents(history).some((op) => typeof nemesisValue(op)?.nemesis === 'string' && !op.f.startsWith('heal-'));
+
+/** Continues `before` or `after`: the moment at which the final phase begins. */
+export const healingText = <V extends Vocabulary>(history: readonly Op<V>[]): string =>
+  hadFaults(history) ? 'all faults were healed' : 'the load ended';
+
 /** Index of the event that ended the last healing; undefined if there was none. */
 export function healedAt<V extends Vocabulary>(history: readonly Op<V>[]): number | undefined {
   const at = history.findLastIndex((op) => op.f === 'heal-all' && nemesisValue(op)?.phase === 'done');

@@ -50,11 +50,17 @@ const often = (f: string, times: number): EventLine[] =>
 
 test.each<[string, EventLine[], string | undefined]>([
   ['success only after healing', [...failed('read', 0), ...healing, ...ok('read', 200)], 'Only 0 of 1 operations'],
+  ['no success without faults', [...failed('read', 0), ...healing], 'to show anything. If you expect'],
+  [
+    'no success under faults',
+    [[0, 'nemesis', 'info', 'start-kill', { nemesis: 'kill', bites: 1 }], ...failed('read', 1), ...healing],
+    'before all faults were healed, fewer than the 1% that a run needs to show anything. Leave the cluster more time',
+  ],
   ['no operation before healing', [...healing, ...ok('read', 200)], 'No operation was tried before'],
   [
     'a function that succeeds only after healing',
     [...ok('read', 0), ...often('cas', 10), ...healing, ...ok('cas', 200)],
-    'Never succeeded before all faults were healed: cas (10 tried, 10 failed, 0 unknown).',
+    'Never succeeded before the load ended: cas (10 tried, 10 failed, 0 unknown).',
   ],
   [
     'a function that was rarely tried and succeeds only after healing',

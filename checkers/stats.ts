@@ -5,7 +5,7 @@
 import type { Op, OpType, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { mostFrequentError } from './exceptions.ts';
-import { underLoad } from './nemesis.ts';
+import { hadFaults, healingText, underLoad } from './nemesis.ts';
 
 type Counts = { readonly [type in OpType]: number };
 
@@ -32,7 +32,8 @@ export const statsWith = ({ minOkRate }: StatsOptions): Checker => ({
     const everSucceeded = new Set([...countsByF(history)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
     return statsVerdict(all, countsToJudge(history), {
       minOkRate,
-      isHealed: loaded.length < history.length,
+      when: loaded.length < history.length ? ` before ${healingText(history)}` : '',
+      hasFaults: hadFaults(history),
       everSucceeded,
       errorOf: (fs) =>
         mostFrequentError(
@@ -66,7 +67,9 @@ function countsByF<V extends Vocabulary>(history: readonly Op<V>[]): Map<string,
 }
 
 interface Circumstances extends StatsOptions {
-  readonly isHealed: boolean;
+  /** Empty if the history has no final phase. */
+  readonly when: string;
+  readonly hasFaults: boolean;
   readonly everSucceeded: ReadonlySet<string>;
   /** The sentence about the most frequent error of these functions. */
   errorOf(fs: readonly string[]): string;
@@ -75,17 +78,18 @@ interface Circumstances extends StatsOptions {
 function statsVerdict(
   all: Counts,
   byF: ReadonlyMap<string, Counts>,
-  { minOkRate, isHealed, everSucceeded, errorOf }: Circumstances,
+  { minOkRate, when, hasFaults, everSucceeded, errorOf }: Circumstances,
 ): Verdict {
   const evidence = { all, byF: Object.fromEntries(byF) };
   const unknown = (because: string): Verdict => ({ valid: 'unknown', because, evidence });
-  const when = isHealed ? ' before all faults were healed' : '';
   if (all.invoke === 0) return unknown(`No operation was tried${when}.`);
   if (all.ok < all.invoke * minOkRate) {
+    const advice = hasFaults
+      ? 'Leave the cluster more time between faults (--nemesis-interval) or fault fewer nodes at once; if'
+      : 'If';
     return unknown(
       `Only ${all.ok} of ${all.invoke} operations succeeded${when}, fewer than the ${percent(minOkRate)} that a run needs ` +
-        'to show anything. Leave the cluster more time between faults (--nemesis-interval) or fault fewer nodes at once; ' +
-        `if you expect so few successes, lower --min-ok-rate.${errorOf([...byF.keys()])}`,
+        `to show anything. ${advice} you expect so few successes, lower --min-ok-rate.${errorOf([...byF.keys()])}`,
     );
   }
   const never = [...byF].filter(

@@ -29,7 +29,7 @@ export const echo: Checker<EchoOps> = {
       const got =
         op.type === 'ok'
           ? `${scalarText(op.value.echoed)} back`
-          : `no echo (${(op.error ?? op.type).split('\n', 1).join().slice(0, 80)})`;
+          : `no echo (${(op.error ?? op.type).split('\n', 1).join().slice(0, 200)})`;
       const request = operationAt(history, op.index);
       const because = `Client ${op.process} sent ${scalarText(value)}, but got ${got}${request ? ` at ${returned(request)}` : ''}.`;
       const operations = shownWithCulprit([request], ({ text }) => text);

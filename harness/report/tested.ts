@@ -64,10 +64,10 @@ export function weakTestWarning({ warning, served, faults, gentleFaults }: Teste
   const examples = gentleFaults?.join(' or ') ?? 'partition:n1, partition:n1-n2 or kill:one';
   const choice =
     examples === ''
-      ? 'Give a service several replicas, and aim the faults at it.'
-      : `Choose faults that leave a part of the system working, such as ${examples}.`;
+      ? 'Each fault stops the whole system: add nodes or replicas, or leave more time between faults (--nemesis-interval).'
+      : `Choose faults that leave a part of the system working, such as ${examples}. If clients wait for a silent node, add --failover 0.2.`;
   const hasFaults = Object.values(faults).some(hasEffect);
-  const advice = hasFaults ? ` ${choice} If clients wait for a silent node, add --failover 0.2.` : '';
+  const advice = hasFaults ? ` ${choice}` : '';
   return `Warning: ${what}, so this verdict says little.${advice}`;
 }
 

@@ -8,7 +8,7 @@ import { reportedTested } from '../report/html/tested.ts';
 import { canvas } from '../report/report.support.ts';
 import { runAndReport } from '../report/reported-run.ts';
 import { summary } from '../report/summary.ts';
-import { testedRows } from '../report/tested.ts';
+import { testedRows, weakTestWarning } from '../report/tested.ts';
 import { resolve } from '../test.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { RunWriter } from './run-writer.ts';
@@ -23,6 +23,15 @@ function testedWith(nemesis: string, outcomes: readonly Outcome[]) {
   );
   return testedBy(resolve(planWith({ nemesis })), historyFrom(events), {}, {});
 }
+
+test('a single node gets no advice that needs others', () => {
+  const tested = testedBy(resolve(planWith({ nemesis: 'kill', nodes: 1 })), [], {}, {});
+  const served = { loadMs: 8000, outages: 2, outageMs: 5000, longestGapMs: 3000, invoked: 9, succeeded: 4 };
+  const { faults } = testedWith('kill', [['start-kill', 1]]);
+  const warning = weakTestWarning({ ...tested, faults, served, warning: 'mostly-outage' });
+  expect(warning).toContain('add nodes or replicas');
+  expect(warning).not.toMatch(/n2|--failover/);
+});
 
 const powerFailure = (writesLost: number): Outcome => ['start-disk', 3, { writesLost }];
 const slowDisk: readonly Outcome[] = [

@@ -8,6 +8,7 @@ import type { Op } from '../../histories/op.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
 import type { Json } from '../core/json.ts';
 import { nemesesOf } from '../names.ts';
+import { nodeNames, type TestPlan } from '../plan.ts';
 import type { Test } from '../test.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
@@ -26,7 +27,7 @@ export interface Tested {
   readonly notReached: readonly string[];
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
-  /** For named services: faults under which clients are still served. Empty if they need every node. */
+  /** Faults under which clients are still served. Empty if they need every node; left out for nodes n1, n2 and so on. */
   readonly gentleFaults?: readonly string[];
 }
 
@@ -70,8 +71,15 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     notTried: notTried(test, faults),
     notReached: [...notReached, ...blindSpotsOf(test), ...(isBlind ? [NO_LEADER] : [])],
     ...warningOf(served),
-    ...(test.plan.services && { gentleFaults: gentleFaults(test.plan.services) }),
+    ...gentleFaultsOf(test.plan),
   };
+}
+
+function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
+  if (plan.services !== undefined) return { gentleFaults: gentleFaults(plan.services) };
+  const [first, second] = nodeNames(plan);
+  if (second === undefined) return { gentleFaults: [] };
+  return first === 'n1' && second === 'n2' ? {} : { gentleFaults: [`partition:${first}`, 'kill:one'] };
 }
 
 const NO_LEADER = 'faults of the leader, because no node reported that it leads';

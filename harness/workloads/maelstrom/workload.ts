@@ -5,7 +5,7 @@
 import type { AnyChecker, Checker, Verdict } from '../../../checkers/checker.ts';
 import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
-import { healedAt, nemesisBites } from '../../../checkers/nemesis.ts';
+import { healingText, healedAt, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
@@ -106,7 +106,7 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       if (verdict.valid !== false) return verdict;
       if (isServed || (isSilent && Number(evidence.clients) >= nodes))
         return stricter(verdict, 'demands no success after healing');
-      const because = `No request succeeded after all faults were healed, but the nodes that were asked may be followers.${mostFrequentError(end)}`;
+      const because = `No request succeeded after ${healingText(history)}, but the nodes that were asked may be followers.${mostFrequentError(end)}`;
       return { valid: 'unknown', because, evidence };
     },
   };
