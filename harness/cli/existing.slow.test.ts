@@ -86,6 +86,15 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
     expectHidden();
   });
 
+  test('a target needs no ports, because the addresses have them', async () => {
+    sandbox.write('target.yaml', TARGET.replace('ports: 8443\n', ''));
+    expect(await sandbox.run(`test ${existing(`https://127.0.0.1:${await secure()}`)} ${SHORT}`)).toMatchObject({
+      code: 0,
+    });
+    const refusal = { code: 254, err: expect.stringContaining('does not say how a node starts') };
+    expect(await sandbox.run('test --target ./target.yaml --env local')).toMatchObject(refusal);
+  });
+
   test('a secret that the server sends back is in no file and no output, and a replay needs it again', async () => {
     const port = await secure(store({ echoes: true, basic: `tester:${TOKEN}` }));
     const flags = existing(`https://tester:{{secret.TOKEN}}@127.0.0.1:${port}`);

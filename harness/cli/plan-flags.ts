@@ -134,7 +134,11 @@ export const PLAN_FLAGS: Flags = {
     describe: 'Number of clients, such as 10, or 2n for two per node',
     fallback: DEFAULTS.concurrency,
   },
-  rate: number('Load:', 'Operations per second of all clients together', DEFAULTS.rate),
+  rate: number(
+    'Load:',
+    'Operations per second of all clients together, without the extra reads around faults',
+    DEFAULTS.rate,
+  ),
   'key-count': number('Load:', 'Number of keys in use at the same time', DEFAULTS.keyCount),
   'ops-per-key': number('Load:', 'Operations on a key before a new key replaces it', DEFAULTS.opsPerKey),
   'time-limit': number('Time:', 'Seconds of load and faults', DEFAULTS.timeLimitSeconds),

@@ -78,11 +78,12 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
 }
 
 function* serviceProblems(definition: AnyDefinition): Generator<Problem> {
-  const { ports, upgrade } = definition;
-  if (ports === undefined) {
+  const { ports, local, docker, upgrade } = definition;
+  // Without a command only an existing cluster is possible, and its addresses have the ports.
+  if (ports === undefined && (local ?? docker) !== undefined) {
     yield {
       path: [],
-      text: 'add ports for a real system, or the function start for a program that runs in the simulation',
+      text: 'add ports: the port that each node listens on, such as ports: 8080',
     };
   }
   if (upgrade !== undefined && upgrade.local === undefined && upgrade.docker === undefined) {

@@ -57,8 +57,22 @@ export function checkedTarget(source: DefinitionSource, folder: string): TargetW
   const definition = withoutOpenService(checked.definition, source);
   const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);
-  return { ...targetOf(definition, { folder, source, code: source.code }), secrets: secretsOf(definition) };
+  const needsAddresses = (definition.ports ?? definition.start ?? definition.services) === undefined;
+  const whole = needsAddresses ? { ...definition, ports: PORT_OF_ADDRESS } : definition;
+  const target = targetOf(whole, { folder, source, code: source.code });
+  return { ...(needsAddresses ? onlyExisting(target, source) : target), secrets: secretsOf(definition) };
 }
+
+/** Stands for the port in each address of an existing cluster, which replaces the first port of a target. */
+const PORT_OF_ADDRESS = 1;
+
+const onlyExisting = (target: Target, { file }: Source): Target => ({
+  ...target,
+  refuse: (settings, plan) =>
+    plan.env === undefined || plan.env === 'existing'
+      ? target.refuse?.(settings, plan)
+      : `${file} does not say how a node starts: add ports and local.command, or the function start, or choose --env existing with --addresses`,
+});
 
 interface DefinitionSource extends Source {
   readonly value: unknown;

@@ -77,6 +77,11 @@ describe('the simulation', () => {
   });
 
   const flat = async (words: string) => (await sandbox.run(command(words))).out.replaceAll(/\s+/g, ' ');
+  /** Unlike a test, `shrink` does not give up on a busy machine. */
+  async function explained(words: string): Promise<string> {
+    await sandbox.run(command(`--no-shrink ${words}`));
+    return (await sandbox.run(`shrink latest --store ${sandbox.path('store')}`)).out.replaceAll(/\s+/g, ' ');
+  }
 
   test.each([
     ['', /n0 sent \{"type":"echo_ok","echo":"Please echo \d+"\}, which has no in_reply_to: set it to the msg_id/],
@@ -89,21 +94,19 @@ describe('the simulation', () => {
   });
 
   test('the steps of a malformed answer name it, and no set-up', async () => {
-    const out = await flat('-w echo --node-count 1 --time-limit 1 --seed 1 --jobs 1 extra');
+    const out = await explained('-w echo --node-count 1 --time-limit 1 --seed 1 extra');
     expect(out).toMatch(/Client 0 sends echo [^.]*\. Its outcome is unknown: malformed answer to echo/);
     expect(out).not.toMatch(/gets no answer|becomes node|sends nothing/);
   });
 
   test('the step of a wrong line during the set-up tells only that', async () => {
-    const out = await flat('-w broadcast --node-count 2 --time-limit 1 --seed 1 --jobs 1 print Hello');
+    const out = await explained('-w broadcast --node-count 2 --time-limit 1 --seed 1 print Hello');
     expect(out).toMatch(/\d n0 fails: it wrote the line `Hello`/);
     expect(out).not.toMatch(/sends nothing|error\.[.;]/);
   });
 
   test('the steps of a lost element show its lost messages, and the timer that the program has set', async () => {
-    const out = await flat(
-      '-w broadcast --node-count 2 --time-limit 2 --nemesis partition@1000 --seed 1 --jobs 1 repeat',
-    );
+    const out = await explained('-w broadcast --node-count 2 --time-limit 0.5 --nemesis partition@1000 --seed 1 repeat');
     const [, element] = /(?:sends broadcast element|gets broadcast \(message) (\d+)/.exec(out) ?? [];
     expect(out).toMatch(
       new RegExp(`runs a timer of 500 ms, and sends gossip \\(message ${element}\\) to n\\d \\(lost\\)`),
