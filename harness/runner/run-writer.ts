@@ -4,7 +4,6 @@
  * the first failure is reported, and the run continues.
  */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { checksumOf, FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
@@ -109,7 +108,7 @@ export class RunWriter {
     const { logFolder } = this;
     this.flush();
     // The folder is made for the first line, and an existing cluster has no logs.
-    if (logFolder !== undefined && existsSync(logFolder)) details.push(`The logs of all nodes are in ${logFolder}`);
+    if (logFolder !== undefined && this.#logs.size > 0) details.push(`The logs of all nodes are in ${logFolder}`);
     // The output of the one service that has failed says more than the last lines of all.
     for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
       // The message already quotes a process that ended unexpectedly.
