@@ -10,10 +10,10 @@ import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { errorsOutside, isCrash, mostFrequentError } from './exceptions.ts';
 import {
-  healingText,
   type EndedNodes,
   endedAfterDamage,
   healedAt,
+  healingText,
   isRecoveryOver,
   latenessIn,
   nemesisValue,

@@ -106,7 +106,9 @@ describe('the simulation', () => {
   });
 
   test('the steps of a lost element show its lost messages, and the timer that the program has set', async () => {
-    const out = await explained('-w broadcast --node-count 2 --time-limit 0.5 --nemesis partition@1000 --seed 1 repeat');
+    const out = await explained(
+      '-w broadcast --node-count 2 --time-limit 0.5 --nemesis partition@1000 --seed 1 repeat',
+    );
     const [, element] = /(?:sends broadcast element|gets broadcast \(message) (\d+)/.exec(out) ?? [];
     expect(out).toMatch(
       new RegExp(`runs a timer of 500 ms, and sends gossip \\(message ${element}\\) to n\\d \\(lost\\)`),

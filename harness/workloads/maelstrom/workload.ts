@@ -5,7 +5,7 @@
 import type { AnyChecker, Checker, Verdict } from '../../../checkers/checker.ts';
 import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
-import { healingText, healedAt, nemesisBites } from '../../../checkers/nemesis.ts';
+import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
