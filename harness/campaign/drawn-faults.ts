@@ -23,6 +23,8 @@ export interface FaultDraw {
 /** Returns the value of `--nemesis`: whole families or their shapes, each with its own interval. */
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
+  const sure = sureFaults(draw, random);
+  if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
   const all = faultsOf(entry, variant).filter((name) => nodes > 1 || !name.startsWith('partition'));
   const combinations = way.faults === 'combined' ? all.filter((name) => families[name]?.isCombination) : [];
@@ -44,6 +46,19 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const names = [...new Set(drawn.filter((name, index) => entry.draws === undefined || !isSecond(name, index)))];
   const timed = (name: string): string => withInterval(name, draw, random);
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
+}
+
+function sureFaults(
+  { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
+  random: Random,
+): readonly string[] {
+  return (way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
+    const names = oneOf.filter((name) => survives(variant, name));
+    const seconds = isFixed(entry, 'nemesisIntervalSeconds')
+      ? drawAmount(intervals, random)
+      : Math.ceil((100 * timeLimitSeconds) / decisions) / 100;
+    return names.length === 0 ? [] : [`${random.pick(names)}@${seconds}`];
+  });
 }
 
 function mainFaults({ mainFault }: Way, possible: readonly string[], random: Random): readonly string[] {

@@ -114,6 +114,31 @@ describe('named services', () => {
   });
 });
 
+describe('a service with its own files', () => {
+  const runsFor = async (request: EntryRequest, change: Partial<Target> = {}) => {
+    const file = fileURLToPath(new URL('../../examples/http-kv/target.yaml', import.meta.url));
+    const target = { ...(await loadTargetFile(file, process.cwd())), ...change };
+    return withTarget(target, () => runsOf(entriesFor({ target: [lookupName(target)], ...request }), 60));
+  };
+
+  test.each([
+    [/crash:power\+send@.*,crash:kill.*write/, 6],
+    [/disk:lose-names/, 20],
+  ])('gets %s, and reads back, in any %i runs in a row', async (nemesis, length) => {
+    const hits = (await runsFor({})).map(({ plan }) => plan.readBack === true && nemesis.test(plan.nemesis));
+    expect(hits.map(Number).join('')).not.toContain('0'.repeat(length));
+  });
+
+  test('gets only the faults that the user names, or that its variant survives', async () => {
+    const named = (await runsFor({ nemesis: ['pause:one'] })).flatMap(({ plan }) => nemesesIn(plan));
+    expect(new Set(named)).toEqual(new Set(['none', 'pause:one']));
+    const variants = [{ workloads: ['rw-register'], settings: {}, faults: ['kill'] }];
+    const drawn = (await runsFor({}, { variants })).flatMap(({ plan }) => nemesesIn(plan));
+    expect(drawn).toContain('crash:kill+write');
+    expect(drawn.filter((name) => /power|torn|disk/.test(name))).toEqual([]);
+  });
+});
+
 describe('what the user has set', () => {
   test('stays in every run', () => {
     const amounts = { nodes: '4', concurrency: '9', rate: '700', 'time-limit': '50', 'nemesis-interval': '20' };

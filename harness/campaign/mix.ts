@@ -2,13 +2,15 @@
  * Divides the time of a campaign between the ways to draw. A run must depend only on the seed and its number, so no clock
  * is read: each way gets runs in proportion to its share, divided by the estimated cost of its plans.
  */
+import type { Target } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
+import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { targetNamed } from '../names.ts';
 import type { TestPlan } from '../plan.ts';
 import { costOf } from './cost.ts';
-import { type Entry, isRealTime } from './entry.ts';
+import { type Entry, isFixed, isRealTime } from './entry.ts';
 import { drawPlan } from './swarm.ts';
-import { FIRST_WAY, REAL_WAYS, SERVICE_WAYS, SIMULATED_WAYS, type Way } from './ways.ts';
+import { DURABILITY_WAYS, FIRST_WAY, REAL_WAYS, SERVICE_WAYS, SIMULATED_WAYS, type Way } from './ways.ts';
 
 /** The number of plans from which the mean cost of a way is estimated. */
 const SAMPLES = 12;
@@ -51,8 +53,17 @@ function wayAt(position: number, weights: Weights): Way {
 
 function waysOf(entry: Entry): readonly Way[] {
   if (isRealTime(entry)) return REAL_WAYS;
-  return targetNamed(entry.target).services === undefined ? SIMULATED_WAYS : SERVICE_WAYS;
+  const target = targetNamed(entry.target);
+  const ways = target.services === undefined ? SIMULATED_WAYS : SERVICE_WAYS;
+  return mayKeepOwnFiles(target) && !isFixed(entry, 'nemeses') ? [...ways, ...DURABILITY_WAYS] : ways;
 }
+
+const mayKeepOwnFiles = (target: Target): boolean =>
+  target.isNodeService === true &&
+  target.file !== undefined &&
+  !target.hasOnlyServers &&
+  !speaksMaelstrom(target) &&
+  !target.services?.some(({ use }) => use !== undefined);
 
 const knownWeights = new WeakMap<Entry, Weights>();
 

@@ -30,6 +30,8 @@ export interface Way {
   readonly faults?: 'aimed' | 'combined';
   /** A family that each run has, beside the `nemesisCounts` others. If the entry lacks it, another one takes its place. */
   readonly mainFault?: string;
+  /** Each run has a nemesis of each of these. Others are drawn only if the variant survives none. */
+  readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
   /** Its runs may be too small for a checker to have anything to judge. */
   readonly isSmall?: true;
 }
@@ -184,6 +186,43 @@ export const SERVICE_WAYS: readonly Way[] = [
     const share = SHARES_FOR_SERVICES[way.name];
     return share === undefined ? [] : [{ ...way, share }];
   }),
+];
+
+/** Enough writes for a snapshot, and so many keys that a lost write is read back before the next one hides it. */
+const WRITING = {
+  ...SMALL,
+  amounts: {
+    nodes: FEW_NODES,
+    clients: range(2, 8),
+    rate: range(80, 160),
+    timeLimitSeconds: range(3, 4),
+    nemesisIntervalSeconds: range(0.5, 1),
+    keyCount: choices(3, 10, 20),
+    opsPerKey: choices(20, 50, 200),
+    opTimeoutSeconds: choices(0.2, 0.5),
+  },
+  maxCost: 600,
+  nemesisCounts: [1],
+  readBack: 1,
+} as const;
+
+/**
+ * Added for simulated services that keep their own files. The other ways restart a service only a few times, and hardly
+ * ever in the millisecond between an answer and its sync, or between two steps of a snapshot.
+ */
+export const DURABILITY_WAYS: readonly Way[] = [
+  {
+    ...WRITING,
+    name: 'crashing',
+    share: 90,
+    sureFaults: [
+      // Most messages promise nothing, such as the answers to reads, so this needs many attempts.
+      { oneOf: ['crash:power+send'], decisions: 20 },
+      // A power failure undoes a step that came too early, such as a truncation, and a kill does not.
+      { oneOf: ['crash:kill+write', 'crash:kill+torn+power+write+sync'], decisions: 8 },
+    ],
+  },
+  { ...WRITING, name: 'power-failing', share: 35, sureFaults: [{ oneOf: ['disk:lose-names'], decisions: 6 }] },
 ];
 
 const REAL = { ...FIRST_WAY, failoverSeconds: [0.2, 0.5, 0.5, 1], extremes: 1 } as const;

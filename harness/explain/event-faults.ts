@@ -26,6 +26,7 @@ function crashText({ fault, nodes }: JsonObject, phase: 'begins' | 'ends'): stri
 /** `sends the answer 200`, `syncs log` */
 function eventText({ after, kind }: JsonObject): string {
   const what = textOf(kind) ?? 'something';
+  if (after === 'write' && what.startsWith('the length of ')) return `sets ${what}`;
   if (after === 'write' || after === 'sync') return `${after}s ${what}`;
   return `${textOf(after)}s ${kindText(what)}`;
 }

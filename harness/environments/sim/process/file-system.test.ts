@@ -316,3 +316,9 @@ test('a crash leaves a state that the model allows', () => {
     { numRuns: 2000 },
   );
 });
+
+test('faults can tell the truncation of a file from a write to it', () => {
+  const host = hostWith(...create(50, 'wal', 'a'));
+  expect(host.nameOf(['write', 50, 1, bytes('b')])).toBe('wal');
+  expect(host.nameOf(['truncate', 50, 0])).toBe('the length of wal');
+});

@@ -130,7 +130,11 @@ export class HostFiles {
 
   /** What a change has written, for faults that wait for a write. Undefined if it changes no data and no name. */
   nameOf(change: FileChange): string | undefined {
-    if (change[0] === 'write' || change[0] === 'truncate') return this.#inodes.get(change[1])?.name;
+    if (change[0] === 'write' || change[0] === 'truncate') {
+      const name = this.#inodes.get(change[1])?.name;
+      // A kind of its own, because faults would hardly hit the one truncation of a log among its many appends.
+      return change[0] === 'write' || name === undefined ? name : `the length of ${name}`;
+    }
     if (change[0] === 'rename') return `directory entry ${change[2][1]}`;
     const isEntry = change[0] === 'unlink' || (change[0] === 'link' && change[2] !== REAL_DIRECTORY);
     return isEntry ? `directory entry ${change[2]}` : undefined;
