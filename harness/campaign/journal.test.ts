@@ -184,3 +184,17 @@ test('refuses to open a folder without a journal, and to replace an existing jou
   await whole();
   expect(() => Journal.create(folder, campaign())).toThrow(/--resume/);
 });
+
+test('a short campaign names the faults without an effect, and misses no partition of a single node', async () => {
+  const { records } = await whole();
+  const paused = records.map((record) => ({ ...record, bit: ['pause'] }));
+  const totalsWith = (nodes: string, all = paused) =>
+    totalsOf(
+      campaign({
+        entries: entriesOf({ target: ['raft'], nemesis: ['partition', 'pause', 'kill:one'], nodes }, () => ''),
+      }),
+      all,
+    );
+  expect(totalsWith('3')).toMatchObject({ notTried: ['partition', 'kill'], toothless: [] });
+  expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: ['kill'], toothless: ['kill'] });
+});

@@ -26,7 +26,9 @@ export interface Totals {
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
-  /** Families of nemeses whose faults had no effect in any run. */
+  /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
+  readonly notTried: readonly string[];
+  /** The same, once there are so many runs that this makes the verdict unknown. */
   readonly toothless: readonly string[];
   /** Failures by their cause, the most frequent first. */
   readonly failures: readonly FailureGroup[];
@@ -77,6 +79,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
   const outcomes = { valid: 0, invalid: 0, unknown: 0, crashed: 0, idle: 0 };
   for (const { outcome } of records) outcomes[outcome]++;
   const environments = countBy(records, ({ env }) => env);
+  const notTried = ineffectiveNemeses(campaign, records);
   return {
     runs: records.length,
     outcomes,
@@ -89,7 +92,8 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     ways: totalsBy(records, ({ way, lane }) => (way !== undefined && lane === 'real' ? `${way} in real time` : way)),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
-    toothless: ineffectiveNemeses(campaign, records),
+    notTried,
+    toothless: records.length < MIN_RUNS ? [] : notTried,
     failures: failuresIn(records),
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
@@ -156,8 +160,13 @@ function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: 
 const MIN_RUNS = 200;
 
 function ineffectiveNemeses({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
-  if (records.length < MIN_RUNS) return [];
-  const families = new Set(entries.flatMap(({ nemeses }) => nemeses.map((name) => name.split(':')[0] ?? name)));
+  const families = new Set(
+    entries.flatMap(({ nemeses, nodes }) => {
+      // Partitions are never drawn for a single node.
+      const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
+      return nemeses.map((name) => name.split(':')[0] ?? name).filter((family) => !isAlone || family !== 'partition');
+    }),
+  );
   for (const { bit } of records) for (const family of bit) families.delete(family);
   return [...families];
 }

@@ -42,7 +42,7 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     ...(campaign.entries.some(({ bugs }) => bugs.length > 0) ? [labelled('Bugs', plantedText(totals), canvas)] : []),
     ...(totals.coverage.all === 0 ? [] : [labelled('Coverage', coverageText(totals), canvas)]),
     ...(unreached.length === 0 ? [] : [labelled('Not reached', listed(unreached), canvas)]),
-    ...(totals.toothless.length === 0 ? [] : [labelled('No effect', listed(totals.toothless), canvas)]),
+    ...untriedLines(totals, canvas),
     ...totals.missing.map((text) => labelled('Missing', text, canvas)),
     ...report.refusals.map(([env, because]) => labelled('Not done', `${env}: ${because}`, canvas)),
     ...(causes.length === 0 ? [] : [labelled('Causes', `${causeCounts(causes)} since the last campaign`, canvas)]),
@@ -51,6 +51,13 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     labelledPath('Stored', directory, canvas),
     ...(interrupted ? [labelledCommand('Resume', resume, canvas)] : []),
   ].join('\n');
+}
+
+function untriedLines({ toothless, notTried }: Totals, canvas: Canvas): readonly string[] {
+  if (toothless.length > 0) return [labelled('No effect', listed(toothless), canvas)];
+  return notTried.length === 0
+    ? []
+    : [labelled('Not tried', `nemesis ${listed(notTried)} (no effect in any run)`, canvas)];
 }
 
 function headline({ totals, campaign, interrupted }: CampaignReport, { style, width }: Canvas): string {
