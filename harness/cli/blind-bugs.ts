@@ -6,13 +6,13 @@ import { resolve } from 'node:path';
 import type { PlantedBug } from '../../targets/target.ts';
 import { halfNamed, halfOf, selected, sharesOf } from '../campaign/blind/figures.ts';
 import { type MeasureOptions, measureDefects } from '../campaign/blind/measure.ts';
-import { ResultFile } from '../campaign/blind/results.ts';
+import { ResultFile, type SearchResult } from '../campaign/blind/results.ts';
 import { blindCampaign } from '../campaign/blind/search.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { count, duration, number } from '../core/wording.ts';
 import { targetNamed } from '../names.ts';
-import { blindReport, falseAlarms } from '../report/campaign/blind.ts';
+import { blindReport, falseAlarms, foundDefects } from '../report/campaign/blind.ts';
 import { paragraph } from '../report/layout.ts';
 import type { Session } from './command.ts';
 import type { Values } from './config.ts';
@@ -68,7 +68,13 @@ export async function searchBugsBlind(
   const usedMs = results.reduce((sum, { ms }) => sum + ms, 0);
   const rest = results.length < all ? `; interrupted with ${number(all - results.length)} of the searches left` : '';
   const totals = `${count(bugs.length, 'bugs')}, ${count(length, 'seeds')}, ${duration(usedMs)} of processor time${rest}`;
-  const report = [...blindReport({ shares, results, describe }, session), ...falseAlarms(results, session)];
+  // The built-in targets have too many bugs to list.
+  const ofUser = results.filter(({ id }) => bugs.some((bug) => bug.id === id && targetNamed(bug.target).file));
+  const report = [
+    ...blindReport({ shares, results, describe }, session),
+    ...foundDefects(ofUser, session),
+    ...falseAlarms(results, session),
+  ];
   session.print([...report, paragraph(totals, session.width)].join('\n\n'));
   session.printJson({
     seconds,
@@ -79,9 +85,12 @@ export async function searchBugsBlind(
       return { name: bug, target, kind, half: halfOf(id), hiddenBecause, searches };
     }),
   } as unknown as Json);
-  const isAllFound = results.length === all && results.every(({ withMonitors }) => withMonitors !== null);
-  return isAllFound ? EXIT.valid : EXIT.invalid;
+  return results.length === all && results.every(isSuccess) ? EXIT.valid : EXIT.invalid;
 }
+
+/** The search found its bug, and no run failed without it. */
+export const isSuccess = ({ withMonitors, falseAlarms: unplanted }: SearchResult): boolean =>
+  withMonitors !== null && unplanted.length === 0;
 
 function chosenBugs(planted: readonly Planted[], values: Values) {
   const half = halfNamed(values.text('half'));

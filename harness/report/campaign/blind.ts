@@ -1,7 +1,7 @@
 /** Shows what blind searches found: the shares over processor time, and the defects that they missed. */
 import type { Shares } from '../../campaign/blind/figures.ts';
 import type { SearchResult } from '../../campaign/blind/results.ts';
-import { count, number } from '../../core/wording.ts';
+import { count, duration, number } from '../../core/wording.ts';
 import { type Canvas, commandLine, paragraph, table } from '../layout.ts';
 
 interface BlindReport {
@@ -66,6 +66,21 @@ const firstLine = (text: string): string => text.split('\n', 1).join('');
 export function falseAlarms(results: readonly SearchResult[], { style, width }: Canvas): readonly string[] {
   const replays = [...new Set(results.flatMap((result) => result.falseAlarms))];
   if (replays.length === 0) return [];
-  const title = style.bold(style.red('Not counted, because they also fail without the defect'));
-  return [[title, ...replays.map((replay) => commandLine(replay, width, 2))].join('\n')];
+  const title = style.bold(style.red('The target fails without any planted bug'));
+  const text = 'This is a real bug of the target, or else of a checker. It counts for no planted bug. Replay:';
+  return [[title, paragraph(text, width, 2), ...replays.map((replay) => commandLine(replay, width, 2))].join('\n')];
+}
+
+/** Each defect that was found, with the processor time and the replay line of its fastest search. */
+export function foundDefects(results: readonly SearchResult[], { style, width }: Canvas): readonly string[] {
+  const sightings = results
+    .flatMap(({ id, withMonitors }) => (withMonitors === null ? [] : [{ id, ...withMonitors }]))
+    .sort((a, b) => a.ms - b.ms);
+  const lines = sightings
+    .filter((one) => one === sightings.find(({ id }) => id === one.id))
+    .map(({ id, ms, run, checker, replay }) => {
+      const when = style.dim(`by ${checker} after ${duration(ms)}, in run ${number(run)}`);
+      return [`  ${id}`, paragraph(when, width, 4), commandLine(replay, width, 4)].join('\n');
+    });
+  return lines.length === 0 ? [] : [[style.bold(`Found: ${number(lines.length)}`), ...lines].join('\n')];
 }
