@@ -3,9 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { OpenedRun } from '../../histories/index.ts';
 import { type Cause, causeOf } from '../explain/cause/steps.ts';
 import { storeCause, storedCause } from '../explain/cause/stored-cause.ts';
-import { causeFor } from '../explain/cause-search.ts';
+import { afterShrinking, causeFor, searchCause } from '../explain/cause-search.ts';
 import { falseStatements } from '../explain/fuzz/false-steps.ts';
 import { recorded } from '../explain/fuzz/recorded-run.ts';
 import { regression } from './regressions.support.ts';
@@ -140,8 +141,20 @@ test('says that a run with too many events was not explained', async () => {
   const warnings: string[] = [];
   const warn = (text: string) => warnings.push(text);
   const large = { ...plan, reproduction: { ...plan.reproduction, operations: many } };
-  expect(await causeFor(large, { warn })).toBeUndefined();
-  expect(warnings).toEqual([expect.stringContaining('still has 101 events')]);
+  expect(await causeFor(large, { warn }, 'Go on.')).toBeUndefined();
+  expect(warnings).toEqual([expect.stringMatching(/still has 101 events, and the search takes at most 60\. Go on\.$/)]);
+
+  // A stored reproduction is not shrunk again, so no limit of this search is to blame.
+  const run = { path: 'store/my run' } as OpenedRun;
+  await searchCause({ run, plan, checker: 'linearizable', shrunk: large, timeLimitMs: 600_000 }, { warn });
+  expect(warnings[1]).toMatch(
+    /60\. Go on without a time limit: npx harness shrink 'store\/my run' --checker linearizable$/,
+  );
+});
+
+test('advises more effort only if shrinking has used it up', () => {
+  expect(afterShrinking({ cutShort: true }, 'More.')).toBe('Shrinking used up its effort. More.');
+  expect(afterShrinking({ cutShort: false }, 'More.')).not.toContain('More.');
 });
 
 test('stores a cause with its run, and refuses a damaged file', async () => {

@@ -9,6 +9,7 @@ import { removeCause, reproductionFile, reproductionOf } from '../../histories/r
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
+import { duration, shellWord } from '../core/wording.ts';
 import type { ReproductionPlan, TestPlan } from '../plan.ts';
 import type { Failure } from '../reproduction/reproduction.ts';
 import { sizeOf } from '../reproduction/reproduction.ts';
@@ -73,16 +74,27 @@ export async function searchCause(
   failed: FailedRun & { readonly shrunk?: ReproductionPlan | undefined; readonly timeLimitMs: number },
   context: SearchContext,
 ): Promise<FoundCause | undefined> {
-  const shrinking = within(failed.timeLimitMs * SHRINKING_SHARE, context);
-  const plan = failed.shrunk ?? (await shrinkStored({ ...failed, effort: EFFORT }, shrinking))?.plan;
-  const explaining = within(failed.timeLimitMs * (1 - SHRINKING_SHARE), context);
-  const cause = plan && (await causeFor(plan, explaining));
+  const shrinkingMs = failed.timeLimitMs * SHRINKING_SHARE;
+  const shrinking = within(shrinkingMs, context);
+  const shrunk = failed.shrunk ? undefined : await shrinkStored({ ...failed, effort: EFFORT }, shrinking);
+  const plan = failed.shrunk ?? shrunk?.plan;
+  const goOn = `Go on without a time limit: ${shrinkCommand(failed)}`;
+  const late = `Shrinking ended at its time limit of ${duration(shrinkingMs)}, which a busy machine reaches sooner. ${goOn}`;
+  const next = shrunk === undefined ? goOn : shrunk.interrupted ? late : afterShrinking(shrunk, goOn);
+  const explaining = within(failed.timeLimitMs - shrinkingMs, context);
+  const cause = plan && (await causeFor(plan, explaining, next));
   if (plan !== undefined && cause !== undefined) return { cause, plan };
   const isLate = (plan === undefined ? shrinking : explaining).signal?.aborted === true;
-  if (isLate && context.signal?.aborted !== true)
-    context.warn('the cause was not found in time: search longer with harness shrink');
+  if (isLate && context.signal?.aborted !== true) context.warn(`the cause was not found in time. ${goOn}`);
   return undefined;
 }
+
+export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
+  `npx harness shrink ${shellWord(run.path)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
+
+/** Why shrinking that was not interrupted has left so many events. `goOn` is the advice if more effort can help. */
+export const afterShrinking = ({ cutShort }: Pick<Shrunk, 'cutShort'>, goOn: string): string =>
+  cutShort ? `Shrinking used up its effort. ${goOn}` : 'Shrinking found nothing more to remove: try another seed.';
 
 /** The same context, whose signal also aborts when the time is over. */
 function within(timeMs: number, context: SearchContext): SearchContext {
@@ -151,13 +163,20 @@ async function failingReproduction(
   }
 }
 
-/** Finds out which events the failure needs. Warns and returns undefined if shrinking has left too many to try. */
-export async function causeFor(plan: ReproductionPlan, context: SearchContext): Promise<Cause | undefined> {
+/**
+ * Finds out which events the failure needs. If shrinking has left too many to try, it returns undefined, with a warning
+ * that ends with `next`.
+ */
+export async function causeFor(
+  plan: ReproductionPlan,
+  context: SearchContext,
+  next: string,
+): Promise<Cause | undefined> {
   if (context.signal?.aborted === true) return undefined;
   const events = eventCount(plan);
   if (events <= MOST_EVENTS) return causeOf(plan, context.signal);
   context.warn(
-    `the cause was not searched, because the smallest run that was found still has ${events} events: try harness shrink with a higher --effort`,
+    `the cause was not searched: the smallest failing run so far still has ${events} events, and the search takes at most ${MOST_EVENTS}. ${next}`,
   );
   return undefined;
 }

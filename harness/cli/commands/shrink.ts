@@ -9,7 +9,7 @@ import { reproductionFile } from '../../../histories/runs/opened-run.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { causeFor, EFFORT_TIME, shrinkStored } from '../../explain/cause-search.ts';
+import { afterShrinking, causeFor, EFFORT_TIME, shrinkCommand, shrinkStored } from '../../explain/cause-search.ts';
 import { storedFailure } from '../../explain/stored-failure.ts';
 import { unknownName } from '../../names.ts';
 import { DEFAULTS, type TestPlan, withFabric } from '../../plan.ts';
@@ -80,9 +80,12 @@ export const shrink: Command = {
     if (values.text('runs') !== undefined) throw new UserError('--runs is for real processes: use --effort');
     if (remark !== undefined) session.warn(remark);
     const context = searchContextOf(session);
-    const shrunk = await shrinkStored({ run, plan, checker: values.text('checker'), effort }, context);
+    const failed = { run, plan, checker: values.text('checker') };
+    const shrunk = await shrinkStored({ ...failed, effort }, context);
     if (shrunk === undefined) return reportNoFailure(session, run.path);
-    const cause = await causeFor(shrunk.plan, context);
+    const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;
+    const next = afterShrinking(shrunk, effort < MAX_EFFORT ? longer : 'Try another seed.');
+    const cause = await causeFor(shrunk.plan, context, next);
     if (cause !== undefined) await keepCause({ run, cause, plan: shrunk.plan }, session);
     // The report must not tell the cause of the reproduction that was replaced.
     else if (!shrunk.kept) await addReport(run.path, context.warn);
