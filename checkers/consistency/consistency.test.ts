@@ -118,3 +118,11 @@ test('the summary gives the reason beside the violated level, with both orders t
       'The history is writes-follow-reads consistent, monotonic-write consistent and read-your-writes consistent.',
   );
 });
+
+test('a cycle on one key cites the operations on another key that force it', async () => {
+  const history = litmus(
+    '0 w y 6, 1 r y 6, 1 w x 4, 1 w y 7, 1 r x 4, 0 w x 5, 0 r y 6, 0 r x 5, 1 w y 8, 1 r x 4, 0 r y 8, 0 r x 5',
+  );
+  const verdict = await consistency({ atLeast: 'sequential' }).check(history, signal);
+  expect(verdict).toMatchObject({ valid: false, because: expect.stringMatching(/The proof also needs .* on key y/) });
+});

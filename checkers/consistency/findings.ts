@@ -46,16 +46,33 @@ export type Answer =
   | { readonly valid: 'unknown'; readonly because: string };
 
 /** Turns a violation into the answer for a level. */
-export function violatedBy(
-  { operations, operation }: Execution,
-  { pattern, because, events, isPartial = false }: Finding,
-): Answer {
+export function violatedBy(execution: Execution, finding: Finding): Answer {
+  const { operations, operation } = execution;
+  const { pattern, events, isPartial = false } = finding;
+  const because = `${finding.because}${isPartial ? '' : restOfProof(execution, finding)}`;
   const positions = [...new Set(events.map((event) => intAt(operation, event)))].sort((a, b) => a - b);
   const named = positions.flatMap((position) => operations[position] ?? []);
   return {
     valid: false,
     reason: { pattern, because, operations: named.map((one) => witnessOperationOf(one, casRegister)), isPartial },
   };
+}
+
+/** Of more operations, only the numbers are listed. */
+const MOST_DESCRIBED = 8;
+
+/**
+ * A sentence with the operations that the proof needs and that its text does not name. For example, a read of one key can
+ * be illegal only because of a lost write on another key.
+ */
+function restOfProof(execution: Execution, { because, events }: Finding): string {
+  const idOf = (event: number): number => (execution.operations[intAt(execution.operation, event)] ?? outOfRange()).id;
+  const rest = events.filter((event) => !because.includes(`(operation ${idOf(event)})`));
+  rest.sort((a, b) => idOf(a) - idOf(b));
+  const ids = [...new Set(rest.map(idOf))];
+  if (ids.length === 0) return '';
+  const named = ids.length > MOST_DESCRIBED ? `operations ${ids.join(', ')}` : describeEvents(execution, rest);
+  return ` The proof also needs ${named}.`;
 }
 
 export const unknown = (because: string): Answer => ({ valid: 'unknown', because });
@@ -162,7 +179,9 @@ export function checkLevel(execution: Execution, { settled, open }: Attribution,
   const found = tryAll(all, { settled, open }, check);
   if (found === undefined) return { valid: true };
   // A violation with one choice of sources proves nothing about the other choices.
-  return 'pattern' in found ? violatedBy(execution, { ...found, isPartial: true }) : unknown(found.gaveUp);
+  if ('gaveUp' in found) return unknown(found.gaveUp);
+  const because = `${found.because} This assumes one choice among the writes of equal values; every other choice fails too.`;
+  return violatedBy(execution, { ...found, because, isPartial: true });
 }
 
 type ReadSources = Pick<Attribution, 'settled' | 'open'>;

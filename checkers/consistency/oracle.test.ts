@@ -20,10 +20,11 @@ const seed = Number(process.env.SEED ?? 4);
 
 type Answers = { [name in LevelName]?: boolean | undefined };
 
-/** Whether the operations that an answer names have the level, so that they do not prove the violation. */
+/** Whether the operations that the text of an answer names have the level, so that they do not prove the violation. */
 function unproven(operations: readonly Operation<RegisterOps>[], level: Judged, answer: Answer): boolean {
   if (answer.valid !== false || answer.reason.isPartial) return false;
-  const named = new Set(answer.reason.operations.map(({ id }) => id));
+  const cited = answer.reason.because.match(/(?<=operations? (?:\d+, )*)\d+/g)?.map(Number) ?? [];
+  const named = new Set(answer.reason.operations.map(({ id }) => id).filter((id) => cited.includes(id)));
   return byDefinition(
     level,
     operations.filter(({ id }) => named.has(id)),
