@@ -115,7 +115,7 @@ export interface AnyDefinition extends Deployment, Api {
   readonly isolation?: LevelName | { readonly [setting: string]: LevelName } | undefined;
 
   /** Deliberate defects, which `--bug` plants and `harness bugs` has to find. */
-  readonly bugs?: readonly PlantedBug[] | undefined;
+  readonly bugs?: readonly (Pick<PlantedBug, 'name' | 'rule'> & Partial<PlantedBug>)[] | undefined;
   /** Statements about the target, which `harness verdicts` tests with many seeds. */
   readonly claims?: readonly Claim[] | undefined;
   /**

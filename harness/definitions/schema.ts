@@ -241,8 +241,8 @@ const named = text.regex(NAME, 'expected a name in lower case such as lost-write
 const bug = strictFields({
   name: named,
   rule: nonEmptyText,
-  expect: nonEmptyText,
-  kind: z.enum(['safety', 'liveness'], 'expected safety or liveness'),
+  expect: nonEmptyText.optional(),
+  kind: z.enum(['safety', 'liveness'], 'expected safety or liveness').optional(),
   hiddenBecause: nonEmptyText.optional(),
   hunt: strictFields({
     ...hunt,
@@ -467,7 +467,20 @@ export function parsedBy<T>(
   // A misspelt field is also a missing one. The unknown name is the more helpful message.
   const { issues } = parsed.error;
   const issue = issues.find(({ code: kind }) => kind === 'unrecognized_keys') ?? issues[0];
-  return { problem: problemOf(issue, []) };
+  const problem = problemOf(issue, []);
+  const others = issue !== undefined && isMissing(issue) ? missingBeside(issue, issues) : [];
+  const text = others.length === 0 ? problem.text : `${problem.text}; also missing: ${others.join(', ')}`;
+  return { problem: { ...problem, text } };
+}
+
+const isMissing = ({ code: kind, input }: z.core.$ZodIssue): boolean => kind !== 'custom' && input === undefined;
+
+/** The other required fields that the same object lacks, so that the user need not find them one by one. */
+function missingBeside(first: z.core.$ZodIssue, issues: readonly z.core.$ZodIssue[]): readonly string[] {
+  const parentOf = ({ path }: z.core.$ZodIssue): string => path.slice(0, -1).map(String).join('.');
+  return issues
+    .filter((issue) => issue !== first && isMissing(issue) && parentOf(issue) === parentOf(first))
+    .map(({ path }) => String(path.at(-1)));
 }
 
 /**

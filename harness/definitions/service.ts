@@ -54,6 +54,8 @@ export interface ServiceOptions {
   /** Runs the functions of the definition, if the file is code. */
   readonly code?: UserCode | undefined;
   readonly settings: Settings;
+  /** The planted bug, for the placeholder `{{bug}}`. */
+  readonly bug?: string | undefined;
 }
 
 export function serviceOf(definition: AnyDefinition, options: ServiceOptions): Service {
@@ -144,7 +146,7 @@ function localProcessesOf(spec: NodeSpec, commands: NamedCommands): readonly Ser
   const { definition, options, context } = spec;
   const { folder, settings } = options;
   const { user, workingDirectory: written } = definition.local ?? {};
-  const placeholders = new NodePlaceholders(definition, folder, settings);
+  const placeholders = new NodePlaceholders(definition, folder, settings, options.bug);
   const workingDirectory = written === undefined ? undefined : resolve(folder, placeholders.fill(written, context));
   const { isRoot = process.getuid?.() === 0 } = context;
   const withProgram = ([program = '', ...words]: readonly string[]) => [programOf(program, folder), ...words];
@@ -272,7 +274,7 @@ function processesOf(
   commands: NamedCommands,
   wordsFor: (words: readonly string[]) => readonly string[],
 ): readonly ServiceProcess[] {
-  const placeholders = new NodePlaceholders(definition, options.folder, options.settings);
+  const placeholders = new NodePlaceholders(definition, options.folder, options.settings, options.bug);
   const withValues = (text: string) => placeholders.fill(text, context);
   const isUsedBy = (command: CommandLine, path: string) => wordsOf(command).some((word) => word.includes(path));
   return commands.map(([name, command], i) => {

@@ -181,3 +181,32 @@ describe('a plan', () => {
     expect(() => planWith(options)).toThrow(message);
   });
 });
+
+describe('planted bugs', () => {
+  const uses = changed('  PORT:', '  BUG: "{{bug}}"\n  PORT:');
+  const bugs = 'bugs:\n  - { name: early, rule: It answers before the sync. }\n';
+  const alike = `name: kv\nports: 80\nlocal: { command: node kv.js }\nenvironment: { BUG: "{{bug}}" }\n${FILE.slice(FILE.indexOf('operations:'))}`;
+
+  test.each([
+    ['api-1', uses],
+    ['n1', alike],
+  ])('reach %s as a placeholder, which is empty without a bug', (node, text) => {
+    const values = ['early', undefined].map((bug) => {
+      const system = load(text + bugs).run({ settings: {}, bug });
+      return system.kind === 'service' && system.processes(contextOf(node))[0]?.environment.BUG;
+    });
+    expect(values).toEqual(['early', '']);
+  });
+
+  test('need only a name and a rule', () => {
+    expect(load(FILE + bugs).bugs).toMatchObject([{ name: 'early', kind: 'safety', expect: 'a violation' }]);
+  });
+
+  test('name all fields that they lack at once', () => {
+    expect(() => load(`${FILE}bugs: [{}]\n`)).toThrow(/bugs\.0\.name: .*; also missing: rule$/);
+  });
+
+  test('must be declared for the placeholder', () => {
+    expect(() => load(uses)).toThrow('unknown placeholder {{bug}}');
+  });
+});

@@ -33,8 +33,8 @@ export const partsOf = (definition: AnyDefinition): readonly AnyDefinition[] =>
     : serviceEntries(definition).map(([name, fields]) => partOf(definition, name, fields));
 
 function partOf(definition: AnyDefinition, name: string, fields: ServiceFields): AnyDefinition {
-  const { settings, services, contacts, sharesAddresses, environment = {} } = definition;
-  const base = { name, settings, services, contacts, sharesAddresses, ports: portsOfService(fields) ?? {} };
+  const { settings, services, contacts, sharesAddresses, bugs, environment = {} } = definition;
+  const base = { name, settings, bugs, services, contacts, sharesAddresses, ports: portsOfService(fields) ?? {} };
   if (fields.use !== undefined) return { ...base, ...databaseDeployment(fields) };
   // `PORT: "{{port}}"` for all services says nothing to a worker.
   const known = new NodePlaceholders({ ...base, lists: fields.lists }, '').names;

@@ -65,7 +65,11 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     contacts: contactsIn(definition),
     ...(services && { services }),
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
-    bugs: definition.bugs ?? [],
+    bugs: (definition.bugs ?? []).map((bug) => ({
+      ...bug,
+      expect: bug.expect ?? 'a violation',
+      kind: bug.kind ?? 'safety',
+    })),
     claims: definition.claims ?? [],
     situations: definition.situations ?? {},
     isolation: ({ isolation: chosen }) => {
@@ -85,7 +89,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     },
     run: (options) => ({
       ...(definition.start === undefined
-        ? systemOf(definition, { folder, code, settings: options.settings })
+        ? systemOf(definition, { folder, code, settings: options.settings, bug: options.bug })
         : programOf(definition, options)),
       ...accessOfApi(definition, options.settings),
       ...(definition.toleratesDuplicates && { toleratesDuplicates: true }),

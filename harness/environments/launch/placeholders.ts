@@ -105,9 +105,10 @@ export class NodePlaceholders {
   readonly #hasServices: boolean;
 
   constructor(
-    definition: Pick<AnyDefinition, 'ports' | 'lists' | 'settings' | 'sharesAddresses' | 'services'>,
+    definition: Pick<AnyDefinition, 'ports' | 'lists' | 'settings' | 'sharesAddresses' | 'services' | 'bugs'>,
     folder: string,
     settings: Settings = {},
+    bug = '',
   ) {
     this.#isShared = definition.sharesAddresses === true;
     this.#hasServices = definition.services !== undefined;
@@ -119,6 +120,7 @@ export class NodePlaceholders {
       ...forPorts(CLUSTER_PORT_PLACEHOLDERS, ports),
       ...Object.entries(CLUSTER_PLACEHOLDERS),
       [FOLDER, () => folder],
+      ...(definition.bugs === undefined ? [] : [['bug', () => bug] as const]),
       ...Object.keys(definition.settings ?? {}).map((name): [string, Resolver] => {
         return [`settings.${name}`, () => withSecrets(String(settings[name]))];
       }),
