@@ -10,8 +10,8 @@ const sandbox = new Sandbox();
 test('surface.txt lists what is public today; if not, run npm run surface', async () => {
   await build();
   const surface = await surfaceOfToday(sandbox.path());
-  expect([...surface.at('--json').members.keys()]).toEqual(
-    expect.arrayContaining([...surface.at('commands').members.keys()]),
-  );
+  // `maelstrom` alone only names its subcommand.
+  const commands = [...surface.at('commands').members.keys()].filter((name) => name !== 'maelstrom');
+  expect([...surface.at('--json').members.keys()]).toEqual(expect.arrayContaining(commands));
   await expect(formatSurface(surface)).toMatchFileSnapshot('surface.txt');
 });

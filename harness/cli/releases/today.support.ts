@@ -109,6 +109,8 @@ function addBuiltIns(surface: Item): void {
 const FAILING =
   '--target quorum --workload rw-register --consistency eventual --key-count 1 --rate 300 --nemesis partition --nemesis-interval 0.5 --seed 1';
 
+const ECHO = 'node_modules/consistency-harness/examples/maelstrom/echo.mjs';
+
 /** In this order, because commands read what earlier ones have stored. */
 const JSON_COMMANDS: readonly (readonly [name: string, line: string])[] = [
   ['error', 'test --nodes none'],
@@ -132,6 +134,7 @@ const JSON_COMMANDS: readonly (readonly [name: string, line: string])[] = [
   ['campaign', 'campaign --target raft --runs 2 --seed 1 --time-limit 2 --jobs 1'],
   ['campaign merge', 'campaign merge store'],
   ['trends', 'trends'],
+  ['maelstrom test', `maelstrom test -w echo --bin ${ECHO} --node-count 1 --time-limit 1 --seed 1`],
   ['bugs', 'bugs raft --bug log-not-synced --seed 1 --jobs 1'],
   ['verdicts', 'verdicts raft --claim survives-pauses --seeds 1 --jobs 1'],
   ['clean', 'clean --runs --max-size 1KB --dry-run'],
