@@ -503,7 +503,7 @@ export function withFabric(plan: TestPlan, fabric: string | undefined): TestPlan
 
 /** The environment of a target if the user names none: the simulation, if it can run the target. */
 export const defaultEnvironment = (target: Target): EnvironmentName =>
-  isService(target) && (!target.isNodeService || target.hasOnlyServers) ? 'local' : DEFAULTS.env;
+  isService(target) && (!target.isNodeService || target.prefersProcesses) ? 'local' : DEFAULTS.env;
 
 /** The names of the nodes, such as n1 to n5. A reproduction may have lost some of them, and then has n1 and n3. */
 export function nodeNames(

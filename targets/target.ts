@@ -301,8 +301,11 @@ export interface Target {
   readonly data?: object | undefined;
   /** Whether the nodes run Node.js programs or database servers, so that the service can also run in the simulation. */
   readonly isNodeService?: boolean;
-  /** Whether they run only servers. Such a test is about the servers, so it uses real processes by default. */
-  readonly hasOnlyServers?: boolean;
+  /**
+   * Real processes are the default if all services are database servers, because the test is then about them. They also
+   * are for any server without `services:`, where programs written against the releases expect them.
+   */
+  readonly prefersProcesses?: boolean;
   /** If they do not: a clause that names a node and its command, such as `n1 runs postgres, which is no Node.js program`. */
   readonly simulationObstacle?: string | undefined;
   /** Only for targets of users: what no run of their local commands can try, in short clauses. */

@@ -57,6 +57,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const obstacle = parts.map((part) => simulationObstacle(part, folder)).find((text) => text !== undefined);
   const services = servicesOf(definition);
   const size = services?.flatMap(({ nodes }) => nodes).length;
+  const areServers = parts.flatMap(localCommands).map((command) => isServer(wordsOf(command)[0]));
   return {
     name,
     summary: definition.summary ?? 'a user-defined target',
@@ -103,7 +104,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     }),
     // Built-in targets test the replication of their servers.
     isNodeService: origin !== undefined && parts.every(({ local }) => local !== undefined) && obstacle === undefined,
-    hasOnlyServers: parts.flatMap(localCommands).every((command) => isServer(wordsOf(command)[0])),
+    prefersProcesses: services === undefined ? areServers.includes(true) : !areServers.includes(false),
     ...(origin && { simulationObstacle: obstacle }),
   };
 }
