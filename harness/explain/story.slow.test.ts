@@ -50,7 +50,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'leader-not-counted',
     'liveness',
-    /^The cluster did not recover: none of \d+ operations by \d+ clients succeeded in the .+ s after all faults were healed\.$/,
+    /^The cluster did not recover: none of \d+ operations by \d+ clients succeeded in the .+ s after the load ended\.$/,
     /^/,
   ],
   ['quorum', 'versions-by-wall-clock', 'linearizable', /^Stale read: client \d+ read \S+ from key \d+, but/, /╞═+╡/],

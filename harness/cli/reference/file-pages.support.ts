@@ -10,12 +10,12 @@ import {
   type JsonSchema,
   jsonSchemaOf,
   type Subschema,
-} from '../cli/releases/fields.support.ts';
-import { Item } from '../cli/releases/surface.support.ts';
-import { maelstromSchema } from '../definitions/maelstrom-file.ts';
-import { definitionSchema } from '../definitions/schema.ts';
+} from '../releases/fields.support.ts';
+import { Item } from '../releases/surface.support.ts';
+import { maelstromSchema } from '../../definitions/maelstrom-file.ts';
+import { definitionSchema } from '../../definitions/schema.ts';
 import { allCommands } from './command-pages.support.ts';
-import { code, codes, linkTo, page, Shown, sentence, table } from './markdown.support.ts';
+import { code, codes, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
 
 export function targetSchema(surface: Item): JsonSchema {
   const $schema = z.string().optional().describe('In JSON: the path of the JSON Schema, for editors.');

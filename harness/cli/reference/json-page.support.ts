@@ -2,9 +2,9 @@
  * The page of the reference about `--json`. The fields are those that surface.txt has seen in real output, and those that
  * only some runs have. The result of a run is described by its types, all else here.
  */
-import type { Item } from '../cli/releases/surface.support.ts';
+import type { Item } from '../releases/surface.support.ts';
 import { fieldRows } from './library-page.support.ts';
-import { code, codes, linkTo, page, sentence, table } from './markdown.support.ts';
+import { code, codes, linkTo, page, sentence, table } from '../../docs/markdown.support.ts';
 
 type Fields = { readonly [field: string]: string };
 
@@ -161,6 +161,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     checker: 'Whether the checker works, in the same form',
     environments: 'Which environments work, in the same form',
     systems: 'Which real systems are installed, in the same form',
+    databases: 'Which database servers can run in the simulation, in the same form',
+    hosts: 'Whether each machine of `--hosts` can be used, in the same form',
   },
   clean: {
     removed: 'The stored runs that were removed, or without `--runs` what killed runs had left',
@@ -170,7 +172,12 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
 };
 
 /** Outputs that have the fields of another one. */
-const SAME: Fields = { 'check FILE': 'check', 'replay FILE': 'replay', 'campaign merge': 'campaign' };
+const SAME: Fields = {
+  'check FILE': 'check',
+  'replay FILE': 'replay',
+  'campaign merge': 'campaign',
+  'maelstrom test': 'test',
+};
 const WITH_RESULT = new Set(['test', 'replay']);
 const TYPES = ['TestResult', 'Verdict', 'Finding', 'Tested', 'TestPlan'];
 
