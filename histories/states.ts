@@ -7,7 +7,7 @@ import { UserError } from '../harness/core/errors.ts';
 export interface NodeState {
   readonly up: boolean;
   readonly paused: boolean;
-  /** The last role that the node reported. Missing while the node is down. */
+  /** The last role that the node reported. While the node is down, it is missing or `FINISHED`. */
   readonly role?: string;
   readonly primary?: boolean;
   readonly term?: number;
@@ -30,6 +30,13 @@ export interface StateChange extends NodeState {
   readonly time: number;
   readonly node: string;
 }
+
+/** The role of a service that runs once, after it has ended with exit code 0. */
+export const FINISHED = 'finished';
+
+/** Such a node is not up, but it has not crashed. */
+export const hasFinished = ({ up, role }: { readonly up: boolean; readonly role?: string | undefined }): boolean =>
+  !up && role === FINISHED;
 
 export function sameState(a: NodeState, b: NodeState): boolean {
   return (

@@ -144,7 +144,7 @@ function operationEvent({ time, process, type, f, value, ...rest }: Op): RunEven
 
 function stateEvent({ time, node, up, paused, role, term, clock }: StateChange): RunEvent {
   const place = term === undefined ? '' : ` of term ${term}`;
-  const state = !up ? 'down' : `${role ?? 'up'}${place}${paused ? ', and paused' : ''}`;
+  const state = !up ? (role ?? 'down') : `${role ?? 'up'}${place}${paused ? ', and paused' : ''}`;
   const error = clock === undefined ? '' : `, with a clock that is ${Math.round(clock.offsetMs)} ms ahead`;
   return { timeNs: time, text: `${node} is ${state}${error}.` };
 }

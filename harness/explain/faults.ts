@@ -4,7 +4,7 @@
  * name only.
  */
 import type { Op } from '../../histories/op.ts';
-import type { StateChange } from '../../histories/states.ts';
+import { hasFinished, type StateChange } from '../../histories/states.ts';
 import type { Json } from '../core/json.ts';
 import { duration, number } from '../core/wording.ts';
 import { eventFaultWords, faultKey } from './event-faults.ts';
@@ -317,12 +317,15 @@ function isFollowed({ key, toNs }: Fault, faults: readonly Fault[]): boolean {
 function changesIn(states: readonly StateChange[], isWithin: (timeNs: number) => boolean): readonly ClusterEvent[] {
   const last = new Map<string, StateChange>();
   const events: ClusterEvent[] = [];
+  // A service that waits for others is down at first, and its first start is no restart.
+  const started = new Set<string>();
   for (const state of states) {
     const before = last.get(state.node);
+    if (before?.up === true) started.add(state.node);
     last.set(state.node, state);
-    if (before === undefined || !isWithin(state.time)) continue;
+    if (before === undefined || !isWithin(state.time) || hasFinished(state)) continue;
     const { node, time: timeNs, up } = state;
-    if (before.up !== up) {
+    if (before.up !== up && (!up || started.has(node))) {
       const text = `${node} ${up ? 'is up again' : 'goes down'}`;
       events.push({ timeNs, text, kind: 'crash', node, role: 'up', change: up ? 'gains' : 'loses' });
     }

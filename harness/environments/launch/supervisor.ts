@@ -85,6 +85,12 @@ export class Supervisor {
     replica.hasPrinted ||= line.includes(replica.service.readyLog ?? '');
   }
 
+  /** Whether the service runs once, and has done so without a failure. */
+  hasFinished(node: NodeId): boolean {
+    const replica = this.#replicas.get(node);
+    return replica?.state === 'finished' && replica.lastEnd === undefined;
+  }
+
   /** What the end of a process means: a crash, the end of its work, or a restart after these milliseconds. */
   ended(node: NodeId, end: ProcessEnd): 'crashed' | 'finished' | number {
     const replica = this.#replicas.get(node);

@@ -4,7 +4,7 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type NodeState, sameState } from '../../../histories/states.ts';
+import { FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { Faults, LinkEffect, Membership } from '../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../nemesis/services.ts';
@@ -230,12 +230,13 @@ function watchStates(
   return () => clearInterval(timer);
 }
 
-function stateOf({ isUp, isPaused, status, clock }: Machine): NodeState {
+function stateOf({ isUp, isPaused, hasFinished, status, clock }: Machine): NodeState {
   const error = clock?.error();
   return {
     up: isUp,
     paused: isPaused,
     ...(status === undefined ? {} : { role: status.role, primary: status.primary }),
+    ...(hasFinished && { role: FINISHED }),
     ...(status?.term === undefined ? {} : { term: status.term }),
     ...(error === undefined ? {} : { clock: error }),
   };

@@ -81,6 +81,11 @@ export abstract class Machine {
     return this.#options.clock;
   }
 
+  /** Whether it is a service that runs once, and has done so without a failure. */
+  get hasFinished(): boolean {
+    return false;
+  }
+
   abstract get isUp(): boolean;
   abstract get status(): NodeStatus | undefined;
   /** The processes that exist now. */

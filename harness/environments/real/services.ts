@@ -278,6 +278,10 @@ export class ServiceMachine extends Machine {
     return !this.#incarnation.isStopping && this.#incarnation.running.size > 0;
   }
 
+  override get hasFinished(): boolean {
+    return this.#options.supervisor.hasFinished(this.id);
+  }
+
   get status(): NodeStatus | undefined {
     return this.isUp ? this.#status : undefined;
   }

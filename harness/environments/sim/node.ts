@@ -4,7 +4,7 @@
  * are checked after each event.
  */
 
-import { type ClockError, type NodeState, sameState } from '../../../histories/states.ts';
+import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Monitor, RunningNode, Violation } from '../../../targets/target.ts';
@@ -57,6 +57,10 @@ export class NodeHost extends Host {
 
   get up(): boolean {
     return this.incarnation !== undefined;
+  }
+
+  get hasFinished(): boolean {
+    return this.#options.supervisor?.hasFinished(this.id) === true;
   }
 
   /** Returns false if the node was up already. A program that throws during its start counts as started and crashed. */
@@ -301,6 +305,7 @@ function stateOf(host: NodeHost, clock: ClockError | undefined): NodeState {
     up,
     paused,
     ...(status === undefined ? {} : { role: status.role, primary: status.primary }),
+    ...(!up && host.hasFinished && { role: FINISHED }),
     ...(status?.term === undefined ? {} : { term: status.term }),
     ...(clock === undefined ? {} : { clock }),
   };

@@ -5,7 +5,7 @@
  */
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
-import type { StateChange } from '../../../histories/states.ts';
+import { hasFinished, type StateChange } from '../../../histories/states.ts';
 import { nsToMs } from '../../core/time.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { faultsOf } from '../faults.ts';
@@ -152,8 +152,10 @@ const STOPPING = /^(?:kill|disk|upgrade)\b/;
 /** Each time that a node went down without such a fault, with its restart. */
 function crashes({ states, faults, history }: Surroundings): readonly (readonly ObservedStep[])[] {
   const stopping = faults.filter(({ nemesis }) => STOPPING.test(nemesis));
-  return states.flatMap(({ node, time, up }, at) => {
-    if (up || states.slice(0, at).findLast((state) => state.node === node)?.up !== true) return [];
+  return states.flatMap((change, at) => {
+    const { node, time, up } = change;
+    if (up || hasFinished(change) || states.slice(0, at).findLast((state) => state.node === node)?.up !== true)
+      return [];
     if (stopping.some((fault) => time <= fault.toNs && time >= decidedNs(fault, history))) return [];
     const restart = states.slice(at).find((state) => state.node === node && state.up);
     const back = restart === undefined ? [] : [{ timeNs: restart.time, node, text: `${node} is up again.` }];

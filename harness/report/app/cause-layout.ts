@@ -2,7 +2,7 @@
  * Places the parts of the diagram that explains a failure: nodes and clients as rows, messages as arrows. Time is drawn
  * event by event, because the interesting events may lie microseconds or seconds apart.
  */
-import type { StateChange } from '../../../histories/states.ts';
+import { hasFinished, type StateChange } from '../../../histories/states.ts';
 import { msToNs, nsToMs, nsToSeconds } from '../../core/time.ts';
 import type { Picture, PictureMessage, PictureState } from '../../explain/cause/picture.ts';
 import type { Step } from '../../explain/cause/steps.ts';
@@ -200,6 +200,7 @@ function faultLanes({ faults }: Picture, time: TimeScale) {
 function barsOf({ name, y }: Row, { states }: Picture, time: TimeScale): readonly Bar[] {
   const own = states.filter(({ node }) => node === name);
   return own.flatMap((state, at) => {
+    if (hasFinished(state)) return [];
     const toNs = own[at + 1]?.time ?? Number.POSITIVE_INFINITY;
     const newerNs = newerLeaderAt(state, states);
     const parts: readonly (readonly [fromNs: number, toNs: number, isOutdated: boolean])[] =

@@ -4,6 +4,7 @@
  */
 import { useMemo } from 'preact/hooks';
 import type uPlot from 'uplot';
+import { hasFinished } from '../../../histories/states.ts';
 import { nsToSeconds } from '../../core/time.ts';
 import type { FaultBand, NodeInterval, Report } from '../html/data.ts';
 import { usePage } from './page.ts';
@@ -60,7 +61,7 @@ function lanesOf({ faults, nodes }: Report): readonly Lane[] {
     })),
     ...nodes.map(({ node, intervals }) => ({
       label: node,
-      intervals: intervals.map((one) => nodeInterval(node, one)),
+      intervals: intervals.filter((one) => !hasFinished(one)).map((one) => nodeInterval(node, one)),
     })),
   ];
 }

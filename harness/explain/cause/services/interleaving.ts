@@ -3,7 +3,7 @@
  * statements it sent to other nodes, which files it used, where it waited while another one ran, and what it answered,
  * each with its lines of code.
  */
-import type { StateChange } from '../../../../histories/states.ts';
+import { hasFinished, type StateChange } from '../../../../histories/states.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { nsToMs } from '../../../core/time.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
@@ -102,6 +102,7 @@ function faultRows(
     const before = last.get(node);
     last.set(node, state);
     if (before === undefined || time < firstNs || (before.up === up && before.paused === paused)) return [];
+    if (hasFinished(state)) return [];
     const text = before.up === up ? (paused ? 'is paused' : 'resumes') : up ? 'starts again' : 'goes down';
     // What a node does at the same instant comes before it stops, and after it resumes.
     const next = records.findIndex(({ timeNs }) => (up && !paused ? timeNs >= time : timeNs > time));
