@@ -210,6 +210,8 @@ export interface EventKind {
   readonly action: NodeAction;
   /** The kind of message, such as `Vote` or `PUT /kv/#`, or the name of the file. */
   readonly kind: string;
+  /** In the view of a cluster: the nodes on which it has happened. */
+  readonly seenOn?: readonly NodeId[];
 }
 
 /** Selects events of nodes. Without `kind` and `word`, it selects each event that is the first of its kind. */

@@ -2,6 +2,7 @@
 import { UserError } from '../harness/core/errors.ts';
 import type { NamedService } from '../targets/named-service.ts';
 import { clock } from './clock.ts';
+import { crash } from './crash.ts';
 import { fieldsOf } from './decision.ts';
 import { diskOfServices } from './disk.ts';
 import { kill } from './kill.ts';
@@ -15,7 +16,7 @@ type Families = { readonly [name: string]: NemesisFamily };
 /** `own` are the families of the target. The result replaces the built-in families of the same names. */
 export function namingServices(own: Families, services: readonly NamedService[] | undefined): Families {
   if (services === undefined) return own;
-  const families: Families = { partition, pause, kill, clock, disk: diskOfServices, ...own };
+  const families: Families = { partition, pause, kill, clock, disk: diskOfServices, crash, ...own };
   const named = Object.entries(families).map(([name, family]): [string, NemesisFamily] => {
     const bound = Object.hasOwn(family.shapes, 'n1+n3')
       ? withNames(family, services)
@@ -42,14 +43,15 @@ function withNames(family: NemesisFamily, services: readonly NamedService[]): Ne
   };
 }
 
-/** For a family whose shapes say what it does. A name may follow: `clock:api`, `disk:torn-write+db`. */
+/** For a family whose shapes say what it does. A name may follow: `clock:api`, `disk:torn-write+db`, `crash:kill+worker`. */
 function withVictim(name: string, family: NemesisFamily, services: readonly NamedService[]): NemesisFamily {
   return {
     ...family,
     of(shape) {
       const words = shape?.split('+') ?? [];
-      const victims = replicasNamed(words.at(-1) ?? '', services);
-      const rest = words.slice(0, -1).join('+') || undefined;
+      const named = words.findLast((word) => !Object.hasOwn(family.shapes, word) && replicasNamed(word, services));
+      const victims = replicasNamed(named ?? '', services);
+      const rest = words.filter((word) => word !== named).join('+') || undefined;
       if (victims === undefined || Object.hasOwn(family.shapes, shape ?? '')) return family.of(shape);
       const nemesis = rest?.endsWith('clients') ? undefined : family.of(rest);
       return nemesis && confined({ ...nemesis, name: `${name}:${shape}` }, victims);
@@ -65,9 +67,12 @@ function confined(nemesis: Nemesis, victims: readonly string[]): Nemesis {
       const own = (nodes: readonly string[]) => nodes.filter((node) => victims.includes(node));
       const services = view.services?.filter(({ nodes }) => own(nodes).length > 0);
       const narrow = { ...view, ...viewOfNodes(own(view.nodes), services), up: own(view.up) };
-      const op = nemesis.next(narrow, previous, random);
+      // A fault at an event waits on one replica, for something that this replica does.
+      const node = nemesis.trigger && random.pick(victims);
+      const events = node === undefined ? undefined : view.events?.filter(({ seenOn }) => seenOn?.includes(node));
+      const op = nemesis.next({ ...narrow, ...(events && { events }) }, previous, random);
       // A reproduction finds the nemesis of a decision by this name.
-      return op && { ...op, value: { ...fieldsOf(op), nemesis: nemesis.name } };
+      return op && { ...op, value: { ...fieldsOf(op), ...(node && { node }), nemesis: nemesis.name } };
     },
   };
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../harness/core/random.ts';
 import type { NamedService } from '../targets/named-service.ts';
-import { nodesByNodeOf, nodesOf } from './decision.ts';
+import { fieldsOf, nodesByNodeOf, nodesOf } from './decision.ts';
 import { namingServices, nemeses, parseNemeses } from './index.ts';
 import type { FaultOp } from './nemesis.ts';
 import { linksOf } from './partition-shapes.ts';
@@ -14,6 +14,10 @@ const SERVICES: readonly NamedService[] = [
   { name: 'api', role: 'server', nodes: ['api-1', 'api-2'] },
   { name: 'mail-worker', role: 'worker', nodes: ['mail-worker'] },
 ];
+const EVENTS = [
+  { action: 'send', kind: '201', seenOn: ['api-1'] },
+  { action: 'send', kind: 'redis SET', seenOn: ['mail-worker'] },
+] as const;
 const DRAWS = 200;
 
 function decisions(text: string, services = SERVICES): readonly FaultOp[] {
@@ -22,7 +26,7 @@ function decisions(text: string, services = SERVICES): readonly FaultOp[] {
     services.flatMap(({ nodes }) => nodes),
     services,
   );
-  const view = { ...fields, up: fields.nodes, paused: [], clients: [], primaries: [] };
+  const view = { ...fields, up: fields.nodes, paused: [], clients: [], primaries: [], events: EVENTS };
   return Array.from({ length: DRAWS }, (_, seed) => nemesis?.next(view, undefined, randomOf(seed)) ?? []).flat();
 }
 
@@ -62,6 +66,17 @@ test.each(['partition:db-db', 'partition:api-3', 'partition:migrate-db', 'kill:a
   '%s is refused',
   (name) => expect(() => decisions(name)).toThrow(/^unknown nemesis/),
 );
+
+test.each([
+  ['crash:kill+mail-worker', ['mail-worker'], ['redis SET']],
+  ['crash:api+kill+down=5', ['api-1', 'api-2'], ['201']],
+  ['crash:api-2', ['api-2'], []],
+])('%s waits on %j for their own events', (name, victims, kinds) => {
+  const values = decisions(name).map(fieldsOf);
+  expect(new Set(values.flatMap(({ node, nodes = [] }) => [node, nodes].flat()))).toEqual(new Set(victims));
+  expect(new Set(values.flatMap(({ kind = [] }) => kind))).toEqual(new Set(kinds));
+  expect(values[0]?.nemesis).toBe(name);
+});
 
 test('a link that can be read in two ways is refused', () => {
   const services = ['a', 'a-b', 'b-c', 'c'].map((name): NamedService => ({ name, role: 'server', nodes: [name] }));

@@ -47,7 +47,7 @@ export class NodeEvents implements EventFaults {
   /** Callers check this first, so that other runs pay nothing. */
   isWatching = false;
   readonly #options: Options;
-  readonly #kinds: EventKind[] = [];
+  readonly #kinds: (EventKind & { readonly seenOn: NodeId[] })[] = [];
   /** By action, kind and node. A joined key would have to be built and hashed for each event. */
   readonly #latest = new Map<NodeAction, Map<string, Map<NodeId, Latest>>>();
   readonly #waiters = new Set<Waiter>();
@@ -94,14 +94,19 @@ export class NodeEvents implements EventFaults {
     if (kind === undefined || incarnation === undefined || incarnation.retired) return;
     const byNode = this.#latestOf(action, kind);
     const isNew = byNode.size === 0 && this.#kinds.length < MAX_KINDS;
-    if (isNew) this.#kinds.push({ action, kind });
+    if (isNew) this.#kinds.push({ action, kind, seenOn: [] });
+    const newOnNode = byNode.has(node)
+      ? undefined
+      : this.#kinds.find((one) => one.action === action && one.kind === kind);
+    newOnNode?.seenOn.push(node);
     const latest = this.#note(byNode, node);
     if (paused) return;
     for (const waiter of this.#waiters) {
       const { filter } = waiter;
       if (!filter.actions.includes(action) || (filter.node ?? node) !== node) continue;
       const isNamed = (filter.kind ?? filter.word) !== undefined;
-      const matches = isNamed ? isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind) : isNew;
+      const isFirst = filter.node === undefined ? isNew : newOnNode !== undefined;
+      const matches = isNamed ? isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind) : isFirst;
       if (!matches || waiter.toSkip-- > 0) continue;
       waiter.hasHappened = true;
       this.#waiters.delete(waiter);
