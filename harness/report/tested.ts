@@ -12,11 +12,11 @@ export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[
 
 /** `mark` highlights what tested nothing. */
 export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
-  const { faults, leaderChanges, served, notTried, notReached } = tested;
+  const { faults, leaderChanges, served, notTried, notReached, unseen = [] } = tested;
   const did = Object.entries(faults).map(([name, one]) => faultText(name, one, mark));
   const leaders =
     leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
-  const missed = [...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
+  const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
   const rows: readonly Row[] = [
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],

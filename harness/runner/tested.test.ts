@@ -24,6 +24,17 @@ function testedWith(nemesis: string, outcomes: readonly Outcome[]) {
   return testedBy(resolve(planWith({ nemesis })), historyFrom(events), {}, {});
 }
 
+test('a rule on an empty table is listed as not tried, in a series only if the table was always empty', () => {
+  const withUnseen = (...unseen: string[]) =>
+    testedBy(resolve(planWith({})), [], { 'rule:it': { valid: true, evidence: { unseen } } }, {});
+  expect(testedRows(withUnseen('rule a', 'rule b')).at(-1)).toEqual([
+    'Not tried',
+    expect.stringMatching(/^rule a; rule b; /),
+  ]);
+  expect(addTested(withUnseen('rule a', 'rule b'), withUnseen('rule b')).unseen).toEqual(['rule b']);
+  expect(addTested(withUnseen('rule a'), withUnseen())).not.toHaveProperty('unseen');
+});
+
 test('a single node gets no advice that needs others', () => {
   const tested = testedBy(resolve(planWith({ nemesis: 'kill', nodes: 1 })), [], {}, {});
   const served = { loadMs: 8000, outages: 2, outageMs: 5000, longestGapMs: 3000, invoked: 9, succeeded: 4 };

@@ -25,6 +25,8 @@ export interface Tested {
   readonly notTried: readonly string[];
   /** What the environment could not test, in short clauses. */
   readonly notReached: readonly string[];
+  /** The rules that held on a table without rows, or on a field that no answer has, in short clauses. */
+  readonly unseen?: readonly string[];
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
   /** Faults under which clients are still served. Empty if they need every node; left out for nodes n1, n2 and so on. */
@@ -70,6 +72,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(served && { served }),
     notTried: notTried(test, faults),
     notReached: [...notReached, ...blindSpotsOf(test), ...(isBlind ? [NO_LEADER] : [])],
+    ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...warningOf(served),
     ...gentleFaultsOf(test.plan),
   };
@@ -81,6 +84,11 @@ function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
   if (second === undefined) return { gentleFaults: [] };
   return first === 'n1' && second === 'n2' ? {} : { gentleFaults: [`partition:${first}`, 'kill:one'] };
 }
+
+const unseenOf = (unseen: readonly string[]): Pick<Tested, 'unseen'> => (unseen.length === 0 ? {} : { unseen });
+
+const textsIn = (value: Json | undefined): readonly string[] =>
+  Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
 
 const NO_LEADER = 'faults of the leader, because no node reported that it leads';
 
@@ -178,6 +186,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     ...(served && { served }),
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
+    ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...warningOf(served),
     ...(a.gentleFaults && { gentleFaults: a.gentleFaults }),
   };

@@ -21,7 +21,7 @@ export function reportedTested({
 }
 
 function isTested(value: Json | undefined): value is Json & Tested {
-  const { faults, leaderChanges = 0, served, notTried, notReached, gentleFaults = [] } = objectOf(value);
+  const { faults, leaderChanges = 0, served, notTried, notReached, unseen = [], gentleFaults = [] } = objectOf(value);
   const areFaults = (one: Json | undefined): boolean =>
     hasNumbers(one, ['times', 'powerFailures', 'powerFailuresWithLoss', 'writesLost']) &&
     isByName(objectOf(one).effects, isNumber);
@@ -30,7 +30,7 @@ function isTested(value: Json | undefined): value is Json & Tested {
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&
-    [notTried, notReached, gentleFaults].every(
+    [notTried, notReached, unseen, gentleFaults].every(
       (texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'),
     )
   );

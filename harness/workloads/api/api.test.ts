@@ -1,14 +1,17 @@
 /** Runs the workload of named requests in virtual time, against APIs that are functions. */
 import { describe, expect, test } from 'vitest';
 import { checkAll } from '../../../checkers/checker.ts';
+import { exceptions } from '../../../checkers/exceptions.ts';
 import { liveness } from '../../../checkers/liveness.ts';
 import { recoveryOver } from '../../../checkers/nemesis.ts';
+import { stats } from '../../../checkers/stats.ts';
 import type { RequestAnswer, RequestInput } from '../../../histories/api-requests.ts';
 import type { ApiRequests, Inspector, Reply, Rule } from '../../../targets/api-definition.ts';
 import { DidNotHappen } from '../../../targets/client.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
+import { throwUnlessOk } from '../../definitions/http-sender.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
 import { stagger, timeLimit } from '../../generators/timing.ts';
 import { Interpreter, Recorder } from '../../runner/interpreter.ts';
@@ -84,7 +87,7 @@ async function run({ requests, rules = {}, serve, reply, hasFault, keyPrefix }: 
   await new Driver(scheduler, new Counts()).drive(phases());
   const checkers = [
     ...workload.checkers({ ...options, bounds: {} }),
-    workload.adjust?.(liveness({ concurrency: 6 }), options),
+    ...[liveness({ concurrency: 6 }), stats, exceptions].map((checker) => workload.adjust?.(checker, options)),
   ];
   const all = checkers.filter((checker) => checker !== undefined);
   const { valid, verdicts } = await checkAll(all, history, new AbortController().signal);
@@ -213,6 +216,28 @@ describe('is never valid', () => {
   });
 });
 
+test.each([
+  [404, undefined],
+  [405, undefined],
+  [404, 'fail'],
+] as const)(
+  'a request that is always answered %i (listed as %s) is told once, with its path',
+  async (status, meaning) => {
+    const { verdicts } = await run({
+      requests: PAYMENTS,
+      serve(name, values, nowMs) {
+        if (name === 'refund') throwUnlessOk({ status, text: 'no route' } as never, meaning, 'fail');
+        return paying(name, values, nowMs);
+      },
+    });
+    const because = `The request refund never succeeded, so the rules say nothing about it. POST /payments/{{pay.body.id}}/refunds was answered ${status}: no route. Check its method and path.`;
+    expect(Object.values(verdicts).filter(({ valid }) => valid !== true)).toMatchObject([
+      { valid: 'unknown', because },
+    ]);
+    expect(verdicts.stats?.evidence?.byF).toHaveProperty('refund');
+  },
+);
+
 test('an API that refuses everything at the end has recovered, and one that is down has not', async () => {
   const endingWith = (error: Error) =>
     run({
@@ -270,6 +295,45 @@ describe('rules', () => {
       },
     });
     expect(rule).toMatchObject({ valid: true, evidence: { checks: 5 } });
+  });
+
+  test.each<readonly [Rule['never'], readonly string[]]>([
+    ["select 1 from {{pay}} where body->>'status' = 'broken'", ['status, which no answer to pay has']],
+    ["select p.body -> 'id' ->> 'x' from {{pay.sent}} as p, {{refund}} r", ['id.x, which no answer to pay has']],
+    ["select p.body->>'id', mails.body->>'to' from {{pay}} p, mails", []],
+    ["select body->>'to' from mails", []],
+    [({ ok }) => (ok.pay ?? []).filter(({ body }) => body.id === body.status), ['status, which no answer to pay has']],
+  ])('%s reads the missing fields %j', async (never, fields) => {
+    const { rule } = await run({ requests: PAYMENTS, serve: paying, rules: { it: { never } } });
+    expect([rule?.valid, rule?.evidence?.unseen ?? []]).toEqual([
+      true,
+      fields.map((one) => `rule "it" on the field ${one}`),
+    ]);
+  });
+
+  test('the witness of a row without a key has the latest requests, and those that use them', async () => {
+    let ids = 0;
+    const { rule, sent } = await run({
+      requests: {
+        reserve: { request: 'POST /{{sku}}', inputs: { sku: ['a', 'b'] } },
+        cancel: { request: 'POST /{{reserve.body.id}}/cancel' },
+      },
+      serve: () => ({ status: 200, body: { id: ++ids } }),
+      rules: { it: { never: 'select sku, free' } },
+      reply: (ms) => ({ value: ms < 1_000 ? [] : [{ sku: 'a', free: 5_000, 'rows in total': 1 }] }),
+    });
+    if (rule?.valid !== false) throw new Error('the rule is broken');
+    const { requests, timeNs } = rule.witness as { requests: number[]; timeNs: number };
+    const before = sent.filter(({ time }) => time < timeNs);
+    const ofA = before.filter(({ inputs }) => inputs.sku === 'a').map(({ request }) => request);
+    const cancels = before.filter(({ uses }) => ofA.includes(Number(uses?.reserve)));
+    const expected = [...cancels.slice(-5), ...before.slice(-5)].flatMap(({ request, uses = {} }) => [
+      request,
+      ...Object.values(uses),
+    ]);
+    expect([cancels.length > 5, timeNs > secondsToNs(1)]).toEqual([true, true]);
+    expect(requests).toEqual(expect.arrayContaining(expected));
+    expect(requests.length).toBeLessThan(before.length / 2);
   });
 
   test('the witness has the requests with a value of the row, and those that they used', async () => {

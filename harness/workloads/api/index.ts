@@ -19,6 +19,7 @@ import { requestLoad } from './load.ts';
 import { RuleWatch } from './rule-watch.ts';
 import { type RequestShape, shapesOf } from './shapes.ts';
 import { requestsChecker, ruleChecker, withRefusalsAsService } from './verdicts.ts';
+import { withoutWrongPaths } from './wrong-paths.ts';
 
 /** What the client of the target gets: the value of each placeholder. */
 export type FilledRequest = { readonly values: { readonly [placeholder: string]: Json }; readonly timeoutMs?: number };
@@ -35,7 +36,10 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
     generator: (options) => requestLoad(shapes, options),
     finalGenerator: (options) => lastRequests(shapes, options),
     checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
-    adjust: (checker) => (checker.name === 'liveness' ? withRefusalsAsService(checker) : checker),
+    adjust(checker) {
+      if (checker.name === 'liveness') return withRefusalsAsService(checker);
+      return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
+    },
     companion: (host) => companionOf(shapes, rules, host),
   };
 }

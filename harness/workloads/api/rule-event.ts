@@ -15,7 +15,11 @@ export type RuleResult = {
 } & RuleOutcome;
 
 export type RuleOutcome =
-  | { readonly outcome: 'held' }
+  | {
+      readonly outcome: 'held';
+      /** What it has read although that never existed: `the table audits, which never had a row`. */
+      readonly unseen?: readonly string[];
+    }
   | {
       /** `missed`: a rule `in the end` did not come to hold. `catching-up`: it still made progress when the time was over. */
       readonly outcome: 'broken' | 'missed' | 'catching-up';

@@ -7,10 +7,11 @@ import { bitesOf } from '../../../checkers/nemesis.ts';
 import { UserError } from '../../core/errors.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
 import type { CompanionHost } from '../workload.ts';
-import { type Evaluation, evaluate, type Found, type NamedRule, type Problem } from './evaluation.ts';
+import { type Evaluation, evaluate, type Found, type NamedRule, type Problem, type Scene } from './evaluation.ts';
 import type { Ledger } from './ledger.ts';
 import { checkerOfRule, RULE_EVENT, type RuleOutcome, type RuleResult } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
+import { unseenBy } from './unseen.ts';
 
 const INTERVAL_MS = 500;
 /** A rule that reads the requests takes longer as they grow, so it is checked less often. */
@@ -81,7 +82,7 @@ export class RuleWatch {
           ? this.#judgeAlways(watched, result, endNs)
           : this.#judgeInTheEnd(watched, result, endNs);
         if (typeof next === 'number') deadlines.push(next);
-        else this.#decide(watched, next);
+        else this.#decide(watched, next.outcome === 'held' ? await this.#held(watched) : next);
       }
       const pauseNs = Math.max(msToNs(MIN_PAUSE_MS), Math.round((clock.now() - endNs) * PAUSE_SHARE));
       if (deadlines.length > 0) await this.#sleepUntil(Math.min(clock.now() + pauseNs, ...deadlines));
@@ -171,20 +172,29 @@ export class RuleWatch {
   }
 
   async #evaluate(watched: Watched): Promise<Evaluation> {
-    const { clock, inspector } = this.#host;
-    const scene = { shapes: this.#shapes, requests: [...this.#ledger.requests], inspector };
-    const result = await new Promise<Evaluation>((resolve, reject) => {
-      const error = `it did not return within ${EVALUATION_LIMIT_S} s`;
-      const timer = clock.at(clock.now() + secondsToNs(EVALUATION_LIMIT_S), () =>
-        resolve({ problem: 'outage', error, sources: new Set() }),
-      );
-      void evaluate(watched.rule, scene)
-        .then(resolve, reject)
-        .finally(() => timer.cancel());
-    });
+    const error = `it did not return within ${EVALUATION_LIMIT_S} s`;
+    const late: Evaluation = { problem: 'outage', error, sources: new Set() };
+    const result = await this.#inTime((scene) => evaluate(watched.rule, scene), late);
     if ('problem' in result) watched.skipped++;
     else watched.checks++;
     return result;
+  }
+
+  async #held({ rule }: Watched): Promise<RuleOutcome> {
+    const isSearch = this.#host.onlyChecker !== undefined;
+    const unseen = isSearch ? [] : await this.#inTime((scene) => unseenBy(rule, scene), []);
+    return { outcome: 'held', ...(unseen.length > 0 && { unseen }) };
+  }
+
+  /** Resolves with `late` if the function of a rule does not return. */
+  #inTime<T>(work: (scene: Scene) => Promise<T>, late: T): Promise<T> {
+    const { clock, inspector } = this.#host;
+    return new Promise((resolve, reject) => {
+      const timer = clock.at(clock.now() + secondsToNs(EVALUATION_LIMIT_S), () => resolve(late));
+      void work({ shapes: this.#shapes, requests: [...this.#ledger.requests], inspector })
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
   }
 
   #decide(watched: Watched, outcome: RuleOutcome): void {

@@ -12,7 +12,8 @@ import { count, duration, printable } from '../../core/wording.ts';
 import { isRefusal, Ledger } from './ledger.ts';
 import { checkerOfRule, isRuleEvent, type RuleResult, resultOf } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
-import { requestsOf } from './witness.ts';
+import { type Witness, witnessOf } from './witness.ts';
+import { wrongPaths } from './wrong-paths.ts';
 
 export function ruleChecker(rule: string, shapes: readonly RequestShape[]): AnyChecker {
   return {
@@ -36,7 +37,10 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   const { rule, checks, skipped, waitedMs } = result;
   const evidence = { checks, skipped, ...(waitedMs !== undefined && { waitedMs }) };
   const waited = duration(waitedMs ?? 0);
-  if (result.outcome === 'held') return { valid: true, evidence };
+  if (result.outcome === 'held') {
+    const unseen = result.unseen?.map((what) => printable(`rule "${rule}" on ${what}`));
+    return { valid: true, evidence: { ...evidence, ...(unseen && { unseen }) } };
+  }
   if ('error' in result) {
     const because = `Rule "${rule}" (${result.where}) could not be evaluated${WHEN[result.outcome](waited)}: ${result.error}. ${ADVICE[result.outcome]}`;
     return { valid: 'unknown', because: printable(because), evidence };
@@ -52,22 +56,23 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   const [row = null] = result.rows;
   const { requests } = new Ledger(history);
   const before = requests.filter(({ operation }) => operation < op.index);
-  const operations = requestsOf({ row, operations: result.operations }, before, shapes).map((one) =>
-    shown(one, history),
-  );
   const isMissed = result.outcome === 'missed';
+  const witness = witnessOf({ row, operations: result.operations, isMissed }, before, shapes);
+  const operations = witness.requests.map((one) => shown(one, history));
   const headline = isMissed
     ? `Rule "${rule}" did not hold in the end: after waiting ${waited}, it still found ${rows}.`
     : `Rule "${rule}" is broken: at ${at(op.time)} it found ${rows}.`;
   const stalled = `Their number had not fallen for ${duration(result.stalledMs ?? 0)}. If the system may take longer, give the rule more seconds with within.`;
   const violation = invalid(kindNamed(rule), headline, {
-    details: [rowsText(result), ...(isMissed ? [stalled] : []), ...witnessText(operations, result.count)],
+    details: [rowsText(result), ...(isMissed ? [stalled] : []), ...witnessText(witness, result.count)],
     operations,
     facts: { rule, rows: result.rows, count: result.count, ...(isMissed && { waitedMs }) },
   });
-  // Shrinking first tries to end the run at this time.
+  // Shrinking first tries to end the run at this time, and to keep only these requests.
   const ends = operations.map(({ fromNs, toNs = fromNs }) => toNs);
-  return { ...violation, witness: { timeNs: ends.length === 0 ? op.time : Math.max(...ends) }, evidence };
+  const timeNs = ends.length === 0 ? op.time : Math.max(...ends);
+  const numbers = [...new Set(witness.requests.map(({ request }) => request))];
+  return { ...violation, witness: { timeNs, requests: numbers }, evidence };
 }
 
 const WHEN = {
@@ -94,9 +99,19 @@ function rowsText({ rows, count: all }: { readonly rows: readonly unknown[]; rea
   return printable(`${all === 1 ? 'Row' : 'Rows'}: ${texts.join('; ')}${more}.`);
 }
 
-function witnessText({ length }: readonly FindingOperation[], rows: number): readonly string[] {
-  if (length === 0) return ['No request has one of these values. Return a key or an id to see the requests of a row.'];
-  return rows === 1 ? [] : ['The operations are those of the first row.'];
+function witnessText({ match, hasLatest, hasUsers }: Witness, rows: number): readonly string[] {
+  if (match === 'none') {
+    const advice = 'No request has one of these values. Return a key or an id to see the requests of a row.';
+    return hasLatest ? [advice, 'The operations are the last ones before the check.'] : [advice];
+  }
+  const row = rows === 1 ? 'the row' : 'the first row';
+  const parts = [
+    match === 'exact' ? `those of ${row}` : `the latest with a value of ${row}`,
+    ...(hasUsers ? ['those that use their answers'] : []),
+    ...(hasLatest ? ['the last ones before the check'] : []),
+  ];
+  if (rows === 1 && parts.length === 1) return [];
+  return [`The operations are ${new Intl.ListFormat('en').format(parts)}.`];
 }
 
 /** None is the culprit, because a row does not say which of its requests was wrong. */
@@ -116,6 +131,8 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
     name: 'requests',
     summary: 'Each named request has succeeded.',
     async check(history) {
+      const wrong = wrongPaths(history, shapes);
+      if (wrong.length > 0) return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' ') };
       const working = succeededIn(history);
       const broken = shapes.find(({ name }) => !working.has(name));
       if (broken === undefined) return { valid: true };

@@ -1,6 +1,7 @@
 /**
- * Finds the requests that belong to a row of a broken rule: those that have sent or received one of its values, and the
- * earlier requests that these have used.
+ * Finds the requests that belong to a row of a broken rule: those that have sent or received one of its values, later
+ * requests that use them, and the earlier requests that all these have used. If the row names no request, the last ones
+ * before the check are added.
  */
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import type { Json } from '../../core/json.ts';
@@ -10,26 +11,60 @@ import type { RequestShape } from './shapes.ts';
 type Cell = readonly [name: string, text: string];
 
 const MAX_REQUESTS = 30;
+const LATEST = 5;
 
 interface Row {
   readonly row: Json;
   /** The invocations of the requests that the rule has named itself. */
   readonly operations: readonly number[];
+  /** Whether the rule is one `in the end`. Then the time of its check says nothing about the cause. */
+  readonly isMissed: boolean;
 }
 
-export function requestsOf(
-  { row, operations }: Row,
+export interface Witness {
+  /** In the order of their invocations. */
+  readonly requests: readonly SentRequest[];
+  /** `loose`: the row has no key or id, only a value such as the name of a product. */
+  readonly match: 'exact' | 'loose' | 'none';
+  /** Whether some requests are there only because they use one of the row, or came right before the check. */
+  readonly hasUsers: boolean;
+  readonly hasLatest: boolean;
+}
+
+export function witnessOf(
+  { row, operations, isMissed }: Row,
   requests: readonly SentRequest[],
   shapes: readonly RequestShape[],
-): readonly SentRequest[] {
+): Witness {
   const named = requests.filter(({ operation }) => operations.includes(operation));
-  const found = named.length > 0 ? named : matching(cellsOf(row, ''), requests, shapes);
-  const withEarlier = (one: SentRequest): readonly SentRequest[] => [
-    ...Object.values(one.earlier).flatMap(withEarlier),
-    one,
-  ];
-  return [...new Set(found.slice(0, MAX_REQUESTS).flatMap(withEarlier))];
+  const { found, match } =
+    named.length > 0 ? { found: named, match: 'exact' as const } : matching(cellsOf(row, ''), requests, shapes);
+  const isExact = match === 'exact';
+  const own = isExact ? found.slice(0, MAX_REQUESTS) : found;
+  const numbers = new Set(own.map(({ request }) => request));
+  const others = requests.filter(({ request, outcome }) => outcome !== 'fail' && !numbers.has(request));
+  const users = others.filter((one) => withEarlier(one).some(({ request }) => numbers.has(request)));
+  const latest = isExact || isMissed ? [] : requests.filter(({ outcome }) => outcome !== 'fail').slice(-LATEST);
+  // The rule held at the check before, so of many requests with a common value, the late ones matter.
+  const chosen = isExact
+    ? [...own, ...users].slice(0, MAX_REQUESTS)
+    : inOrder([...own, ...users, ...latest]).slice(-MAX_REQUESTS);
+  const added = chosen.filter(({ request }) => !numbers.has(request));
+  return {
+    requests: inOrder(chosen.flatMap(withEarlier)),
+    match,
+    hasUsers: added.some((one) => users.includes(one)),
+    hasLatest: added.some((one) => !users.includes(one)),
+  };
 }
+
+const withEarlier = (one: SentRequest): readonly SentRequest[] => [
+  ...Object.values(one.earlier).flatMap(withEarlier),
+  one,
+];
+
+const inOrder = (requests: readonly SentRequest[]): readonly SentRequest[] =>
+  [...new Set(requests)].sort((a, b) => a.operation - b.operation);
 
 /** The ways in which a value of a row can be one of a request, the most reliable first. A count of 2 is not the id 2. */
 const MATCHES: readonly ((column: string, field: string, text: string) => boolean)[] = [
@@ -55,9 +90,10 @@ function matching(cells: readonly Cell[], requests: readonly SentRequest[], shap
     const chosen = new Set(lists.filter(({ length }, place) => place === 0 || length <= MAX_REQUESTS).flat());
     const all = requests.filter((request) => chosen.has(request));
     const possible = all.filter(({ outcome }) => outcome !== 'fail');
-    return possible.length > 0 ? possible : all;
+    const match = fits === MATCHES.at(-1) ? 'loose' : 'exact';
+    return { found: possible.length > 0 ? possible : all, match } as const;
   }
-  return [];
+  return { found: [], match: 'none' } as const;
 }
 
 function valuesOf(request: SentRequest, shapes: readonly RequestShape[]): readonly Cell[] {
