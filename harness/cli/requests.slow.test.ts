@@ -1,10 +1,17 @@
 /** Tests target files with named requests and rules through the commands: in the simulation, and with real servers. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { decodeStates, hasFinished } from '../../histories/states.ts';
+import { openRun } from '../../histories/store.ts';
 import { reasonWithout } from '../environments/sim/server/servers.support.ts';
-import type { Shrunk } from '../search/shrink.ts';
+import { clusterEventsIn } from '../explain/faults.ts';
+import { failureOf } from '../runner/failure.ts';
+import { runTest } from '../runner/run.ts';
+import { type Shrunk, shrink } from '../search/shrink.ts';
 import { expectRefusal, Sandbox } from './cli.support.ts';
 
 const sandbox = new Sandbox();
@@ -79,7 +86,12 @@ import { defineTarget } from 'consistency-harness';
 export default defineTarget({
   name: 'shop',
   settings: { mistake: ['none', 'double-charge', 'forgets'] },
-  services: { db: 'postgres', cache: 'redis', api: { command: ['node', ${JSON.stringify(SHOP)}], port: 8080 } },
+  services: {
+    db: { use: 'postgres', schema: 'schema.sql' },
+    cache: 'redis',
+    migrate: { command: 'node migrate.mjs', once: true },
+    api: { command: ['node', ${JSON.stringify(SHOP)}], port: 8080, dependsOn: ['migrate'] },
+  },
   environment: {
     HOST: '{{host}}', PORT: '{{port}}', MISTAKE: '{{settings.mistake}}', DATABASE_URL: '{{db.url}}', REDIS_URL: '{{cache.url}}',
   },
@@ -110,11 +122,64 @@ const RULES = `
     },
   },`;
 
+const SCHEMA = `
+  create table audits (id int);
+  create view audited as select id from audits;
+  create table outbox (id int);
+  insert into outbox values (1);
+  delete from outbox;
+  create table parts (id int) partition by range (id);
+  create table low partition of parts for values from (minvalue) to (0);
+  create table high partition of parts default;
+  insert into parts values (1);`;
+
 const hasServers = reasonWithout('postgres', 'redis-server') === undefined;
 
 describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis in %s', (env) => {
-  const testOf = (rules: string, flags = '') =>
-    `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env}${env === 'local' ? ' --fabric proxy' : ''} --time-limit 1 --rate 40 ${flags}`;
+  const testOf = (rules: string, flags = '') => {
+    sandbox.write('schema.sql', SCHEMA);
+    sandbox.write('migrate.mjs', 'setTimeout(() => {}, 100);');
+    return `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env}${env === 'local' ? ' --fabric proxy' : ''} --time-limit 1 --rate 40 ${flags}`;
+  };
+
+  test('tables that never had a row are not tried, and a finished service is no crash', async () => {
+    const rules = `
+      query: { never: 'select id from audited union select id from outbox union select id from parts where id < 0' },
+      code: { never: ({ sql }) => sql('select id from audits where id = $1', [1]) },`;
+    const { result } = await sandbox.json(testOf(rules));
+    expect([result.valid, result.tested?.unseen]).toEqual([
+      true,
+      ['query', 'code'].map((name) => `rule "${name}" on the table audits, which never had a row`),
+    ]);
+    const states = decodeStates(readFileSync(join(String(result.run), 'states.jsonl'), 'utf8'), 'states');
+    expect(states.filter(hasFinished).map(({ node }) => node)).toEqual(['migrate']);
+    const starts = states.slice(0, states.findIndex(({ node, up }) => node === 'api' && up) + 1);
+    expect(clusterEventsIn({ fromNs: 0, toNs: Number.POSITIVE_INFINITY }, [], starts, 0)).toEqual([]);
+  });
+
+  test.runIf(env === 'sim')('shrinking begins with the witness, and its hashes are those of a replay', async () => {
+    const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge'));
+    const failure = failureOf(result.checkers);
+    if (failure === undefined) throw new Error('the run fails');
+    const { history } = openRun(String(result.run)).history();
+    const passes: string[] = [];
+    const shrunk = await shrink(
+      { plan: result.plan, history, failure },
+      { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
+    );
+    if (shrunk === undefined) throw new Error('the run fails again');
+    expect(passes).toEqual(['other requests']);
+    expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
+    expect(shrunk.answers).toHaveProperty('db');
+    expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);
+  });
+
+  test.runIf(env === 'sim')('crash hits only the service that it names', async () => {
+    const { result } = await sandbox.json(testOf(RULES, '--nemesis crash:pause+cache+down=5@0.1 --seed 1'));
+    const { history } = openRun(String(result.run)).history();
+    const hit = history.flatMap(({ f, value }) => (f === 'start-crash' ? Object(value).decision.nodes : []));
+    expect(new Set(hit)).toEqual(new Set(['cache']));
+  });
 
   test.each([
     ['none', []],

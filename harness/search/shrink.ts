@@ -41,7 +41,7 @@ import {
   renumberNodes,
   weakenFaults,
 } from './passes/parts.ts';
-import { mergeReferences } from './passes/references.ts';
+import { keepWitness, mergeReferences } from './passes/references.ts';
 import {
   endAtFailure,
   endSoonAfterFailure,
@@ -75,7 +75,7 @@ export interface Shrunk {
   readonly before: Size;
   readonly after: Size;
   readonly runs: number;
-  /** The hashes of what the databases have answered in the run of this plan. */
+  /** The hashes of what the databases have answered in a replay of this plan. Missing after an abort. */
   readonly answers?: TestResult['answers'] | undefined;
   /** Whether the search ended early, because its budget was used up or the user interrupted it. */
   readonly cutShort: boolean;
@@ -85,6 +85,7 @@ export interface Shrunk {
 
 type Pass = readonly [name: string, run: (search: Search) => Promise<void>];
 
+const FIRST_PASSES: readonly Pass[] = [['other requests', keepWitness]];
 const ROUND_PASSES: readonly Pass[] = [
   ['time after the failure', endSoonAfterFailure],
   ['healing', removeHealing],
@@ -141,6 +142,7 @@ export async function shrink(
   // A large run may also fail for reasons other than the planted bug. If it fails even without the bug, accept only
   // candidates that pass without it.
   search.mustPassWithoutBug = !(await search.passesWithoutBug());
+  await runPasses(FIRST_PASSES, search);
   for (let round = 0; round < MAX_ROUNDS && !search.isFinished; round++) {
     const before = partCount(search);
     await runPasses(ROUND_PASSES, search);
@@ -153,7 +155,7 @@ export async function shrink(
     before: sizeOf(complete.reproduction),
     after: sizeOf(search.reproduction),
     runs: search.runs,
-    answers: search.result.answers,
+    answers: await answersOfReplay(search),
     cutShort: search.isFinished,
     passesWithoutBug: plan.bug === null ? undefined : await passesWithoutBug(search),
   };
@@ -163,6 +165,13 @@ export async function shrink(
 async function failsInNewThreads({ best, signal }: Search): Promise<boolean> {
   const result = await tryRun(best, signal, { judging: checkingOptions(best) });
   return result === undefined || result.reproduction?.failed === true;
+}
+
+/** The runs of the search check only one rule, so their databases get fewer queries than those of a replay. */
+async function answersOfReplay(search: Search): Promise<Shrunk['answers']> {
+  if (search.result.answers === undefined) return undefined;
+  const result = await tryRun(finalPlan(search), search.signal);
+  return result?.interrupted === false ? result.answers : undefined;
 }
 
 /** Judges with all checkers, because a reproduction that fails without the bug is of no use. */

@@ -73,6 +73,12 @@ function timesIn(value: Json | undefined): number[] {
   );
 }
 
+/** The change that ends the reproduction soon after its failure, also before its healing. Undefined if that is no cut. */
+export function cutAfterFailure(search: Search): Partial<Reproduction> | undefined {
+  const untilMs = (failureTimeMs(search) ?? Number.POSITIVE_INFINITY) + SLACK_MS;
+  return untilMs < search.reproduction.untilMs ? cutAt(search.reproduction, untilMs) : undefined;
+}
+
 function cutAt({ operations, faults, messages, healAtMs }: Reproduction, untilMs: number): Partial<Reproduction> {
   return {
     operations: operations.filter(({ atMs }) => atMs <= untilMs),
