@@ -42,7 +42,13 @@ test.each([
 });
 
 test('a target with setup has all its workloads, and cannot be sharded', () => {
-  const target = targetOf({ name: 'emptied', ports: 1, workloads: ['queue'], open: () => undefined, setup: () => undefined });
+  const target = targetOf({
+    name: 'emptied',
+    ports: 1,
+    workloads: ['queue'],
+    open: () => undefined,
+    setup: () => undefined,
+  });
   withTarget(target, () => {
     const entries = entriesIn(`target: emptied, env: existing, addresses: 'a:1'`);
     expect(entries).toMatchObject([{ workloads: ['queue'] }]);

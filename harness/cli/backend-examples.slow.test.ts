@@ -17,10 +17,10 @@ const FAULTS = '--nemesis kill,pause,partition --nemesis-interval 0.7 --rate 30 
 async function expectSeedsToPass(target: string, flags = ''): Promise<void> {
   for (const seed of [1, 2, 3]) {
     const { result } = await sandbox.json(testOf(target, `${FAULTS} --seed ${seed} ${flags}`));
-    // In so short a run, a pause can hit an idle node and have no effect.
-    const { nemesis: _nemesis, ...others } = result.checkers;
-    expect(Object.entries(others).filter(([, { valid }]) => valid !== true)).toEqual([]);
-    expect(Object.keys(others).some((name) => name.startsWith('rule:'))).toBe(true);
+    // In so short a run, one kind of fault may hit only an idle node.
+    const { nemesis: _nemesis, ...checkers } = result.checkers;
+    expect(Object.entries(checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
+    expect(Object.keys(checkers).some((name) => name.startsWith('rule:'))).toBe(true);
   }
 }
 
@@ -35,7 +35,8 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
   test('the double charge shrinks to at most 3 requests, and its explanation names the two lines', async () => {
     const { code, result } = await sandbox.json(testOf('payments/target.yaml', '--seed 1 --time-limit 1'));
     expect([code, result.checkers['rule:one-charge-for-each-key']?.valid]).toEqual([1, false]);
-    const { result: shrunk } = await sandbox.json<Shrunk & Pick<Cause, 'interleaving'>>(`shrink ${result.run}`);
+    type Explained = Shrunk & Pick<Cause, 'interleaving'>;
+    const { result: shrunk } = await sandbox.json<Explained>(`shrink ${result.run} --effort 1`);
     expect(shrunk.plan.reproduction.operations.length).toBeLessThanOrEqual(3);
 
     const statements = (shrunk.interleaving?.actions ?? []).filter(({ statement }) => statement !== undefined);

@@ -1,13 +1,14 @@
 /** The pages of the reference about commands and flags, and about the built-in targets. */
+
+import { code, codes, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
+import { targetNamed, targets, workloadNames } from '../../names.ts';
+import { describeVariant } from '../../plan.ts';
+import { claimPlan } from '../../search/trial.ts';
 import { settingText } from '../catalogue.ts';
 import type { Command } from '../command.ts';
 import { EXIT, INTERRUPTED } from '../io.ts';
 import { commands } from '../main.ts';
 import { usageOf } from '../parser.ts';
-import { targetNamed, targets, workloadNames } from '../../names.ts';
-import { describeVariant } from '../../plan.ts';
-import { claimPlan } from '../../search/trial.ts';
-import { code, codes, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
 
 export const allCommands: readonly Command[] = commands.flatMap((one) => [one, ...(one.subcommands ?? [])]);
 

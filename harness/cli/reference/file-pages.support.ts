@@ -3,6 +3,9 @@
  * has the description of its schema, or else the comment of its type.
  */
 import { z } from 'zod';
+import { maelstromSchema } from '../../definitions/maelstrom-file.ts';
+import { definitionSchema } from '../../definitions/schema.ts';
+import { code, codes, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
 import {
   addFields,
   alternativesOf,
@@ -12,10 +15,7 @@ import {
   type Subschema,
 } from '../releases/fields.support.ts';
 import { Item } from '../releases/surface.support.ts';
-import { maelstromSchema } from '../../definitions/maelstrom-file.ts';
-import { definitionSchema } from '../../definitions/schema.ts';
 import { allCommands } from './command-pages.support.ts';
-import { code, codes, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
 
 export function targetSchema(surface: Item): JsonSchema {
   const $schema = z.string().optional().describe('In JSON: the path of the JSON Schema, for editors.');

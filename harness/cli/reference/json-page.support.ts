@@ -2,9 +2,10 @@
  * The page of the reference about `--json`. The fields are those that surface.txt has seen in real output, and those that
  * only some runs have. The result of a run is described by its types, all else here.
  */
+
+import { code, codes, linkTo, page, sentence, table } from '../../docs/markdown.support.ts';
 import type { Item } from '../releases/surface.support.ts';
 import { fieldRows } from './library-page.support.ts';
-import { code, codes, linkTo, page, sentence, table } from '../../docs/markdown.support.ts';
 
 type Fields = { readonly [field: string]: string };
 

@@ -1,6 +1,7 @@
 /** The page of the reference about the library: every export with its signature and comment, and the main options. */
-import type { Item } from '../releases/surface.support.ts';
+
 import { code, linkTo, page, Shown, sentence, table } from '../../docs/markdown.support.ts';
+import type { Item } from '../releases/surface.support.ts';
 
 export const ENTRIES = {
   library: 'consistency-harness',

@@ -34,7 +34,8 @@ export class SimulatedProcesses implements Launcher {
   constructor(program: Launch, { onThreadReuse, abandon }: DeployRequest) {
     const found = nodeStepsOf(program);
     const [step] = 'steps' in found ? found.steps : [];
-    if (step === undefined || 'server' in step) throw new Error('the plan should have refused a program that is not for Node.js');
+    if (step === undefined || 'server' in step)
+      throw new Error('the plan should have refused a program that is not for Node.js');
     this.#step = step;
     this.threads = new RunThreads(onThreadReuse, abandon);
   }
