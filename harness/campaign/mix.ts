@@ -61,7 +61,7 @@ function waysOf(entry: Entry): readonly Way[] {
 const mayKeepOwnFiles = (target: Target): boolean =>
   target.isNodeService === true &&
   target.file !== undefined &&
-  !target.hasOnlyServers &&
+  !target.prefersProcesses &&
   !speaksMaelstrom(target) &&
   !target.services?.some(({ use }) => use !== undefined);
 

@@ -10,6 +10,7 @@ const today = readFileSync(new URL('surface.txt', import.meta.url), 'utf8');
 const ACCEPTED = [
   // Users write these functions, and the harness calls them. More arguments do them no harm.
   /^library > type (?:CodedTarget|TargetDefinition) > (?:files|ready|status) > /,
+  /^library > type (?:TargetDefinition|OperatorDefinition) > \w+ > \(1\) > (?:nodesOf|urlOf) /,
   /^library > type AnyWorkload > \w+ > \(1\) > nodes /,
   // The generic type of 85fa564 had these fields, too.
   / > invoke > \(1\) > (?:f|value) /,
