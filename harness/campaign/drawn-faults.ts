@@ -34,7 +34,9 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const chosen = [...main, ...random.sample(others, Math.min(random.pick(way.nemesisCounts), others.length))];
   const drawn =
     way.faults === 'aimed'
-      ? [...chosen, ...ownFaults(draw, possible, random)].flatMap((name) => aimedShapes(name, draw, random))
+      ? [...chosen, ...ownFaults(draw, possible, random)].flatMap(
+          (name) => pauseOfReplica(name, draw, random) ?? aimedShapes(name, draw, random),
+        )
       : chosen.map((name) => {
           const shapes = name.includes(':') ? [] : drawableShapes(name, families, hasZones);
           return shapes.length > 0 && random.chance(0.5) ? random.pick(shapes) : name;
@@ -64,6 +66,13 @@ function sureFaults(
 function mainFaults({ mainFault }: Way, possible: readonly string[], random: Random): readonly string[] {
   if (mainFault === undefined || possible.length === 0) return [];
   return [possible.includes(mainFault) ? mainFault : random.pick(possible)];
+}
+
+/** A lock gets two holders only if one replica stands still while another one and the database go on. */
+function pauseOfReplica(name: string, { target, way }: FaultDraw, random: Random): string | undefined {
+  const replicated = (target.services ?? []).filter(({ role, nodes }) => role !== 'store' && nodes.length > 1);
+  if (name !== 'pause' || way.mainFault !== name || replicated.length === 0) return undefined;
+  return random.chance(0.85) ? `pause:${random.pick(replicated).name}` : undefined;
 }
 
 /** The families that start processes again. One start of a simulated service costs as much as hundreds of operations. */

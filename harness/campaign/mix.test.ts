@@ -100,6 +100,11 @@ describe('named services', () => {
     expect(hits.map(Number).join('')).not.toContain('00000000');
   });
 
+  test('get more pauses of one replica than of anything else', async () => {
+    const pauses = (await plansFor({}, 48)).flatMap(nemesesIn).filter((name) => name.startsWith('pause'));
+    expect(pauses.filter((name) => name === 'pause:worker').length).toBeGreaterThan(pauses.length / 2);
+  });
+
   test('get pauses that outlast a lease of 10 s', async () => {
     expect((await plansFor({}, 48)).filter(({ nemesis }) => /pause[^@,]*@\d\d/.test(nemesis))).not.toEqual([]);
   });
