@@ -57,7 +57,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const obstacle = parts.map((part) => simulationObstacle(part, folder)).find((text) => text !== undefined);
   const services = servicesOf(definition);
   const size = services?.flatMap(({ nodes }) => nodes).length;
-  const areServers = parts.flatMap(localCommands).map((command) => isServer(wordsOf(command)[0]));
+  const programs = parts.flatMap(localCommands).flatMap((command) => wordsOf(command).slice(0, 1));
+  const areServers = programs.map((program) => serverOf(program) !== undefined);
   return {
     name,
     summary: definition.summary ?? 'a user-defined target',
@@ -110,8 +111,6 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
 }
 
 /** A missing `prepare` is an empty command. */
-const isServer = (program: string | undefined): boolean => program === undefined || serverOf(program) !== undefined;
-
 /** Whether a definition has no functions, so that other threads can receive it. */
 function isData(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value !== 'function';

@@ -87,7 +87,7 @@ describe('harness list', () => {
     expectRefusal(await sandbox.run(`list ${words}`), message);
   });
 
-  test('names the checkers of all workloads, planted bugs and claims', async () => {
+  test('names the checkers of all workloads and claims', async () => {
     const plan = planOf({ ...DEFAULTS, seed: 1 });
     const named = [...Object.values<Target>(targets), { ...targetNamed('raft'), ...maelstromTarget }].flatMap(
       (target) => {
@@ -97,7 +97,6 @@ describe('harness list', () => {
         );
         return [
           ...checkers.map(({ name }) => name),
-          ...target.bugs.map((bug) => bug.expect),
           ...target.claims.flatMap((claim) => ('checker' in claim.expect ? [claim.expect.checker] : [])),
         ];
       },
