@@ -7,6 +7,8 @@ import { nodeStepsOf } from './node-steps.ts';
 const machine = vi.hoisted(() => ({ obstacle: undefined as string | undefined }));
 vi.mock('../sim/server/programs.ts', () => ({ machineObstacle: () => machine.obstacle }));
 
+const ORIGIN = { folder: '/', source: { file: 'a.yaml' } } as Parameters<typeof targetOf>[1];
+
 const stepsOf = (line: string) => nodeStepsOf({ command: line.split(' ') as [string], environment: {} });
 
 test.each([
@@ -25,12 +27,20 @@ test.each(['--replicaof', '--sentinel', '--cluster-enabled'])('redis-server %s n
 test.each([
   ['node /a.js', undefined, 'sim', undefined],
   ['redis-server', undefined, 'local', undefined],
-  ['node /a.js', 'needs Linux', 'local', 'n1 runs "redis-server", which needs Linux'],
+  ['node /a.js', 'needs Linux', 'local', expect.stringMatching(/^cache runs "redis-server .*", which needs Linux$/)],
 ])('beside redis-server, %s on a machine that %s runs in %s by default', (command, obstacle, env, said) => {
   machine.obstacle = obstacle;
-  const definition = { name: 'a', ports: 1, local: { command, nodes: { n1: 'redis-server' } } };
-  const target = targetOf(definition, { folder: '/', source: { file: 'a.yaml' } } as Parameters<typeof targetOf>[1]);
+  const target = targetOf({ name: 'a', services: { cache: 'redis', own: { command, port: 1 } } }, ORIGIN);
   expect([defaultEnvironment(target), target.simulationObstacle]).toEqual([env, said]);
+});
+
+test.each([
+  ['redis-server', 'local'],
+  ['node /b.js', 'sim'],
+])('without services, a Node.js program beside %s runs in %s by default, as in the releases', (n1, env) => {
+  machine.obstacle = undefined;
+  const target = targetOf({ name: 'a', ports: 1, local: { command: 'node /a.js', nodes: { n1 } } }, ORIGIN);
+  expect([defaultEnvironment(target), target.isNodeService]).toEqual([env, true]);
 });
 
 test.each(['redis', 'postgres'])('the built-in target %s does not run in the simulation', (name) => {
