@@ -31,7 +31,10 @@ export interface Destination extends Pick<Endpoint, 'tls'> {
   readonly auth?: string;
 }
 
-/** Opens a connection, with TLS if the endpoint has it. `onOpen` is called after the handshake. */
+/**
+ * Opens a connection, with TLS if the endpoint has it. `onOpen` is called after the handshake.
+ * @internal Its type would make the declarations of the package need those of Node.js.
+ */
 export const connectTo = ({ host, port, tls }: Endpoint, onOpen?: () => void): Socket =>
   tls === undefined ? connect({ host, port }, onOpen) : connectSecurely({ host, port, ...tls }, onOpen);
 
