@@ -151,6 +151,8 @@ export interface RunClock {
   now(): number;
   /** Calls `fire` at this instant, or as soon as possible after it. */
   at(timeNs: number, fire: () => void): Timer;
+  /** How late timers can be on a machine that is not overloaded. Left out: they are exact. */
+  readonly slackNs?: number | undefined;
 }
 
 /** A running cluster: its nodes, clients, clock and faults. */

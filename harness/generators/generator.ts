@@ -26,6 +26,8 @@ export interface GeneratorContext {
   readonly random: Random;
   /** The operation is sent in addition to the load, so it does not count for the rate. */
   readonly isExtra?: boolean | undefined;
+  /** An operation that is late by at most this time does not delay the following ones. Default: 0. */
+  readonly slackNs?: number | undefined;
 }
 
 /** An operation to invoke on a thread, not before a time. */

@@ -166,6 +166,10 @@ class RestrictedContext implements GeneratorContext {
     return this.#outer.isExtra;
   }
 
+  get slackNs(): number | undefined {
+    return this.#outer.slackNs;
+  }
+
   get threads(): readonly Thread[] {
     this.#threads ??= this.#select(this.#outer.threads);
     return this.#threads;

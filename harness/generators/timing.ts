@@ -66,7 +66,9 @@ class Spaced<O> implements Generator<O> {
     if (next.scheduled === 'pending') return withRest(next, this.with(this.earliest, next.rest));
     const { thread, op, isImmediate } = next.scheduled;
     const time = Math.max(next.scheduled.time, this.earliest ?? 0);
-    const earliest = time + Math.floor(this.gap(context.random));
+    // Real timers fire about 1 ms late. If each gap began then, a rate of 1,000 a second would be halved.
+    const due = Math.max(this.earliest ?? time, time - (context.slackNs ?? 0));
+    const earliest = due + Math.floor(this.gap(context.random));
     return {
       scheduled: isImmediate ? next.scheduled : { thread, time, op },
       rest: this.with(context.isExtra ? this.earliest : earliest, next.rest),

@@ -12,21 +12,24 @@ interface WorkersOptions {
   /** Whether the run also has a thread for the nemesis. */
   readonly nemesis: boolean;
   readonly random: Random;
+  readonly slackNs?: number | undefined;
 }
 
 export class Workers implements GeneratorContext {
   time = 0;
   readonly threads: readonly Thread[];
   readonly random: Random;
+  readonly slackNs: number;
   readonly #concurrency: number;
   readonly #processes: number[];
   readonly #busy = new Set<Thread>();
   #free: readonly Thread[];
 
-  constructor({ concurrency, nemesis, random }: WorkersOptions) {
+  constructor({ concurrency, nemesis, random, slackNs = 0 }: WorkersOptions) {
     const clients = Array.from({ length: concurrency }, (_, thread) => thread);
     this.threads = nemesis ? [...clients, 'nemesis'] : clients;
     this.random = random;
+    this.slackNs = slackNs;
     this.#concurrency = concurrency;
     this.#processes = [...clients];
     this.#free = this.threads;

@@ -9,6 +9,7 @@ import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { from, unfold } from '../generators/basic.ts';
 import type { Generator } from '../generators/generator.ts';
+import { clients } from '../generators/threads.ts';
 import { delay, limit } from '../generators/timing.ts';
 import { Interpreter, type RecordedEvent, Recorder } from './interpreter.ts';
 import { brief, clientOf, idleCluster, sleep } from './runner.support.ts';
@@ -19,15 +20,22 @@ interface Setting {
   readonly serve: Serve;
   readonly concurrency?: number;
   readonly open?: () => void;
+  /** Each timer of the interpreter fires this much too late. */
+  readonly lateMs?: number;
+  readonly slackMs?: number;
 }
 
-async function setUp({ serve, concurrency = 1, open = () => {} }: Setting) {
+async function setUp({ serve, concurrency = 1, open = () => {}, lateMs = 0, slackMs = 0 }: Setting) {
   const cluster = await idleCluster();
   const recorder = new Recorder({ now: () => cluster.clock.now(), sink: () => {} });
   const opened: number[] = [];
   const closed: number[] = [];
   const interpreter = new Interpreter({
-    clock: cluster.clock,
+    clock: {
+      now: () => cluster.clock.now(),
+      at: (timeNs, fire) => cluster.clock.at(timeNs + msToNs(lateMs), fire),
+      slackNs: msToNs(slackMs),
+    },
     recorder,
     concurrency,
     random: randomOf(1),
@@ -61,6 +69,23 @@ const throwing =
     await sleep(cluster, 5);
     throw error;
   };
+
+describe('operations that are 10 ms apart', () => {
+  test.each([
+    ['keep their rate if timers are late', { lateMs: 3, slackMs: 20, serve: async () => 0 }, [0, 13, 23, 33, 43]],
+    ['catch up by no more than the slack', { lateMs: 9, slackMs: 4, serve: async () => 0 }, [0, 19, 34, 49, 64]],
+    [
+      'send no backlog after a slow answer',
+      { slackMs: 15, serve: (cluster, op, history) => after(op.value === 0 ? 100 : 0)(cluster, op, history) },
+      [0, 100, 100, 105, 115],
+    ],
+  ] satisfies [string, Setting, number[]][])('%s', async (_, setting, timesMs) => {
+    const { run, recorder } = await setUp(setting);
+    await run(clients(delay(msToNs(10), limit(5, numbered))));
+    const invoked = recorder.history.filter(({ type }) => type === 'invoke');
+    expect(invoked.map(({ time }) => time - (invoked[0]?.time ?? 0))).toEqual(timesMs.map(msToNs));
+  });
+});
 
 describe('the outcome of an operation is', () => {
   test.each<[string, Serve, completion: object]>([

@@ -84,7 +84,8 @@ export class Interpreter {
 
   constructor(options: InterpreterOptions) {
     this.#options = options;
-    this.#workers = new Workers({ concurrency: options.concurrency, nemesis: false, random: options.random });
+    const { concurrency, random, clock } = options;
+    this.#workers = new Workers({ concurrency, nemesis: false, random, slackNs: clock.slackNs });
   }
 
   /** Number of operations that were invoked and have not completed. */

@@ -12,6 +12,7 @@ export class RealTimeScheduler extends Scheduler {
   /** Rejects if an event throws, which is an error of the harness. */
   readonly failure: Promise<never>;
   readonly #clock = new RealClock();
+  override readonly slackNs = this.#clock.slackNs;
   #fail: (error: unknown) => void = () => undefined;
   #wakesAtNs = Number.POSITIVE_INFINITY;
   #cancelWake = (): void => undefined;

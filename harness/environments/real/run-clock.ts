@@ -6,6 +6,7 @@ import { machineNs } from './node/clock.ts';
 
 export class RealClock implements RunClock {
   readonly startNs = machineNs();
+  readonly slackNs = 20 * NS_PER_MS;
 
   now(): number {
     return machineNs() - this.startNs;

@@ -96,7 +96,11 @@ export class SimCluster implements Cluster {
       this.#hosts.set(id, host);
       network.attach(host);
     }
-    this.clock = { now: () => scheduler.now, at: (timeNs, fire) => scheduleAt(scheduler, timeNs, fire) };
+    this.clock = {
+      now: () => scheduler.now,
+      at: (timeNs, fire) => scheduleAt(scheduler, timeNs, fire),
+      slackNs: scheduler.slackNs,
+    };
     const { file, ...byTheClock } = simulatedFaults({ nodes: this.#hosts, clients: this.#clients }, network);
     const faults = { ...byTheClock, event: events, timing: timingFaults(scheduler, timing, this.#hosts) };
     // The files of services belong to their processes.

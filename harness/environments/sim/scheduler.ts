@@ -30,6 +30,8 @@ const MIN_REBUILT = 128;
 export class Scheduler {
   /** Virtual nanoseconds since the run began. */
   now = 0;
+  /** See `RunClock.slackNs`. */
+  readonly slackNs: number = 0;
   #size = 0;
   #cancelled = 0;
   #sequence = 0;
