@@ -7,6 +7,8 @@
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isNewerThan } from './build-files.mjs';
+import { inputsOf } from './build-modules.mjs';
 
 /**
  * Packages that every command loads. Others are not bundled, because few runs need them or they load files from their
@@ -44,17 +46,24 @@ const KEEP_MS = 3_600_000;
 const LIST = '.npmignore';
 
 export async function buildBundles(root) {
+  if (isUpToDate(root)) return;
+  const startedAt = new Date();
   const created = await write(root, [
     bundle(root, CLI, {}),
     bundle(root, NODE, { codeSplitting: false }),
     ...bundleThreads(root),
   ]);
   await removeOld(path.join(root, BUNDLES), new Set(created));
+  // The time of the start, so that a source that was saved during this build counts as changed.
+  await utimes(path.join(root, BUNDLES, LIST), startedAt, startedAt);
 }
+
+const isUpToDate = (root) =>
+  isNewerThan(path.join(root, BUNDLES, LIST), [...inputsOf(root), fileURLToPath(import.meta.url)]);
 
 /** Builds only the threads of simulated processes, for tests that run from source. */
 async function buildThreads(root) {
-  await write(root, bundleThreads(root));
+  if (!isUpToDate(root)) await write(root, bundleThreads(root));
 }
 
 /**

@@ -32,7 +32,7 @@ export async function buildModules(root) {
 /** Runs in a process of its own, so that the other steps of the build can use a second core. */
 export async function buildDeclarations(root) {
   const stamp = path.join(root, 'dist/.declared');
-  if (isNewerThan(stamp, [...sourcesIn(root), ...SETTINGS.map((file) => path.join(root, file))])) return;
+  if (isNewerThan(stamp, inputsOf(root))) return;
   const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
   const compiler = spawn(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' });
   const [code, signal] = await once(compiler, 'exit');
@@ -62,6 +62,9 @@ function removeStale(root) {
     if (!existsSync(path.join(root, file.replace(ending, '.ts')))) rmSync(path.join(dist, file));
   }
 }
+
+/** All that the declarations and the bundles are made from. */
+export const inputsOf = (root) => [...sourcesIn(root), ...SETTINGS.map((file) => path.join(root, file))];
 
 const sourcesIn = (root) =>
   filesIn(root)
