@@ -23,6 +23,7 @@ interface Store {
   answer(f: string, input: Fields, at: { readonly node: NodeId; readonly seconds: number }): Fields | 'hang';
   started?(node: NodeId): void;
   isPrimary?(node: NodeId): boolean;
+  onOp?(op: Op): void;
 }
 
 async function runOn(store: Store, options: Partial<PlanOptions>, workload: AnyWorkload = workloads.registers()) {
@@ -49,7 +50,12 @@ async function runOn(store: Store, options: Partial<PlanOptions>, workload: AnyW
   const target = targetOf(definition);
   const plan = planWith({ target, nodes: 3, timeLimitSeconds: 2, recoverySeconds: 5, rate: 50, ...options });
   let history: readonly Op[] = [];
-  const result = await runTest(plan, { store: null, target, onHistory: (all) => (history = all) });
+  const result = await runTest(plan, {
+    store: null,
+    target,
+    onOp: (op) => store.onOp?.(op),
+    onHistory: (all) => (history = all),
+  });
   const because = notValid(result.checkers).map(([name, verdict]) => `${name}: ${verdict.because}`);
   return { ...result, history, because: because.join('\n') };
 }
@@ -119,6 +125,23 @@ describe('keys in use are read before they are changed again', () => {
     };
     expect(await found(undefined)).toBe(SEEDS.length);
     expect(await found(false)).toBeLessThan(SEEDS.length);
+  });
+
+  test.each([1, 5])('writes to %d keys meet a fault during which nobody can read', async (keyCount) => {
+    for (const seed of SEEDS) {
+      const store = new Registers();
+      let isDown = false;
+      const answer: Store['answer'] = (f, input) => {
+        if (!isDown) return store.answer(f, input);
+        if (f !== 'write') throw new DidNotHappen('the primary is down');
+        return {};
+      };
+      const onOp = ({ process, f }: Op) => {
+        if (process === 'nemesis') isDown = f === 'start-kill';
+      };
+      const { valid } = await runOn({ answer, onOp }, { nemesis: 'kill:n1@0.4', keyCount, seed });
+      expect([seed, valid]).toEqual([seed, false]);
+    }
   });
 
   test('the reads do not use up the load', async () => {

@@ -3,7 +3,8 @@
  * or a failover may have lost their last writes, and only a read shows that.
  *
  * A key is due until a read of it succeeds that began after the event. These reads come in addition to the load. While a
- * key is due, operations of the load on it become reads, too, and do not count towards its replacement.
+ * key is due, operations of the load on it become reads, too, and do not count towards its replacement. The beginning of a
+ * kill, pause or partition spares half of the keys: if nobody can read until it ends, no write would otherwise meet it.
  */
 import { nemesisValue } from '../../checkers/nemesis.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
@@ -23,6 +24,9 @@ interface ReadBackOptions {
 /** Keys that were replaced a moment ago may have lost writes, too. So this many times `keyCount` count as in use. */
 const GENERATIONS = 4;
 
+/** These faults can stop all reads, and restart no node before they end. */
+const OUTAGES: ReadonlySet<string> = new Set(['start-kill', 'start-pause', 'start-partition']);
+
 /** A key is identified by the text of its read. */
 const idOf = ({ f, value }: Invocation): string => stringifyJson([f, value]);
 
@@ -31,6 +35,9 @@ export class ReadBack {
   /** The reads of the keys that were changed last, the oldest first. */
   readonly #inUse = new Map<string, Invocation>();
   #due = new Map<string, Invocation>();
+  /** Due keys that the load may change all the same. */
+  #spared: ReadonlySet<string> = new Set();
+  #faults = 0;
   /** The reads of due keys that are in progress, by process. */
   readonly #reading = new Map<number, string>();
   #retryAtNs = 0;
@@ -49,7 +56,11 @@ export class ReadBack {
   record(op: Op): void {
     const { process, type, time } = op;
     if (process === 'nemesis') {
-      if (nemesisValue(op)?.nemesis !== undefined) this.#makeAllDue();
+      const value = nemesisValue(op);
+      if (value?.nemesis === undefined) return;
+      // A fault has two events: its decision, and its completion with `bites`.
+      if (!OUTAGES.has(op.f)) this.#makeAllDue();
+      else this.#makeAllDue(value.bites === undefined ? this.#nextHalf() : this.#spared);
       return;
     }
     if (type === 'invoke') {
@@ -75,7 +86,7 @@ export class ReadBack {
         const next = load.op(context);
         if (next === null) return null;
         if (next.scheduled === 'pending' || this.#due.size === 0) return withRest(next, this.guard(next.rest));
-        const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#due.has(idOf(one)));
+        const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#isHeldBack(idOf(one)));
         if (read === undefined) return withRest(next, this.guard(next.rest));
         return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(load) };
       },
@@ -148,8 +159,21 @@ export class ReadBack {
     this.#primaries = primaries;
   }
 
+  #isHeldBack(id: string): boolean {
+    return this.#due.has(id) && !this.#spared.has(id);
+  }
+
+  /** Every second key, and the others at the next fault. Keys that still wait for an earlier read are not among them. */
+  #nextHalf(): ReadonlySet<string> {
+    const fault = this.#faults++;
+    return new Set(
+      [...this.#inUse.keys()].reverse().filter((id, at) => (at + fault) % 2 === 0 && !this.#isHeldBack(id)),
+    );
+  }
+
   /** The newest first, because their writes are the most likely to be lost. */
-  #makeAllDue(): void {
+  #makeAllDue(spared: ReadonlySet<string> = new Set()): void {
+    this.#spared = spared;
     this.#due = new Map([...this.#inUse].reverse());
     this.#reading.clear();
   }

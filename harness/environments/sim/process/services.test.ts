@@ -50,9 +50,9 @@ test('a seed gives the same run on every machine and version of Node.js', async 
   }
   expect(runs).toMatchInlineSnapshot(`
     [
-      "express 0a5be10bb502d70d",
-      "hono-ws ffef93e5c04da15e",
-      "ioredis dad50794c3001961",
+      "express befdb92ae7785752",
+      "hono-ws ca76837304caa2e4",
+      "ioredis bbeb1586dbf9cd32",
     ]
   `);
 });
