@@ -2,7 +2,7 @@
  * Converts the events of an imported history to the harness's own format: numbers them, gives each completion the input
  * of its invocation, and translates the values with a dialect. Accepts two deviations: a process that continues after
  * an unknown outcome gets a new number, and if times go backwards (Jepsen sets them before it orders the events), the
- * order of the file is used. Refuses histories that contradict themselves.
+ * order of the file is used, unless it lists whole operations one after the other. Refuses histories that contradict themselves.
  */
 
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
@@ -36,7 +36,7 @@ export class EventImporter {
   };
 
   end(): Decoded {
-    const sample = this.#table.sample.events();
+    const sample = this.#extent.needsSorting ? undefined : this.#table.sample.events();
     const recognised = sample && recogniseBySample(sample, this.#file, this.#model);
     if (recognised === undefined) {
       const events: RawEvent[] = [];
@@ -60,6 +60,12 @@ const withFacts = (decoded: Decoded, facts: Facts): Decoded => ({ ...decoded, fa
 export function importHistory(events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded {
   const extent = new Extent();
   for (const event of events) extent.add(event);
+  if (extent.needsSorting) {
+    const sorted = events.toSorted(({ time: a = 0 }, { time: b = 0 }) => Number(a > b) - Number(a < b));
+    const warning = `${file}:${extent.backwardsLine}: times go backwards from this line; sorted the events by time, because the file lists one whole operation after the other`;
+    const decoded = importHistory(sorted, file, dialects);
+    return { ...decoded, warnings: [warning, ...decoded.warnings] };
+  }
   const translator = new Translator(file, dialects, extent);
   for (const event of events) translator.add(event);
   return translator.end();
@@ -163,8 +169,20 @@ class Extent {
   backwardsLine: number | undefined;
   firstFreeProcess = 0;
   #time: number | bigint = 0;
+  /** No operations overlap in the file, and no process has times that go backwards. */
+  #isByOperation = true;
+  #lastClient: Process | undefined;
+  readonly #timeOf = new Map<Process, number | bigint>();
 
-  add({ time, process, line }: RawEvent): void {
+  /**
+   * Such a file is grouped by client, or got both lines of an operation at its end. Its order would make concurrent
+   * operations follow each other, and a correct system invalid.
+   */
+  get needsSorting(): boolean {
+    return this.hasTimes && this.backwardsLine !== undefined && this.#isByOperation;
+  }
+
+  add({ time, process, type, line }: RawEvent): void {
     if (process !== 'nemesis' && process >= this.firstFreeProcess) this.firstFreeProcess = process + 1;
     if (time === undefined) {
       this.hasTimes = false;
@@ -174,6 +192,11 @@ class Extent {
     this.hasLargeTimes ||= typeof time === 'bigint';
     if (time < this.#time) this.backwardsLine ??= line;
     this.#time = time;
+    if (!this.#isByOperation || process === 'nemesis') return;
+    this.#isByOperation =
+      (type === 'invoke' || process === this.#lastClient) && time >= (this.#timeOf.get(process) ?? time);
+    this.#lastClient = process;
+    this.#timeOf.set(process, time);
   }
 }
 

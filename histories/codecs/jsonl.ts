@@ -128,7 +128,12 @@ export function isOwnFormat(events: readonly unknown[]): boolean {
   if (isInOrder)
     return !ofClients.some(({ f, value }) => value !== undefined && functionsWithObjects.has(f) && !isObject(value));
   const isWhole = sample.every((event) => [...fields].every((name) => optional.has(name) || name in event));
-  return isWhole && !ofClients.some(({ f }) => f === 'txn') && suggestModel(sample as unknown as Op[]) !== undefined;
+  const fits = (events: readonly unknown[]): boolean => suggestModel(events as Op[]) !== undefined;
+  if (ofClients.some(({ f }) => f === 'txn')) return false;
+  // Jepsen calls these with nil or a pair. So the file is ours, and its decoder names the field that is missing or wrong.
+  const calls = ofClients.filter(({ type }) => type === 'invoke');
+  const hasOwnCall = calls.some(({ f, value }) => (f === 'read' || f === 'cas' || f === 'dequeue') && isObject(value));
+  return (isWhole && fits(sample)) || (hasOwnCall && fits(calls));
 }
 
 /** Number of events that are checked to detect the format. */
@@ -146,6 +151,7 @@ function problemOf(parsed: unknown): string | undefined {
   if (!isObject(parsed)) return `expected an event as a JSON object, got ${excerptOf(parsed)}`;
   const { index, time, process, type, f, value, error, node } = parsed;
   if (!isNatural(index)) return expected('index', 'a whole number from 0', index);
+  if (typeof time === 'bigint') return `time ${time} is too large; subtract the time at which the test began`;
   if (!isNatural(time)) return expected('time', 'a whole number of nanoseconds from 0', time);
   if (!isNatural(process) && process !== 'nemesis')
     return expected('process', 'a whole number from 0, or "nemesis"', process);
