@@ -127,7 +127,7 @@ export function explainCycle(execution: Execution, cycle: readonly Step[]): stri
     const [first, second] = [describeEvent(execution, from), describeEvent(execution, to)];
     return [
       why === from
-        ? `${first} came before ${second}`
+        ? `${first} has to come before ${second}`
         : `${describeEvent(execution, why)} puts ${first} before ${second}`,
     ];
   });

@@ -110,11 +110,22 @@ export function reasonOf(step: Step, inferred: Inferred, txns: Transactions): st
     if (txns.kind === 'register' && !step.isSupposed) {
       return `${second} wrote ${writes.text(write)} after it had read ${first}'s write to that key`;
     }
+    if (txns.kind === 'list' && shownBy !== -1 && !hasRead(txns, inferred, step)) {
+      return `${nameOf(txns, shownBy)} read ${key} with an append of ${first}, but without ${second}'s append of ${value}`;
+    }
     const shown = shownBy === -1 ? '' : `, as ${nameOf(txns, shownBy)} shows`;
     return `${second} ${verb} ${writes.text(write)} after ${first} had changed it${shown}`;
   }
   const found = foundText(txns, inferred, step);
   return `${first} read ${key}${found === '' ? '' : `${found},`} without ${second}'s ${noun} of ${value}`;
+}
+
+/** An append that no read contains counts as later than all that were read. It may as well be lost. */
+function hasRead({ ops }: Transactions, { writes }: Inferred, { shownBy, write }: Step): boolean {
+  const key = writes.keys[writes.keyNumberOf(write)];
+  return (ops[shownBy] ?? outOfRange()).some(
+    ([f, name, list]) => f === 'r' && name === key && Array.isArray(list) && list.includes(writes.values[write]),
+  );
 }
 
 /** ` as [1 2]` for the read that has missed the write of an rw edge, unless the list is long. */

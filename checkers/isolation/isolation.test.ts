@@ -311,3 +311,22 @@ test('does not judge what it cannot know', async () => {
   const nothing = historyOf([[1, [['append', 'x', 1]], 'fail']]);
   expect(await isolation().check(nothing, new AbortController().signal)).toMatchObject({ valid: 'unknown' });
 });
+
+test('an append that no read contains is told as missing, and not as seen in another order', () => {
+  const history = historyOf([[1, [['append', 'x', 1]]]], [[2, [['append', 'x', 2]]]], [[3, [['r', 'x', [2]]]]]);
+  expect(checkTransactions(history).anomalies.map(({ because }) => because)).toContainEqual(
+    expect.stringContaining(
+      `T4 read key "x" with an append of T2, but without T0's append of 1, although T2 was called`,
+    ),
+  );
+});
+
+test('names the element in which two long lists differ, because their middle is not shown', () => {
+  const all = Array.from({ length: 20 }, (_, at) => at + 1);
+  const appends = all.map((element) => [element, [['append', 'x', element]]] as const);
+  const swapped = all.with(9, 11).with(10, 10);
+  const history = historyOf(appends, [[0, [['r', 'x', all]]]], [[0, [['r', 'x', swapped]]]]);
+  expect(checkTransactions(history).anomalies.map(({ because }) => because)).toContainEqual(
+    expect.stringContaining('Element 10 is 11 in the first, and 10 in the second.'),
+  );
+});

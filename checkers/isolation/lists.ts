@@ -307,7 +307,7 @@ class ListInference {
     if (!isKnown) return;
     this.#observations.add('incompatible-order', [txn, order.reader], () => {
       const name = valueText(this.#writes.keys[key] ?? null);
-      return `${this.#name(txn)} read key ${name} as ${readText(value)}, and ${this.#name(order.reader)} read it as ${readText(order.longest)}: they disagree about the order of its elements.`;
+      return `${this.#name(txn)} read key ${name} as ${readText(value)}, and ${this.#name(order.reader)} read it as ${readText(order.longest)}: they disagree about the order of its elements.${differenceText(value, order.longest)}`;
     });
   }
 
@@ -447,6 +447,13 @@ class ListInference {
   #name(txn: number): string {
     return nameOf(this.#txns, txn);
   }
+}
+
+/** Long lists are shown without their middle, where they may differ. */
+function differenceText(list: List, longest: List): string {
+  if (!readText(longest).includes(' more ...')) return '';
+  const at = list.findIndex((element, place) => element !== longest[place]);
+  return ` Element ${at + 1} is ${readText(list[at])} in the first, and ${readText(longest[at])} in the second.`;
 }
 
 function endsWith(list: List, end: List): boolean {
