@@ -65,6 +65,12 @@ test('begins with the fault, and names the outdated primary whose write is lost'
   expect(cause?.picture.states.filter(({ isOutdated }) => isOutdated)).toMatchObject([{ node: 'n1', time: 2 * S }]);
 });
 
+test('a fault is told before an operation that it may have hit while it was carried out', () => {
+  const cause = causeFrom([...partition, ...write(1.05, 1.08, 'n1'), ...read(4, 4.1, 'n2')], started);
+  expect(cause?.steps[0]).toMatchObject({ text: 'n1 is partitioned from n2 and n3.', timeMs: 1_000, untilMs: 1_100 });
+  expect(cause?.texts[1]).toBe('Client 1 sends write 9 on key 4. n1 answers ok.');
+});
+
 test.each([
   ['with terms', [7, 8], 'leader of term 7', 'leader of term 8'],
   ['without terms', [], 'leader', 'leader'],

@@ -30,6 +30,7 @@ type Fault = ReturnType<typeof faultsOf>[number];
 
 interface ObservedStep {
   readonly timeNs: number;
+  readonly untilNs?: number;
   readonly node?: string | undefined;
   readonly text: string;
   readonly isViolation?: true | undefined;
@@ -60,7 +61,7 @@ export function observedCause({ story, history, states, messages }: Recorded): C
   const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
   const events = clusterSteps({ span, seen, faults, reigns, history, states });
   const times = [
-    ...events.map(({ timeNs }) => timeNs),
+    ...events.flatMap(({ timeNs, untilNs = timeNs }) => [timeNs, untilNs]),
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
   ];
   const ofOperations = operations.flatMap((one) =>
@@ -75,7 +76,13 @@ export function observedCause({ story, history, states, messages }: Recorded): C
     kind: seen.kind ?? story.kind,
     symptom: seen.symptom ?? story.headline,
     isRecorded: true,
-    steps: steps.map(({ timeNs, node, text, isViolation }) => ({ timeMs: nsToMs(timeNs), node, text, isViolation })),
+    steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation }) => ({
+      timeMs: nsToMs(timeNs),
+      ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
+      node,
+      text,
+      isViolation,
+    })),
     picture: {
       nodes,
       endNs,
@@ -124,7 +131,7 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
 const faultAt = (timeNs: number, { faults, history, span }: Surroundings): Fault | undefined =>
   faults.findLast((fault) => fault.fromNs <= span.toNs && decidedNs(fault, history) <= timeNs);
 
-function decidedNs({ nemesis, fromNs }: Fault, history: readonly Op[]): number {
+function decidedNs({ nemesis, fromNs }: Pick<Fault, 'nemesis' | 'fromNs'>, history: readonly Op[]): number {
   const decision = history.findLast(({ process, time, value }) => {
     const fields = objectOf(value);
     return process === 'nemesis' && time <= fromNs && fields.nemesis === nemesis && fields.bites === undefined;
@@ -133,12 +140,17 @@ function decidedNs({ nemesis, fromNs }: Fault, history: readonly Op[]): number {
 }
 
 function faultSteps({ nemesis, fromNs, toNs, text, over }: Fault, around: Surroundings): ObservedStep[] {
-  const { faults, span, states } = around;
+  const { faults, span, states, history } = around;
   const nodes = states.map(({ node }) => node);
   const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const isChanged = faults.some((other) => other.nemesis === nemesis && other.fromNs === toNs);
-  const end = over === undefined || isChanged || toNs > span.toNs ? [] : [{ timeNs: toNs, text: sentence(over) }];
-  return [{ timeNs: fromNs, text: sentence(text) }, ...end];
+  // A real fault takes effect at some time between its decision and its completion.
+  const step = (untilNs: number, clause: string): ObservedStep => ({
+    timeNs: decidedNs({ nemesis, fromNs: untilNs }, history),
+    untilNs,
+    text: sentence(clause),
+  });
+  return [step(fromNs, text), ...(over === undefined || isChanged || toNs > span.toNs ? [] : [step(toNs, over)])];
 }
 
 function reignStep(reign: Reign): ObservedStep {
