@@ -99,12 +99,14 @@ function rowsText({ rows, count: all }: { readonly rows: readonly unknown[]; rea
   return printable(`${all === 1 ? 'Row' : 'Rows'}: ${texts.join('; ')}${more}.`);
 }
 
-function witnessText({ match, hasLatest, hasUsers }: Witness, rows: number): readonly string[] {
+function witnessText({ match, isAmbiguous, hasLatest, hasUsers }: Witness, rows: number): readonly string[] {
   if (match === 'none') {
     const advice = 'No request has one of these values. Return a key or an id to see the requests of a row.';
     return hasLatest ? [advice, 'The operations are the last ones before the check.'] : [advice];
   }
   const row = rows === 1 ? 'the row' : 'the first row';
+  if (isAmbiguous)
+    return [`Several kinds of request have an id of ${row}, so some of these operations may be about another object.`];
   const parts = [
     match === 'exact' ? `those of ${row}` : `the latest with a value of ${row}`,
     ...(hasUsers ? ['those that use their answers'] : []),

@@ -26,6 +26,8 @@ export interface Witness {
   readonly requests: readonly SentRequest[];
   /** `loose`: the row has no key or id, only a value such as the name of a product. */
   readonly match: 'exact' | 'loose' | 'none';
+  /** Unrelated kinds of request have the same id, as with serial ids in two tables. */
+  readonly isAmbiguous: boolean;
   /** Whether some requests are there only because they use one of the row, or came right before the check. */
   readonly hasUsers: boolean;
   readonly hasLatest: boolean;
@@ -53,6 +55,8 @@ export function witnessOf(
   return {
     requests: inOrder(chosen.flatMap(withEarlier)),
     match,
+    isAmbiguous:
+      named.length === 0 && isExact && cellsOf(row, '').every(([, text]) => !isDistinct(text)) && rootKinds(found) > 1,
     hasUsers: added.some((one) => users.includes(one)),
     hasLatest: added.some((one) => !users.includes(one)),
   };
@@ -63,13 +67,24 @@ const withEarlier = (one: SentRequest): readonly SentRequest[] => [
   one,
 ];
 
+/** The number of kinds among the requests that use none of the others. */
+const rootKinds = (requests: readonly SentRequest[]): number =>
+  new Set(
+    requests
+      .filter((one) => !withEarlier(one).some((used) => used !== one && requests.includes(used)))
+      .map(({ name }) => name),
+  ).size;
+
+/** A UUID, a long number or a key of a pool: no other object has the same by chance. */
+const isDistinct = (text: string): boolean => (text.length >= 6 && /\d/.test(text)) || /[a-z]-\d+$/i.test(text);
+
 const inOrder = (requests: readonly SentRequest[]): readonly SentRequest[] =>
   [...new Set(requests)].sort((a, b) => a.operation - b.operation);
 
 /** The ways in which a value of a row can be one of a request, the most reliable first. A count of 2 is not the id 2. */
 const MATCHES: readonly ((column: string, field: string, text: string) => boolean)[] = [
   (column, field) => column === 'request' && field === 'request',
-  (_column, _field, text) => (text.length >= 6 && /\d/.test(text)) || /[a-z]-\d+$/i.test(text),
+  (_column, _field, text) => isDistinct(text),
   (column, field) => (column.endsWith('id') || column === '') && field.endsWith('id'),
   (column, field) => column === field || column === '',
 ];
