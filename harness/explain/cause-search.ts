@@ -62,6 +62,8 @@ const EFFORT = 3;
 /** For the help of the flags that set this limit. */
 export const EFFORT_TIME = 'one million takes about five seconds';
 const EVENTS_PER_EFFORT = 1_000_000;
+/** Twice as many as a story has steps. */
+const FEW_EVENTS = 20;
 const SHRINKING_SHARE = 0.7;
 /** Little is left to remove from a run that has only the operations of the witness. */
 const SHARE_AFTER_SHORTCUT = 1 / 6;
@@ -83,7 +85,12 @@ export async function searchCause(
   const next = shrunk === undefined ? goOn : shrunk.interrupted ? late : afterShrinking(shrunk, goOn);
   const explaining = within(failed.timeLimitMs - shrinkingMs, context);
   const cause = plan && (await causeFor(plan, explaining, next));
-  if (plan !== undefined && cause !== undefined) return { cause, plan };
+  if (plan !== undefined && cause !== undefined) {
+    const events = eventCount(plan);
+    if (events > FEW_EVENTS && (shrunk?.interrupted === true || shrunk?.cutShort === true))
+      context.warn(`the steps are from a run that still has ${events} events, so some may not matter. ${next}`);
+    return { cause, plan };
+  }
   const isLate = (plan === undefined ? shrinking : explaining).signal?.aborted === true;
   if (isLate && context.signal?.aborted !== true) context.warn(`the cause was not found in time. ${goOn}`);
   return undefined;

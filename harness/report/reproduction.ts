@@ -21,7 +21,8 @@ export function reproductionLines(result: TestResult, canvas: Canvas): string | 
   if (repeats !== undefined) return repeatLines(repeats, canvas);
   const failure = nearby?.failure ?? plan.reproduction?.failure;
   if (failure === undefined) return undefined;
-  const answer = `${answerOf(result)} (${failure.checker}: ${failure.shape})`;
+  const kind = failure.checker.endsWith(`:${failure.shape}`) ? '' : `: ${failure.shape}`;
+  const answer = `${answerOf(result)} (${failure.checker}${kind})`;
   const { green, yellow } = canvas.style;
   const coloured = result.valid === false ? answer : result.valid === true ? green(answer) : yellow(answer);
   const lines = [labelled('Reproduced', coloured, canvas)];
@@ -100,7 +101,7 @@ export function shrinkReport(
   canvas: Canvas,
 ): string {
   const { before, after, plan, runs, cutShort, interrupted, kept, passesWithoutBug } = shrunk;
-  const ending = interrupted ? 'interrupted' : 'the limit was reached';
+  const ending = interrupted ? 'interrupted' : '--effort was used up';
   const { failure, timing } = plan.reproduction;
   const rows = ROWS.map(([name, of]): string[] => [name, number(of(before)), number(of(after))]);
   const drawn = Object.values(timing).includes('drawn');
