@@ -38,6 +38,7 @@ test.each([
   ['none,kill', 'nemesis "none" cannot be combined with others, got "none,kill"'],
   ['kill,all', 'nemesis "all" cannot be combined with others, got "kill,all"'],
   ['kill@2,kill', '"kill" is listed twice'],
+  ['all@0.5', 'nemesis "all" takes no shape and no @: write it alone'],
   ['kil@2', 'unknown nemesis "kil" (did you mean kill?)'],
   ['kill@', 'nemesis "kill@": write the mean number of seconds between two decisions after the @, as in kill@0.5'],
   ['kill@often', 'nemesis "kill@often": write the mean number of seconds'],
@@ -49,7 +50,6 @@ test.each([
   ['slow:latency=-1', 'latency must be milliseconds from 0 to 10000, got "-1"'],
   ['slow:kind=Vote', 'unknown parameter "kind"'],
   ['late:share=20', 'share must be a share from 0.001 to 1, got "20"'],
-  ['all@2', 'unknown nemesis "all"'],
 ])('refuses %j', (text, message) => {
   expect(() => parseNemeses(text)).toThrow(UserError);
   expect(() => parseNemeses(text)).toThrow(message);

@@ -99,6 +99,10 @@ const MAX_INTERVAL_SECONDS = 1_000_000;
 
 function throwUnknown(text: string, families: NemesisFamilies): never {
   const [name = ''] = text.split(':');
+  if (name === 'all' || name === 'none')
+    throw new UserError(
+      `nemesis "${name}" takes no shape and no @: write it alone, and set the interval with --nemesis-interval`,
+    );
   if (familyOf(name, families) === undefined) {
     const known = [...Object.keys(families), 'none', 'all'];
     throw new UserError(`unknown nemesis "${name}"${didYouMean(name, known)}; available: ${known.join(', ')}`);

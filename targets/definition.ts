@@ -125,7 +125,7 @@ export interface AnyDefinition extends Deployment, Api {
   readonly situations?: { readonly [name: string]: string } | undefined;
   /**
    * Regular expressions for lines that no node may log, such as `checksum mismatch`. Data races, reports of sanitizers
-   * and failed assertions are always forbidden.
+   * and failed assertions are forbidden, too.
    */
   readonly forbiddenLogs?: readonly string[] | undefined;
   /** Regular expressions for lines that are fine, although they match a forbidden pattern. */

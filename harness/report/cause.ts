@@ -13,7 +13,7 @@ export function causeText({ cause, rule, steps, untold, isRecorded, interleaving
   return [
     style.bold('Why it happened'),
     paragraph(cause, width, 2),
-    ...(rule === undefined ? [] : [paragraph(`The planted bug: ${rule}`, width, 2)]),
+    ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
     '',
     paragraph(isRecorded ? RECORDED : proofText({ steps, untold }), width, 2),
     table(['', 'at (s)', 'step'], rows, { indent: 2 }, canvas),

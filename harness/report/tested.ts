@@ -64,7 +64,7 @@ export function weakTestWarning({ warning, served, faults, gentleFaults }: Teste
   const examples = gentleFaults?.join(' or ') ?? 'partition:n1, partition:n1-n2 or kill:one';
   const choice =
     examples === ''
-      ? 'Each fault stops the whole system: add nodes or replicas, or leave more time between faults (--nemesis-interval).'
+      ? 'Each fault stops the whole system: add nodes or replicas, or leave more time between faults (--nemesis-interval). If clients wait for lost requests, shorten --op-timeout.'
       : `Choose faults that leave a part of the system working, such as ${examples}. If clients wait for a silent node, add --failover 0.2.`;
   const hasFaults = Object.values(faults).some(hasEffect);
   const advice = hasFaults ? ` ${choice}` : '';

@@ -161,7 +161,7 @@ export default defineTarget({
   local: { command: 'node {{folder}}/server.mjs' },
   environment: { LISTEN: '{{address}}' },
   ready: { http: '/status' },
-  // The requests of the clients. If a status is neither 2xx nor listed here, the outcome of the operation is unknown.
+  // The requests of the clients. After 5xx an operation may have happened. Another unlisted status makes the run unknown.
   operations: {
     read: { request: 'GET /kv/{{key}}', absent: 404 },
     write: { request: 'PUT /kv/{{key}}', body: '{{value}}' },

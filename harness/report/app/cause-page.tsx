@@ -45,7 +45,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
         </div>
         <p class="muted">
           {symptom !== undefined && `${symptom} `}
-          {cause.rule !== undefined && `The planted bug: ${cause.rule}`}
+          {cause.rule !== undefined && `Rule of the planted bug: ${cause.rule}`}
         </p>
       </header>
       <main class="cause">

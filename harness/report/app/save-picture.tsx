@@ -64,7 +64,7 @@ function Poster({ cause, replay, colours }: SharedPicture & { readonly colours: 
   const layout = layoutOf(cause, WIDTH - 2 * MARGIN - NAMES_WIDTH);
   const width = Math.ceil(layout.width) + 2 * MARGIN + NAMES_WIDTH;
   const titles = wrapped(`${kind}: ${title}`, TITLE_LETTERS);
-  const subtitles = [symptom, cause.rule && `The planted bug: ${cause.rule}`].flatMap((text) =>
+  const subtitles = [symptom, cause.rule && `Rule of the planted bug: ${cause.rule}`].flatMap((text) =>
     text === undefined ? [] : wrapped(text, TEXT_LETTERS),
   );
   const diagramY = MARGIN + titles.length * 28 + subtitles.length * LINE_HEIGHT + 14;

@@ -66,8 +66,10 @@ function headline({ totals, campaign, interrupted }: CampaignReport, { style, wi
   const { index, of } = campaign.shard;
   const shard = of === 1 ? '' : `, shard ${index} of ${of}`;
   const end = interrupted ? ', interrupted' : '';
+  const hasViolation = totals.failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
+  const why = verdict === false && !hasViolation ? ', which missed a planted bug' : '';
   return paragraph(
-    `${word}  campaign ${campaign.name}, seed ${campaign.seed}${shard}${end}: ${count(totals.runs, 'runs')}`,
+    `${word}  campaign ${campaign.name}, seed ${campaign.seed}${shard}${end}: ${count(totals.runs, 'runs')}${why}`,
     width,
   );
 }
