@@ -89,7 +89,7 @@ export const bugs: Command = {
   examples: [
     ['raft', 'Search for all bugs planted in Raft'],
     ['raft --bug votes-twice', 'Search for one bug'],
-    ['raft --bug votes-twice --env local', 'Search with real processes'],
+    ['raft --bug answered-before-replication --env local', 'Search with real processes'],
     ['--blind --sample 10 --seconds 10', 'Measure how fast a campaign finds bugs that it does not know'],
   ],
   async run(input, session) {
