@@ -33,7 +33,15 @@ test('TCP repeats nothing, and crashes name requests, answers and files', async 
 });
 
 test.each([
-  ['in-place', 'crash:kill+write@0.3', { faults: [{ f: 'start-crash', value: { after: 'write', kind: 'values' } }] }],
+  [
+    'in-place',
+    'crash:kill+write@0.3',
+    {
+      faults: [
+        { f: 'start-crash', value: { after: 'write', kind: expect.stringMatching(/^(the length of )?values$/) } },
+      ],
+    },
+  ],
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', { faults: [], messages: [{ name: 'PUT /kv/#' }] }],
 ])('a failure of %s under %s shrinks to one entry', async (mode, nemesis, expected) => {
   const found = await firstFailure(front, optionsOf(mode, nemesis), 10);

@@ -87,7 +87,11 @@ test.skipIf(reason !== false)(title, async () => {
     await expect(client.invoke(transfer)).rejects.toMatchObject({ name: 'DidNotHappen' });
     const balances = [40, 100, 100, 100, 160].map((balance, account) => [account, balance]);
     expect(await client.invoke({ f: 'read', value: {} })).toEqual({ balances });
-    expect(await service.status?.(running.inquiry, 'n1')).toEqual({ role: 'primary', primary: true });
+    expect(await service.status?.(running.inquiry, 'n1')).toEqual({
+      role: 'primary',
+      primary: true,
+      version: expect.stringMatching(/^\d+/),
+    });
     await client.close();
   });
 });

@@ -43,7 +43,11 @@ describe.skipIf(reason !== false)(`redis${reason === false ? '' : `: ${reason}`}
       if (one === undefined || two === undefined || three === undefined) throw new Error('three clients were opened');
       try {
         expect(await primariesOf(running)).toEqual(['n1']);
-        expect(await service.status?.(running.inquiry, 'n2')).toEqual({ role: 'replica', primary: false });
+        expect(await service.status?.(running.inquiry, 'n2')).toEqual({
+          role: 'replica',
+          primary: false,
+          version: expect.stringMatching(/^\d+\.\d+/),
+        });
         await registers(one);
         const write: Invocation<RegisterOps> = { f: 'write', value: { key: 2, value: 1 } };
         for (const client of [two, three]) expect(await outcome(client, write)).toEqual({ ok: write.value });
