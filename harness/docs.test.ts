@@ -33,11 +33,16 @@ describe('links', () => {
 
   test('to missing files and headings are found', () => {
     const markdown =
-      '# A b\n[a](#a-b) [b](#b) [c](../README.md#commands) [d](../README.md#d) [e](nowhere.md) [f](https://f.org)\n';
+      '# A b\n[a](#a-b) [b](#b) [c](../README.md#documents) [d](../README.md#d) [e](nowhere.md) [f](https://f.org)\n';
     expect(brokenLinks('docs/a.md', markdown)).toEqual(['#b', '../README.md#d', 'nowhere.md']);
   });
 });
 
+test('README.md leads to every page', () => {
+  const pages = documents.filter(({ path }) => /^docs\/[^/]+$/.test(path)).map(({ path }) => path);
+  expect(pages.filter((path) => !read('README.md').includes(`(${path}`))).toEqual([]);
+});
+
 test('README.md stays short', () => {
-  expect(read('README.md').split('\n').length).toBeLessThanOrEqual(200);
+  expect(read('README.md').split('\n').length).toBeLessThanOrEqual(150);
 });

@@ -1,11 +1,7 @@
-/**
- * The help, the shell completion and the version. Also checks that README.md and docs/nightly.md use existing commands
- * and flags.
- */
+/** The help, the shell completion and the version. Also checks that docs/nightly.md uses existing flags. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
-import { kinds } from './catalogue.ts';
 import { Sandbox } from './cli.support.ts';
 import { commands } from './main.ts';
 
@@ -47,13 +43,6 @@ describe('harness --help', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
     expect(await sandbox.run('--version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
   });
-});
-
-test('README.md lists all commands in the same order, and the kinds of harness list', () => {
-  const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
-  const lines = [...readme.matchAll(/^\| `harness (\w+)[^|]*\| ([^|]+) \|$/gm)];
-  expect(lines.map(([, name]) => name)).toEqual(commands.map(({ name }) => name));
-  expect(lines.find(([, name]) => name === 'list')?.[2]).toBe(Object.keys(kinds).join(', '));
 });
 
 const all = commands.flatMap((command) => [command, ...(command.subcommands ?? [])]);
