@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import type { OpenedRun } from '../../histories/index.ts';
 import { type Cause, causeOf } from '../explain/cause/steps.ts';
 import { storeCause, storedCause } from '../explain/cause/stored-cause.ts';
-import { afterShrinking, causeFor, searchCause } from '../explain/cause-search.ts';
+import { afterShrinking, causeFor, searchCause, unfinishedWarning } from '../explain/cause-search.ts';
 import { falseStatements } from '../explain/fuzz/false-steps.ts';
 import { recorded } from '../explain/fuzz/recorded-run.ts';
 import { regression } from './regressions.support.ts';
@@ -155,6 +155,13 @@ test('says that a run with too many events was not explained', async () => {
 test('advises more effort only if shrinking has used it up', () => {
   expect(afterShrinking({ cutShort: true }, 'More.')).toBe('Shrinking used up its effort. More.');
   expect(afterShrinking({ cutShort: false }, 'More.')).not.toContain('More.');
+});
+
+test('warns if the steps are from a large run that shrinking has not finished', () => {
+  expect(unfinishedWarning(49, { cutShort: false, interrupted: true })).toContain('still has 49 events');
+  expect(unfinishedWarning(49, { cutShort: true, interrupted: false })).toContain('still has 49 events');
+  expect(unfinishedWarning(49, { cutShort: false, interrupted: false })).toBeUndefined();
+  expect(unfinishedWarning(5, { cutShort: true, interrupted: true })).toBeUndefined();
 });
 
 test('stores a cause with its run, and refuses a damaged file', async () => {

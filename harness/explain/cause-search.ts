@@ -86,9 +86,8 @@ export async function searchCause(
   const explaining = within(failed.timeLimitMs - shrinkingMs, context);
   const cause = plan && (await causeFor(plan, explaining, next));
   if (plan !== undefined && cause !== undefined) {
-    const events = eventCount(plan);
-    if (events > FEW_EVENTS && (shrunk?.interrupted === true || shrunk?.cutShort === true))
-      context.warn(`the steps are from a run that still has ${events} events, so some may not matter. ${next}`);
+    const warning = shrunk && unfinishedWarning(eventCount(plan), shrunk);
+    if (warning !== undefined) context.warn(`${warning} ${next}`);
     return { cause, plan };
   }
   const isLate = (plan === undefined ? shrinking : explaining).signal?.aborted === true;
@@ -102,6 +101,15 @@ export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker
 /** Why shrinking that was not interrupted has left so many events. `goOn` is the advice if more effort can help. */
 export const afterShrinking = ({ cutShort }: Pick<Shrunk, 'cutShort'>, goOn: string): string =>
   cutShort ? `Shrinking used up its effort. ${goOn}` : 'Shrinking found nothing more to remove: try another seed.';
+
+/** Undefined if shrinking has finished, or has left so little that more of it would hardly change the steps. */
+export function unfinishedWarning(
+  events: number,
+  { cutShort, interrupted }: Pick<StoredShrunk, 'cutShort' | 'interrupted'>,
+): string | undefined {
+  if (events <= FEW_EVENTS || !(cutShort || interrupted)) return undefined;
+  return `the steps are from a run that still has ${events} events, so some may not matter.`;
+}
 
 /** The same context, whose signal also aborts when the time is over. */
 function within(timeMs: number, context: SearchContext): SearchContext {

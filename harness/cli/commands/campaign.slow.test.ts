@@ -133,11 +133,15 @@ test('writes JUnit XML and a job summary for CI', async () => {
   const summary = sandbox.path('summary.md');
   const junit = sandbox.path('campaign.xml');
   const store = sandbox.path('store');
-  const { code } = await sandbox.run(`campaign ${SMALL} --plant-random --runs 4 --junit ${junit} --store ${store}`, {
-    env: { GITHUB_STEP_SUMMARY: summary },
-  });
+  const { code, out } = await sandbox.run(
+    `campaign ${SMALL} --plant-random --runs 4 --junit ${junit} --store ${store}`,
+    {
+      env: { GITHUB_STEP_SUMMARY: summary },
+    },
+  );
   // Four runs do not find seventeen bugs.
   expect(code).toBe(1);
+  expect(out.replaceAll('\n', ' ')).toMatch(/^INVALID .*?4 runs, which missed a planted bug/);
   expect(readFileSync(junit, 'utf8')).toMatch(/<testcase [^>]*name="raft: votes-twice"/);
   expect(readFileSync(summary, 'utf8')).toMatch(/^## INVALID: campaign [\s\S]*\| Planted bugs \| \d of \d+ found \|/);
 });
