@@ -124,16 +124,17 @@ export function isOwnFormat(events: readonly unknown[]): boolean {
     ofClients.every(({ process, value }) => typeof process === 'string' && Array.isArray(value))
   )
     return false;
+  const fits = (some: readonly unknown[]): boolean =>
+    !ofClients.some(({ f }) => f === 'txn') && suggestModel(some as Op[]) !== undefined;
+  // Jepsen calls these with nil or a pair. So the file is ours, and its decoder names the field that is missing or wrong.
+  const calls = ofClients.filter(({ type }) => type === 'invoke');
+  const hasOwnCall = calls.some(({ f, value }) => (f === 'read' || f === 'cas' || f === 'dequeue') && isObject(value));
+  if (hasOwnCall && fits(calls)) return true;
   const isInOrder = Object.keys(first).slice(0, 3).join() === 'index,time,process';
   if (isInOrder)
     return !ofClients.some(({ f, value }) => value !== undefined && functionsWithObjects.has(f) && !isObject(value));
   const isWhole = sample.every((event) => [...fields].every((name) => optional.has(name) || name in event));
-  const fits = (events: readonly unknown[]): boolean => suggestModel(events as Op[]) !== undefined;
-  if (ofClients.some(({ f }) => f === 'txn')) return false;
-  // Jepsen calls these with nil or a pair. So the file is ours, and its decoder names the field that is missing or wrong.
-  const calls = ofClients.filter(({ type }) => type === 'invoke');
-  const hasOwnCall = calls.some(({ f, value }) => (f === 'read' || f === 'cas' || f === 'dequeue') && isObject(value));
-  return (isWhole && fits(sample)) || (hasOwnCall && fits(calls));
+  return isWhole && fits(sample);
 }
 
 /** Number of events that are checked to detect the format. */

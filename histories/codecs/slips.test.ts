@@ -48,3 +48,11 @@ test.each([
 ])('names the field that is wrong in %s', (line, message) => {
   expect(() => decodeHistory(`${line}\n`, 'h.jsonl')).toThrow(message);
 });
+
+test('a completion without its value does not turn a file of ours into one of Jepsen', () => {
+  const lines = [
+    `{"index":0,"time":0,${CAS},"type":"invoke"}`,
+    '{"index":1,"time":1,"process":0,"type":"info","f":"cas","value":null}',
+  ];
+  expect(decodeHistory(`${lines.join('\n')}\n`, 'h.jsonl').format).toBe('jsonl');
+});
