@@ -158,7 +158,8 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
   });
 
   test.runIf(env === 'sim')('shrinking begins with the witness, and its hashes are those of a replay', async () => {
-    const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge'));
+    // The budget allows one try. With some seeds the race needs more than the requests of the witness.
+    const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge --seed 1'));
     const failure = failureOf(result.checkers);
     if (failure === undefined) throw new Error('the run fails');
     const { history } = openRun(String(result.run)).history();
