@@ -42,6 +42,8 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
   ['list checkrs', 'unknown kind checkrs (did you mean checkers?); available: targets, environments'],
   ['check - --model cas-regster', 'unknown model cas-regster (did you mean cas-register?); available: '],
   ['check - --algorithm jitt', 'unknown algorithm jitt (did you mean jit?); available: auto, jit, wgl'],
+  ['doctor --ssh-config nowhere', '--ssh-config has no effect without hosts: add --hosts'],
+  ['doctor --ssh-sudo', '--ssh-sudo has no effect without hosts: add --hosts'],
   ['check - --time-limit 0', '--time-limit must be a number of seconds above 0, got 0'],
   ['check - --memory 0', '--memory must be a whole number from 1 to 4095, got 0'],
   ['check - --memory lots', '--memory must be a number, got lots'],

@@ -271,7 +271,8 @@ function badJournal({ random, material }: Drawing): Drawn {
   const words = ['campaign', '--resume', 'campaign', '--jobs', '1', '--most-kept', '0'];
   const journal = (lines: readonly string[]) => ({ 'campaign/journal.jsonl': `${lines.join('\n')}\n` });
   const campaign = JSON.parse(head) as Json;
-  const field = random.pick(Object.keys(campaign as object));
+  // Journals of 0.1.0 have no `madeWith`.
+  const field = random.pick(Object.keys(campaign as object).filter((name) => name !== 'madeWith'));
   return random.pick<() => Drawn>([
     () => ({ words, files: journal([JSON.stringify(replaced(campaign, [field], undefined)), ...records]) }),
     () => ({
