@@ -71,6 +71,13 @@ test('a fault is told before an operation that it may have hit while it was carr
   expect(cause?.texts[1]).toBe('Client 1 sends write 9 on key 4. n1 answers ok.');
 });
 
+test('a fault that lasts until the healing ends there, and not at its own decision', () => {
+  const value = { nemesis: 'partition', bites: 0 };
+  const healed = { time: 3.5 * S, process: 'nemesis', type: 'info', f: 'heal-partition', value };
+  const cause = causeFrom([...partition, ...write(3, 3.1, 'n1'), healed, ...read(4, 4.1, 'n2')], started);
+  expect(cause?.steps.map(({ timeMs }) => timeMs)).toEqual([1_000, 3_000, 3_500, 4_000]);
+});
+
 test.each([
   ['with terms', [7, 8], 'leader of term 7', 'leader of term 8'],
   ['without terms', [], 'leader', 'leader'],

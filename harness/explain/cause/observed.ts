@@ -145,12 +145,11 @@ function faultSteps({ nemesis, fromNs, toNs, text, over }: Fault, around: Surrou
   const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const isChanged = faults.some((other) => other.nemesis === nemesis && other.fromNs === toNs);
   // A real fault takes effect at some time between its decision and its completion.
-  const step = (untilNs: number, clause: string): ObservedStep => ({
-    timeNs: decidedNs({ nemesis, fromNs: untilNs }, history),
-    untilNs,
-    text: sentence(clause),
-  });
-  return [step(fromNs, text), ...(over === undefined || isChanged || toNs > span.toNs ? [] : [step(toNs, over)])];
+  const start = { timeNs: decidedNs({ nemesis, fromNs }, history), untilNs: fromNs, text: sentence(text) };
+  if (over === undefined || isChanged || toNs > span.toNs) return [start];
+  // The healing at the end of a run has no decision of this nemesis, so the last one is that of the start.
+  const stoppedNs = decidedNs({ nemesis, fromNs: toNs }, history);
+  return [start, { timeNs: stoppedNs > fromNs ? stoppedNs : toNs, untilNs: toNs, text: sentence(over) }];
 }
 
 function reignStep(reign: Reign): ObservedStep {
