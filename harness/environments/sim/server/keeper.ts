@@ -61,6 +61,8 @@ const KINDS = [
   'waits',
   /** bytes: real path of the file. */
   'syncs',
+  /** A transaction is about to commit without a sync. */
+  'commits',
   /** number: exit code, or the negative number of a signal. Only for the first process. */
   'ended',
   'stuck',

@@ -86,6 +86,8 @@ export function parametersOf({ server, parameters }: ServerStep, { version }: Se
     ...settings('jit=off', 'max_logical_replication_workers=0', 'recovery_init_sync_method=syncfs', 'huge_pages=off'),
     ...parameters,
     ...settings('unix_socket_directories=', 'dynamic_shared_memory_type=mmap', 'logging_collector=off'),
+    // With `open_datasync`, a commit would wait in a write, which does not end the turn.
+    ...settings('wal_sync_method=fdatasync'),
     ...(Number.parseInt(version, 10) >= 18 ? settings('io_method=sync') : []),
   ];
 }

@@ -1,7 +1,7 @@
 /**
  * A real database server as a process of the simulation. Its processes run one at a time, each until it waits, and the
  * simulation draws who is next. A turn takes no virtual time, because a kill could not undo a part of it. Time passes
- * before a request is read, during syncs, and before an answer leaves.
+ * before a request is read, during syncs and commits, and before an answer leaves.
  */
 import { constants } from 'node:os';
 import type { Timer } from '../../../../targets/runtime.ts';
@@ -21,6 +21,8 @@ type Range = readonly [minNs: number, maxNs: number];
 /** These times are log-uniform. */
 const REQUEST_NS = { postgres: [30 * NS_PER_US, 2 * NS_PER_MS], redis: [10 * NS_PER_US, 300 * NS_PER_US] } as const;
 const WAKE_NS: Range = [5 * NS_PER_US, 100 * NS_PER_US];
+/** A commit without a sync. About as long as one with a sync, so that a race is as likely. A slow disk does not delay it. */
+const COMMIT_NS: Range = [100 * NS_PER_US, 700 * NS_PER_US];
 /** Constant, so that answers keep their order. A kill in this time loses the answer to a request that was carried out. */
 const ANSWER_NS = 20 * NS_PER_US;
 
@@ -50,7 +52,7 @@ export interface ServerOptions {
 
 interface ServerProcess {
   readonly id: number;
-  /** `woken`: its turn is scheduled. `syncing`: only the end of the sync gives it a turn. */
+  /** `woken`: its turn is scheduled. `syncing`: only the end of the sync or commit gives it a turn. */
   state: 'waiting' | 'woken' | 'syncing' | 'ended';
   deadlineNs: number;
   timer: Timer | undefined;
@@ -258,6 +260,10 @@ export class SimulatedServer {
       case 'syncs':
         this.#sync(process, bytes.toString());
         return;
+      case 'commits':
+        process.state = 'syncing';
+        this.#after(COMMIT_NS, () => this.#resume(process));
+        return;
       case 'ended':
         this.#ended(process, number);
         return;
@@ -290,12 +296,13 @@ export class SimulatedServer {
     const name = LOG_FILE.exec(path)?.[1] ?? (path.slice(directory.length + 1) || '.');
     const file: SyncedFile = { name, lastWrite: 0, isDurable: () => true, makeDurable: () => undefined };
     this.#incarnation.host.usedFile('write', name);
-    const goOn = (): void => {
-      if (this.#isEnded) return;
-      for (const connection of process.postponed.splice(0)) this.#schedule(connection, WAKE_NS);
-      this.#giveTurn(process);
-    };
-    this.#incarnation.sync(file, goOn, name);
+    this.#incarnation.sync(file, () => this.#resume(process), name);
+  }
+
+  #resume(process: ServerProcess): void {
+    if (this.#isEnded) return;
+    for (const connection of process.postponed.splice(0)) this.#schedule(connection, WAKE_NS);
+    this.#giveTurn(process);
   }
 
   #ended(process: ServerProcess, code: number): void {

@@ -34,6 +34,9 @@ bool wait_until(int64_t deadline_ns);
 /* A new process has no alarm. */
 void forget_alarm(void);
 
+/* To be called before a fork, when PostgreSQL has set up its memory. Its children inherit the effect. */
+void watch_commits(void);
+
 void watch_socket(int descriptor, uint32_t events);
 
 static inline int fail(int code) {

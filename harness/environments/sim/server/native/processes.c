@@ -85,6 +85,7 @@ __attribute__((constructor)) static void join(void) {
 
 REPLACES pid_t fork(void) {
   if (!takes_turns) return REAL(fork)();
+  watch_commits();
   struct process *child = process_with(shared, 0);
   if (child == NULL && shared->count == MAX_PROCESSES) return fail(EAGAIN);
   int ends[2];

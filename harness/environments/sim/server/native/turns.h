@@ -29,7 +29,7 @@ enum kind {
   /* What happens in a turn. */
   FORKED, WOKEN, LISTENS, UNLISTENS, READS, KEEPS_ALIVE, HELD, PRINTED, UNSUPPORTED,
   /* How a turn ends. */
-  WAITS, SYNCS, ENDED, STUCK,
+  WAITS, SYNCS, COMMITS, ENDED, STUCK,
 };
 
 /* `size` bytes follow. Doubles hold whole numbers, because JavaScript reads them fastest. */
