@@ -18,7 +18,7 @@ const SOURCES = fileURLToPath(
 const COMPILERS = ['cc', 'gcc', 'clang'];
 /** With _FORTIFY_SOURCE, headers define some of the functions that the library replaces. */
 const FLAGS = ['-std=gnu11', '-O1', '-U_FORTIFY_SOURCE'];
-const LIBRARY = ['processes.c', 'waits.c', 'sockets.c', 'machine.c', 'commits.c', '-ldl', '-pthread'];
+const LIBRARY = ['processes.c', 'waits.c', 'sockets.c', 'machine.c', 'random.c', 'commits.c', '-ldl', '-pthread'];
 const OUTPUTS = {
   keeper: [...FLAGS, 'keeper.c'],
   library: [...FLAGS, '-shared', '-fPIC', '-fvisibility=hidden', ...LIBRARY],

@@ -262,6 +262,7 @@ static void start_server(struct header header, char *texts) {
   check(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends), "socketpair");
   check(pipe2(log, O_CLOEXEC), "pipe");
   shared->random = header.first;
+  shared->entropy = ~shared->random;
   shared->next_id = header.id + 1;
   shared->count = 1;
   pid_t child = check(fork(), "fork");

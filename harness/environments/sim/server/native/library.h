@@ -37,6 +37,11 @@ void forget_alarm(void);
 /* To be called before a fork, when PostgreSQL has set up its memory. Its children inherit the effect. */
 void watch_commits(void);
 
+bool is_random_device(const char *path);
+
+/* Returns a file with numbers that follow the seed. */
+int open_random_device(void);
+
 void watch_socket(int descriptor, uint32_t events);
 
 static inline int fail(int code) {

@@ -1,4 +1,4 @@
-/* What a server learns from its machine: clocks, random numbers and System V shared memory. */
+/* What a server learns from its machine: clocks, devices and System V shared memory. */
 #include "library.h"
 
 #include <stdarg.h>
@@ -28,27 +28,6 @@ REPLACES time_t time(time_t *copy) {
   clock_gettime(CLOCK_REALTIME, &now);
   if (copy) *copy = now.tv_sec;
   return now.tv_sec;
-}
-
-/* SplitMix64. PostgreSQL gets all its random numbers from this function of OpenSSL. */
-REPLACES int RAND_bytes(unsigned char *bytes, int count) {
-  for (int i = 0; i < count; i++) {
-    uint64_t z = shared->random += 0x9e3779b97f4a7c15;
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
-    bytes[i] = z ^ (z >> 31);
-  }
-  return 1;
-}
-
-static bool is_random_device(const char *path) { return !is_helper() && strcmp(path, "/dev/urandom") == 0; }
-
-/* Servers open the device for each seed that they need. */
-static int open_random_device(void) {
-  unsigned char bytes[256];
-  RAND_bytes(bytes, sizeof bytes);
-  int file = syscall(SYS_memfd_create, "random", 0);
-  return file < 0 || pwrite(file, bytes, sizeof bytes, 0) < 0 ? -1 : file;
 }
 
 /* For PostgreSQL without OpenSSL. */

@@ -64,10 +64,18 @@ struct process {
   void *semaphore;
 };
 
+/* The latest UUID of version 1. */
+struct uuid_clock {
+  int64_t wall_us;
+  uint64_t ticks;
+  unsigned char sequence_and_node[8];
+};
+
 /* Memory of the keeper and all processes of the server. It needs no lock, because only one of them runs at a time. */
 struct shared {
   int64_t wall_us, monotonic_ns;
-  uint64_t random;
+  uint64_t random, entropy;
+  struct uuid_clock uuid_clock;
   pid_t next_id;
   int count;
   struct process processes[MAX_PROCESSES];
