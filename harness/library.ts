@@ -7,6 +7,7 @@
 import { openRun } from '../histories/index.ts';
 import type { AnyDefinition } from '../targets/definition.ts';
 import { isService, type Target } from '../targets/target.ts';
+import { shareError } from './core/copies.ts';
 import { UserError } from './core/errors.ts';
 import { didYouMean } from './core/input.ts';
 import { findTarget } from './definitions/loaded.ts';
@@ -266,6 +267,10 @@ function checkedExpectOptions(options: ExpectOptions) {
 
 /** The error that `expectValid` throws. Its message explains the verdict. */
 export class NotValid extends Error {
+  static {
+    shareError(NotValid, 'NotValid');
+  }
+
   override readonly name = 'NotValid';
   readonly result: TestResult;
 

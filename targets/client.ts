@@ -1,5 +1,6 @@
 /** What a client of a system under test does, and the errors with which it tells the outcome of an operation. */
 
+import { shareError } from '../harness/core/copies.ts';
 import type { Json } from '../harness/core/json.ts';
 import type { Invocation, Output, Vocabulary } from '../histories/op.ts';
 
@@ -8,6 +9,10 @@ import type { Invocation, Output, Vocabulary } from '../histories/op.ts';
  * error the outcome is unknown (`info`).
  */
 export class DidNotHappen extends Error {
+  static {
+    shareError(DidNotHappen, 'DidNotHappen');
+  }
+
   override readonly name = 'DidNotHappen';
 }
 
@@ -16,6 +21,10 @@ export class DidNotHappen extends Error {
  * valid.
  */
 export class ClientDefect extends Error {
+  static {
+    shareError(ClientDefect, 'ClientDefect');
+  }
+
   override readonly name = 'ClientDefect';
 }
 

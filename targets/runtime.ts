@@ -5,6 +5,7 @@
  * It uses callbacks instead of promises. In the simulation, each callback is one event at one virtual time, in a fixed
  * order. With a promise, the time at which its continuation runs would not be under control.
  */
+import { shareError } from '../harness/core/copies.ts';
 import type { Json } from '../harness/core/json.ts';
 import type { Random } from '../harness/core/random.ts';
 
@@ -84,6 +85,10 @@ export interface Disk {
 
 /** A sync failed because the disk is full. The environment keeps the unsynced writes, so a later sync can succeed. */
 export class NoSpace extends Error {
+  static {
+    shareError(NoSpace, 'NoSpace');
+  }
+
   override readonly name = 'NoSpace';
   readonly code = 'ENOSPC';
 }

@@ -3,6 +3,7 @@
  * once, and respects real time. Shares no code with the search, so that a defect of the search cannot make an illegal
  * history valid.
  */
+import { shareError } from '../../harness/core/copies.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import { intAt, outOfRange } from '../out-of-range.ts';
@@ -14,6 +15,10 @@ import { isCompleted } from './timeline.ts';
  * The search returned an order that is not legal. This is a defect of the checker, and says nothing about the history.
  */
 export class ReplayError extends Error {
+  static {
+    shareError(ReplayError, 'ReplayError');
+  }
+
   override readonly name = 'ReplayError';
 }
 

@@ -1,4 +1,5 @@
 /** The errors that users see, and the formatting of quoted user input in their messages. */
+import { shareError } from './copies.ts';
 import { stringifyJson } from './json.ts';
 import { hideSecrets } from './secrets.ts';
 
@@ -8,6 +9,10 @@ import { hideSecrets } from './secrets.ts';
  * 254. Any other error counts as a bug of the harness (exit code 255).
  */
 export class UserError extends Error {
+  static {
+    shareError(UserError, 'UserError');
+  }
+
   override readonly name = 'UserError';
 
   constructor(message = '', options?: ErrorOptions) {
@@ -42,6 +47,10 @@ export const REBUILD = 'install consistency-harness again, or run `npm run build
 
 /** The cluster did not start. The logs of its nodes are stored. In a series this affects only one run. */
 export class StartFailure extends UserError {
+  static {
+    shareError(StartFailure, 'StartFailure');
+  }
+
   /** `details` are printed below the message, one per line: where the logs are, and their last lines. */
   constructor(message: string, details: readonly string[] = []) {
     super(message);
@@ -53,7 +62,11 @@ export class StartFailure extends UserError {
  * The client in a user's target file broke its contract before any operation succeeded. In a series this affects only
  * one run.
  */
-export class ClientMistake extends UserError {}
+export class ClientMistake extends UserError {
+  static {
+    shareError(ClientMistake, 'ClientMistake');
+  }
+}
 
 const MAX_EXCERPT = 60;
 
