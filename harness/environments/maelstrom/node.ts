@@ -208,7 +208,7 @@ export class MaelstromNode implements HostedNode {
       throw wrongLine(line, `is longer than ${MAX_LINE_LENGTH / MEGABYTE} MB: end each message with a line feed`);
     }
     const message = parseLine(line);
-    if ('problem' in message) throw wrongLine(line, message.problem);
+    if ('problem' in message) throw malformedLine(line, message.problem);
     if (this.#lastLines.push(line) > QUOTED_MESSAGES) this.#lastLines.shift();
     const { traffic, setUpClients } = this.#shared;
     if (traffic.roleOf(message.src) === undefined) throw wrongLine(line, this.#unknownName('src', message.src));
@@ -268,6 +268,31 @@ export class MaelstromNode implements HostedNode {
 
 const indented = (line: string): string => `  ${line}`;
 const quoted = (line: string): string => printable(shortened(line, MAX_QUOTED_LENGTH));
+
+/** Quotes the place at which the line stops being JSON, because the middle of a long line is left out otherwise. */
+function malformedLine(line: string, problem: string): NodeFailure {
+  const at = syntaxErrorAt(line);
+  if (at === undefined) return wrongLine(line, problem);
+  const from = Math.max(0, Math.min(at - MAX_QUOTED_LENGTH / 2, line.length - MAX_QUOTED_LENGTH));
+  const to = from + MAX_QUOTED_LENGTH;
+  const part = `${from > 0 ? '...' : ''}${line.slice(from, to)}${to < line.length ? '...' : ''}`;
+  const isJoined = line[at] === '{' && !('problem' in parseLine(line.slice(0, at)));
+  const reason = isJoined
+    ? 'has two messages on one line: end each with a line feed, and let threads share a lock while they write'
+    : problem;
+  return new NodeFailure(`it wrote the line \`${printable(part)}\`, which ${reason}.`);
+}
+
+/** Undefined if the line is JSON, or if Node.js does not name the position. */
+function syntaxErrorAt(line: string): number | undefined {
+  try {
+    JSON.parse(line);
+    return undefined;
+  } catch (error) {
+    const [, position] = / JSON at position (\d+)(?: \(.*\))?$/.exec((error as SyntaxError).message) ?? [];
+    return position === undefined || line.trim() === '' ? undefined : Number(position);
+  }
+}
 
 const wrongLine = (line: string, problem: string): NodeFailure =>
   new NodeFailure(`it wrote ${line.trim() === '' ? 'a line that' : `the line \`${quoted(line)}\`, which`} ${problem}.`);
