@@ -10,7 +10,7 @@ import type { LeadershipOps } from '../histories/vocabularies.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { unknown, violation } from './contents/history.ts';
 import type { Kind } from './kinds.ts';
-import { healedAt } from './nemesis.ts';
+import { healedAt, isCutShort } from './nemesis.ts';
 import { called, returned } from './violation.ts';
 
 type Answer = Extract<Operation<LeadershipOps>, { outcome: 'ok' }>;
@@ -83,7 +83,7 @@ export const agreedLeader = (options: AgreedLeaderOptions = {}): Checker<Leaders
     if (wrong === undefined) return { valid: true, evidence };
     const healed = history[healedAt(history) ?? 0];
     const seconds = nsToSeconds(latest.returnTime - (healed?.time ?? 0));
-    if (wrong.valid !== false || seconds >= settleSeconds) return { ...wrong, evidence };
+    if (wrong.valid !== false || (seconds >= settleSeconds && !isCutShort(history))) return { ...wrong, evidence };
     return { ...unknown(`${wrong.because} But the nodes had only ${seconds.toFixed(1)} s to agree.`), evidence };
   },
 });
@@ -102,7 +102,10 @@ export const leaderReturns = ({
     if (answers.some(({ output }) => output.reign !== null)) return { valid: true, evidence };
     const seconds = nsToSeconds(latest.returnTime - (history[healedAt(history) ?? 0]?.time ?? 0));
     const because = `Nobody led in the ${seconds.toFixed(1)} s after all faults were healed.`;
-    return { ...(seconds < settleSeconds ? unknown(because) : proven('no-leader', because, latest)), evidence };
+    return {
+      ...(seconds < settleSeconds || isCutShort(history) ? unknown(because) : proven('no-leader', because, latest)),
+      evidence,
+    };
   },
 });
 

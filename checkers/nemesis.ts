@@ -135,6 +135,21 @@ export function isRecoveryOver<V extends Vocabulary>(history: readonly Op<V>[]):
   return history.some((op) => op.f === RECOVERY_OVER && nemesisValue(op) !== undefined);
 }
 
+/** Whether a run of the harness began to heal, and ended before its recovery was over. Files of other tools never are. */
+export const isCutShort = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
+  !isRecoveryOver(history) && nemesisEvents(history).some(({ f }) => f === 'heal-all');
+
+/**
+ * The history of a run that is still under load, or was killed, as if it had been stopped now. Without the event of the
+ * healing, checkers could not tell it from a file whose last reads are its final ones.
+ */
+export function asStopped(history: readonly Op[]): readonly Op[] {
+  const last = history.at(-1);
+  if (last === undefined || history.findLast((op) => op.f === 'heal-all' && op.process === 'nemesis')) return history;
+  const [index, time] = [last.index + 1, last.time];
+  return [...history, { index, time, process: 'nemesis', type: 'info', f: 'heal-all', value: { phase: 'start' } }];
+}
+
 /** Delay of the runner's timers in milliseconds; 0 in the simulation. */
 export function latenessIn<V extends Vocabulary>(history: readonly Op<V>[]): number {
   const over = history.findLast((op) => op.f === RECOVERY_OVER);

@@ -9,7 +9,7 @@ import type { CounterOps, Key } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { counter } from '../models/counter.ts';
 import { returned } from '../violation.ts';
-import { afterAll, type Judgement, judgeKeys, ofKey, unknown, violation } from './history.ts';
+import { afterAll, finalPhaseOf, type Judgement, judgeKeys, ofKey, unknown, violation } from './history.ts';
 
 type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
 type Read = Extract<Operation<CounterOps>, { f: 'read'; outcome: 'ok' }>;
@@ -21,8 +21,9 @@ export const finalCount: Checker<CounterOps> = {
   async check(history) {
     // Failed operations count, too: if the final read of a process failed, the read before it is not final.
     const lastCalls = new Map<Key | undefined, Map<number, number>>();
+    const inFinalPhase = finalPhaseOf(history);
     for (const { type, process, index, value } of history) {
-      if (type !== 'invoke' || process === 'nemesis') continue;
+      if (type !== 'invoke' || process === 'nemesis' || !inFinalPhase({ id: index })) continue;
       lastCalls.set(value.key, (lastCalls.get(value.key) ?? new Map<number, number>()).set(process, index));
     }
     return judgeKeys<CounterOps>(history, (operations, key) =>

@@ -10,6 +10,7 @@ import type { Element, Key, Keyed } from '../../histories/vocabularies.ts';
 import type { Verdict } from '../checker.ts';
 import type { Kind } from '../kinds.ts';
 import { scalarText } from '../models/texts.ts';
+import { healedAt, isCutShort } from '../nemesis.ts';
 import { invalid, shownWithCulprit, type Violation } from '../violation.ts';
 
 export type { Violation };
@@ -80,6 +81,19 @@ export function afterAll<V extends Vocabulary>(
     if (operation.process === last.process) return last.id < operation.id && others < operation.call;
     return last.return < operation.call;
   };
+}
+
+/** Tells whether an operation belongs to the end of its run. */
+export type InFinalPhase = (operation: { readonly id: number }) => boolean;
+
+/**
+ * During an outage no write is acknowledged, so each read is after the last one. Therefore only reads after the healing
+ * can be final, and only if the run has waited for late answers. A history without phases is final at any time.
+ */
+export function finalPhaseOf<V extends Vocabulary>(history: readonly Op<V>[]): InFinalPhase {
+  if (isCutShort(history)) return () => false;
+  const healed = history[healedAt(history) ?? -1];
+  return ({ id }) => healed === undefined || id > healed.index;
 }
 
 /** ` of queue jobs`, or an empty text if the history has only one. */

@@ -16,6 +16,8 @@ import { returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
+  finalPhaseOf,
+  type InFinalPhase,
   type Judgement,
   judgeKeys,
   LATER,
@@ -41,6 +43,7 @@ interface PartitionRules extends LogOffsetsOptions {
   readonly perClient?: boolean;
   /** The polls that must find the end of the log. Default: all after the last acknowledged append. */
   isFinal?(poll: Poll): boolean;
+  readonly inFinalPhase?: InFinalPhase;
 }
 
 type Append = Extract<Operation<LogOps>, { f: 'append' }>;
@@ -54,10 +57,11 @@ export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOpt
   summary: `Every ${unread ? 'polled' : 'acknowledged'} record stays at its offset, polls skip nothing, and offsets follow real time.`,
   async check(history) {
     const hasFailed = failedValues(history, (op) => (op.f === 'append' ? op.value : undefined));
+    const inFinalPhase = finalPhaseOf(history);
     const verdict = judgeKeys<LogOps>(history, (operations, key) =>
       judgePartition(
         partitionOf(operations, key, (value) => hasFailed(key, value)),
-        { duplicates, unread },
+        { duplicates, unread, inFinalPhase },
       ),
     );
     if (verdict.valid !== true || verdict.evidence?.polled !== 0) return verdict;
@@ -104,7 +108,7 @@ export function partitionOf(
 }
 
 export function judgePartition(partition: Partition, rules: PartitionRules): Judgement {
-  const { duplicates = false, unread = false, perClient = false } = rules;
+  const { duplicates = false, unread = false, perClient = false, inFinalPhase = () => true } = rules;
   const { acknowledged, polls, of } = partition;
   const counts = {
     acknowledged: acknowledged.length,
@@ -118,7 +122,7 @@ export function judgePartition(partition: Partition, rules: PartitionRules): Jud
   const ahead = perClient
     ? greatestBefore(last, ({ by }) => ({ ...by, return: Number.MAX_SAFE_INTEGER }), offsetOf)
     : knownBefore;
-  const final = polls.filter(rules.isFinal ?? afterAll<LogOps>(acknowledged));
+  const final = polls.filter(rules.isFinal ?? afterAll<LogOps>(acknowledged)).filter(inFinalPhase);
   const verdict =
     untypedOffset(partition) ??
     misplacedRecord(partition, known, duplicates) ??

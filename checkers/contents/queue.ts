@@ -16,6 +16,8 @@ import { returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
+  finalPhaseOf,
+  type InFinalPhase,
   type Judgement,
   judgeKeys,
   LATER,
@@ -45,9 +47,10 @@ export const totalQueue = ({ redelivers = false }: TotalQueueOptions = {}): Chec
     : 'Every acknowledged value is dequeued exactly once, and no value that was never enqueued.',
   async check(history) {
     const hasFailed = failedValues(history, (op) => (op.f === 'enqueue' ? op.value : undefined));
+    const inFinalPhase = finalPhaseOf(history);
     return judgeKeys<QueueOps>(history, (operations, key) => {
       const queue = queueOf(operations, key, (value) => hasFailed(key, value));
-      return judge(queue, redelivers);
+      return judge(queue, redelivers, inFinalPhase);
     });
   },
 });
@@ -96,7 +99,7 @@ function queueOf(
   return { of: ofKey('queue', key), enqueues, acknowledged, ambiguous, deliveries, empties, open, hasFailed };
 }
 
-function judge(queue: Queue, redelivers: boolean): Judgement {
+function judge(queue: Queue, redelivers: boolean, inFinalPhase: InFinalPhase): Judgement {
   const { acknowledged, deliveries, ambiguous, open } = queue;
   const delivered = new Map<Element, Dequeue>();
   let again = 0;
@@ -111,7 +114,7 @@ function judge(queue: Queue, redelivers: boolean): Judgement {
     }
   }
   const missing = acknowledged.filter(({ input }) => !delivered.has(input.value) && !ambiguous.has(input.value));
-  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, acknowledged, missing);
+  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, inFinalPhase);
   const verdict = found?.valid === false ? found : (enqueuedTwice(queue) ?? found);
   const counts = {
     acknowledged: acknowledged.length,
@@ -183,17 +186,17 @@ function deliveredTwice(queue: Queue, value: Element, first: Dequeue, second: De
 
 function lossOf(
   queue: Queue,
-  acknowledged: readonly Enqueue[],
   missing: readonly Enqueue[],
+  inFinalPhase: InFinalPhase,
 ): Violation | Undecided | undefined {
-  const { of, deliveries, empties, open } = queue;
+  const { of, acknowledged, deliveries, empties, open } = queue;
   if (acknowledged.length === 0) {
     return unknown(`No enqueue${of} was acknowledged, so no value can be lost.`);
   }
   const [first] = missing;
   if (first === undefined) return undefined;
   const isAtTheEnd = afterAll<QueueOps>([...acknowledged, ...deliveries.map(([, by]) => by)]);
-  const drained = empties.findLast(isAtTheEnd);
+  const drained = empties.findLast((empty) => isAtTheEnd(empty) && inFinalPhase(empty));
   if (drained === undefined) {
     const because =
       `The queue${of} was not emptied at the end: ${missing.length} acknowledged values were not dequeued, and no dequeue ` +

@@ -17,6 +17,7 @@ import { returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
+  finalPhaseOf,
   type Judgement,
   judgeKeys,
   LATER,
@@ -45,6 +46,7 @@ export const setElementsWith = (
     const hasFailed = failedValues(history, (op) =>
       op.f === 'add' ? { ...op.value, value: op.value.element } : undefined,
     );
+    const inFinalPhase = finalPhaseOf(history);
     return judgeKeys<GrowOnlySetOps>(history, (operations, key) => {
       const adds = new Map<Element, Add[]>();
       const acknowledged: Add[] = [];
@@ -61,7 +63,7 @@ export const setElementsWith = (
       const of = ofKey('set', key);
       const isMarked = ({ id, completion = id }: Read) => finalEvents.has(id) || finalEvents.has(completion);
       const set = { of, adds, acknowledged, reads, isMarked, hasFailed: (value: Element) => hasFailed(key, value) };
-      return judge(set, onlyMarked);
+      return judge(set, onlyMarked ? isMarked : inFinalPhase);
     });
   },
 });
@@ -80,10 +82,10 @@ interface ReadSet {
   hasFailed(element: Element): boolean;
 }
 
-function judge(set: ReadSet, onlyMarked: boolean): Judgement {
+function judge(set: ReadSet, mayBeFinal: (read: Read) => boolean): Judgement {
   const { acknowledged } = set;
   const isAtTheEnd = afterAll<GrowOnlySetOps>(acknowledged);
-  const final = set.reads.filter((read) => isAtTheEnd(read) && (!onlyMarked || set.isMarked(read)));
+  const final = set.reads.filter((read) => isAtTheEnd(read) && mayBeFinal(read));
   const counts = {
     acknowledged: acknowledged.length,
     reads: set.reads.length,
@@ -96,7 +98,7 @@ function judge(set: ReadSet, onlyMarked: boolean): Judgement {
     return { verdict: unknown(`No add${set.of} was acknowledged, so no element can be lost.`), counts };
   }
   if (final.length === 0) {
-    const because = `The set${set.of} was not read at the end: no read that began after the last acknowledged add succeeded.`;
+    const because = `The set${set.of} was not read at the end: no read that began after the last acknowledged add succeeded, or the run ended before its final reads.`;
     return { verdict: unknown(because), counts };
   }
   return { verdict: undefined, counts };

@@ -16,7 +16,7 @@ export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterRe
   };
 }
 
-/** Under Maelstrom's protocol a node that has failed ends the run. What clients saw from then on would only distract. */
+/** Under Maelstrom's protocol a node that has failed ends the run. The history up to then is judged, too. */
 export const hasLostNode = ({ protocol }: Protocol, { crashes }: ClusterReport): boolean =>
   protocol !== undefined && crashes.length > 0;
 

@@ -1,14 +1,16 @@
 /**
  * Tells whether a run has failed already: an invariant is broken, a node has crashed or logged a defect, or a checker of
- * the workload refuses the history so far. It only ends the run early; `judge.ts` gives the verdict.
+ * the workload refuses the history so far. It only ends the load early; `judge.ts` gives the verdict.
  */
 import { type AnyChecker, checkAll } from '../../checkers/checker.ts';
 import { checkLinearizable } from '../../checkers/linearizable/index.ts';
 import { type AnyModel, modelFor } from '../../checkers/models/index.ts';
+import { asStopped } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import type { Cluster } from '../environments/environment.ts';
+import { isBuiltIn } from '../names.ts';
 import type { Test } from '../test.ts';
 import { levelOf } from './judge.ts';
 import type { Verdicts } from './result.ts';
@@ -25,6 +27,8 @@ const TIME_LIMIT_MS = 10_000;
 
 interface Check {
   readonly growth: number;
+  /** Whether its violations are certain without the final reads. */
+  readonly isProof: boolean;
   judgedLength: number;
   isViolatedBy(history: readonly Op[]): Promise<boolean>;
 }
@@ -34,6 +38,7 @@ export class FailFast {
   readonly #logVerdicts: () => Verdicts;
   readonly #checks: readonly Check[];
   #isViolated = false;
+  #isProven = false;
 
   constructor(test: Test, cluster: Cluster, logVerdicts: () => Verdicts) {
     const { plan, workload } = test;
@@ -41,9 +46,11 @@ export class FailFast {
     this.#logVerdicts = logVerdicts;
     const all = workload.checkers({ ...plan, ...levelOf(test), bounds: { timeLimitMs: TIME_LIMIT_MS } });
     const others = all.filter(({ name }) => workload.model === undefined || name !== 'linearizable');
+    // Searches for planted bugs make most early stops, and tests show that these checkers never take a violation back.
+    const isProof = plan.env === 'sim' && plan.targetFile === undefined && isBuiltIn(plan.target);
     this.#checks = [
       ...(workload.model !== undefined && others.length < all.length ? [modelCheck(modelFor(workload.model))] : []),
-      ...(others.length > 0 ? [checkersCheck(others)] : []),
+      ...(others.length > 0 ? [checkersCheck(others, isProof)] : []),
     ];
   }
 
@@ -57,17 +64,26 @@ export class FailFast {
     for (const check of this.#checks) {
       if (this.#isViolated || !hasGrown(history, check)) continue;
       check.judgedLength = history.length;
-      this.#isViolated = await check.isViolatedBy(history);
+      if (!(await check.isViolatedBy(history))) continue;
+      this.#isViolated = true;
+      this.#isProven ||= check.isProof;
     }
   }
 
   /** The run has recorded a violation, which needs no check. */
   noteViolation(): void {
     this.#isViolated = true;
+    this.#isProven = true;
   }
 
+  /** Whether the load can end. The final reads may still clear the system, unless it `hasFailed`. */
+  get isSuspected(): boolean {
+    return this.#isViolated;
+  }
+
+  /** Whether no later event can change the verdict. */
   hasFailed(): boolean {
-    if (this.#isViolated) return true;
+    if (this.#isProven) return true;
     const { violations, crashes } = this.#cluster.report();
     const hasDefect = Object.values(this.#logVerdicts()).some(({ valid }) => valid === false);
     return violations.length > 0 || crashes.length > 0 || hasDefect;
@@ -79,6 +95,7 @@ const hasGrown = ({ length }: readonly Op[], { judgedLength, growth }: Check): b
 
 const modelCheck = (model: AnyModel): Check => ({
   growth: GROWTH.model,
+  isProof: true,
   judgedLength: 0,
   async isViolatedBy(history) {
     const options = { rounds: ROUNDS, explain: false, timeLimitMs: TIME_LIMIT_MS };
@@ -86,8 +103,10 @@ const modelCheck = (model: AnyModel): Check => ({
   },
 });
 
-const checkersCheck = (checkers: readonly AnyChecker[]): Check => ({
+const checkersCheck = (checkers: readonly AnyChecker[], isProof: boolean): Check => ({
   growth: GROWTH.checkers,
+  isProof,
   judgedLength: 0,
-  isViolatedBy: async (history) => (await checkAll(checkers, history, withTimeLimit(TIME_LIMIT_MS))).valid === false,
+  isViolatedBy: async (history) =>
+    (await checkAll(checkers, asStopped(history), withTimeLimit(TIME_LIMIT_MS))).valid === false,
 });

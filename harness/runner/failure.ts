@@ -22,6 +22,10 @@ export function failsAs(checkers: Verdicts, failure: Failure): boolean {
   return found !== undefined && isSameFailure(found, failure);
 }
 
+/** Whether only the final reads of a run prove this failure: before them, the element may just be late. */
+export const needsFinalReads = ({ checker, shape }: Failure): boolean =>
+  checker !== 'linearizable' && (shape === 'lost-element' || shape === 'wrong-count');
+
 /** Kinds that one bug gives by chance: has the newer write returned yet, and which value does a cas expect? */
 const SAME_AS = new Map([
   ['non-monotonic-read', 'stale-read'],

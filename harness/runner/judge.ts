@@ -9,17 +9,19 @@ import type { LevelName } from '../../checkers/isolation/levels.ts';
 import { checkHistory, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { liveness } from '../../checkers/liveness.ts';
 import { modelFor } from '../../checkers/models/index.ts';
-import { bitesOf, isRecoveryOver, nemesisBites } from '../../checkers/nemesis.ts';
+import { asStopped, bitesOf, healedAt, isRecoveryOver, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import type { Finding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Json } from '../core/json.ts';
+import { secondsToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import { nodeNames } from '../plan.ts';
 import type { Test } from '../test.ts';
 import { zoneOf, zonesOf } from '../zones.ts';
-import { clusterVerdicts, failedNodes, hasLostNode } from './cluster-verdicts.ts';
+import { clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
+import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
 import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
@@ -51,12 +53,11 @@ export async function judgeRun(
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
   const adjusted = general.map((checker) => workload.adjust?.(checker, plan) ?? checker);
   const all = [...workloadCheckers, ...adjusted].filter(({ name }) => only === undefined || name === only);
-  const { verdicts: allVerdicts } = await checkAll(all, history, signal);
+  const { verdicts: allVerdicts } = await checkAll(all, historyToJudge(test, history), signal);
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
-  const lost = report && hasLostNode(plan, report) ? failedNodes(report.crashes) : undefined;
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
     ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
@@ -75,15 +76,28 @@ export async function judgeRun(
         }),
   };
   const valid = mergeValidity(Object.values(checkers).map((verdict) => verdict.valid));
-  // Checkers that need the end of the run cannot decide if --fail-fast has stopped it.
-  const isStopped = plan.failFast && valid === false && !isRecoveryOver(history);
+  // Checkers that need the end of the run cannot decide if a violation has stopped it.
+  const stopsEarly = plan.failFast || (report !== undefined && hasLostNode(plan, report));
+  const isStopped = stopsEarly && valid === false && hasEndedEarly(test, history);
   return {
     valid,
-    checkers: lost ? { nodes: lost } : isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
+    checkers: isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
     ops,
     nemesis: Object.fromEntries(nemeses.map(({ name, bites }) => [name, nemesisCounts(history, name, bites)])),
     operations,
   };
+}
+
+/** Releases up to 0.2.0 stored losses without the healing. In such a reproduction, the last reads stay the final ones. */
+function historyToJudge({ plan: { reproduction, protocol } }: Test, history: readonly Op[]): readonly Op[] {
+  if (reproduction === undefined) return asStopped(history);
+  const isWithoutEnd = protocol === undefined && reproduction.healAtMs === undefined;
+  return isWithoutEnd && needsFinalReads(reproduction.failure) ? underLoad(history) : history;
+}
+
+function hasEndedEarly({ plan }: Test, history: readonly Op[]): boolean {
+  const healedNs = history[healedAt(history) ?? -1]?.time ?? 0;
+  return !isRecoveryOver(history) || healedNs < secondsToNs(plan.timeLimitSeconds);
 }
 
 function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []): Verdicts {

@@ -95,6 +95,7 @@ export class LiveRun {
   #failure: { readonly error: unknown } | undefined;
   readonly #memory = new MemoryWatch();
   #isOutOfMemory = false;
+  #isStoppedByChecker = false;
 
   static async deploy(test: Test, options: LiveOptions, writer: RunWriter, steps: DeploymentSteps): Promise<LiveRun> {
     const { plan, target, environment, nemeses } = test;
@@ -160,7 +161,7 @@ export class LiveRun {
 
   private constructor(
     test: Test,
-    options: RunOptions,
+    options: LiveOptions,
     writer: RunWriter,
     { cluster, faults, script, coverage, leaders, logs }: RunParts,
   ) {
@@ -175,7 +176,8 @@ export class LiveRun {
     this.#logs = logs;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
-    this.#failFast = plan.failFast ? new FailFast(test, cluster, () => logs.verdicts()) : undefined;
+    this.#failFast =
+      plan.failFast && !options.runsToEnd ? new FailFast(test, cluster, () => logs.verdicts()) : undefined;
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
@@ -259,6 +261,11 @@ export class LiveRun {
   /** Whether the run ended early, because its history was about to fill the heap. */
   get isOutOfMemory(): boolean {
     return this.#isOutOfMemory;
+  }
+
+  /** Whether --fail-fast has ended the run early, because a checker refused the history so far. */
+  get isStoppedByChecker(): boolean {
+    return this.#isStoppedByChecker && !this.#isInterrupted;
   }
 
   get elapsedMs(): number {
@@ -415,6 +422,14 @@ export class LiveRun {
     this.#companion?.stop();
   }
 
+  /** Ends the load. Healing and the final reads follow, unless the violation is certain without them. */
+  #stopIfSuspected(): void {
+    if (this.#failFast?.isSuspected !== true) return;
+    const isUnderLoad = this.#phase === 'running' && this.#script === undefined;
+    this.#isStoppedByChecker ||= isUnderLoad || this.#hasFailed();
+    if (isUnderLoad) this.#interpreter.stop();
+  }
+
   /**
    * Ticks even if nobody observes the run: each tick is an event of the simulation, and a run must not depend on its
    * observers.
@@ -429,6 +444,7 @@ export class LiveRun {
     }
     this.#isOutOfMemory ||= this.#memory.isShort();
     if (this.#cannotGoOn || this.#hasFailed()) this.#interrupt();
+    this.#stopIfSuspected();
     if (this.#failFast?.isDue(this.history)) this.#onJudgementDue();
     const { clock } = this.#cluster;
     const nextNs = clock.now() + TICK_NS;
@@ -455,7 +471,7 @@ interface RunContext {
   isInterrupted(): boolean;
   /** Resolves when the user interrupts the run. */
   readonly interrupted: Promise<void>;
-  /** A violation was found, and the run has --fail-fast; or a node has failed that must not. */
+  /** A violation is certain, and the run has --fail-fast; or a node has failed that must not. */
   hasFailed(): boolean;
   enter(phase: RunProgress['phase']): void;
   /** The longest delay of a timer since this phase began; 0 in the simulation. */

@@ -38,7 +38,10 @@ export interface RunOptions {
   readonly onStep?: OnStep;
 }
 
-export type LiveOptions = RunOptions & Pick<DeployRequest, 'onThreadReuse'>;
+export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse'> {
+  /** Ignores `failFast` of the plan. */
+  readonly runsToEnd?: boolean;
+}
 
 /** How far a run has come. */
 export interface RunProgress {

@@ -94,6 +94,11 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       options.judging,
     );
     options.abandon?.throwIfAborted();
+    if (recorded.isStoppedByChecker && part.valid !== false) {
+      // The end of the run has cleared the system. A user's checker may take the last read so far for a final one.
+      writer.discard();
+      return await runInThisProcess(plan, { ...options, runsToEnd: true });
+    }
     const judged = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
     const net = netOf(report.counts, judged.operations);
     const result: TestResult = {
@@ -151,6 +156,16 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   });
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory } = run;
-  return { history, report, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory, steps: steps.finished };
+  const { history, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory, isStoppedByChecker } = run;
+  return {
+    history,
+    report,
+    elapsedMs,
+    mismatches,
+    coverage,
+    leaderChanges,
+    isOutOfMemory,
+    isStoppedByChecker,
+    steps: steps.finished,
+  };
 }

@@ -8,6 +8,7 @@ import { isService } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan.ts';
 import type { Failure, Reproduction } from '../reproduction/reproduction.ts';
+import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions } from '../runner/run-options.ts';
@@ -82,6 +83,7 @@ export class Search {
       const seed = attempt === 0 ? this.best.seed : this.#nextSeed();
       const varied = attempt === 0 ? undefined : vary?.(reproduction, randomOf(seed));
       const candidate = { ...this.best, ...plan, seed, reproduction: varied ?? reproduction };
+      if (cutsFinalReads(this.best, candidate.reproduction)) return false;
       const result = await this.#run(candidate);
       if (result.reproduction?.failed !== true) continue;
       if (this.mustPassWithoutBug && !(await this.#passesWithoutBug(candidate))) continue;
@@ -128,6 +130,17 @@ export class Search {
     this.#lastSeed = (this.#lastSeed + 1) % Number.MAX_SAFE_INTEGER;
     return this.#lastSeed;
   }
+}
+
+/**
+ * Whether a candidate reads sooner after the healing than the best run, or does not heal at all. A correct system would
+ * fail then, too. The checkers of Maelstrom's workloads measure that time themselves.
+ */
+function cutsFinalReads({ reproduction: best, protocol }: ReproductionPlan, candidate: Reproduction): boolean {
+  if (protocol !== undefined || best.healAtMs === undefined || !needsFinalReads(best.failure)) return false;
+  const secondsOf = ({ operations, healAtMs = Number.POSITIVE_INFINITY }: Reproduction): number =>
+    Math.round((operations.reduce((last, { atMs }) => Math.max(last, atMs), 0) - healAtMs) / 1_000);
+  return secondsOf(candidate) < secondsOf(best);
 }
 
 /** Runs a reproduction. A run that the signal has ended says nothing, so it does not count as a failure. */

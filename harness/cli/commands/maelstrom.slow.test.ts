@@ -1,4 +1,5 @@
 /** Nodes that speak Maelstrom's protocol, through the command line: in the simulation, and as real processes. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,6 +7,7 @@ import { execa } from 'execa';
 import { describe, expect, test, vi } from 'vitest';
 import { openRun } from '../../../histories/index.ts';
 import { build, root } from '../../built.support.ts';
+import { notValid } from '../../runner/result.ts';
 import { Sandbox } from '../cli.support.ts';
 
 const NODE = fileURLToPath(new URL('../../environments/maelstrom/test-node.mjs', import.meta.url));
@@ -45,6 +47,11 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
     ['print Hello', /wrote the line `Hello`, which is not one JSON object: .* standard error/],
     ['print {"src":"n0","dest":"lin_kv","body":{}}', /unknown dest "lin_kv" \(did you mean lin-kv\?\)/],
     ['print {"src":"","dest":"n0","body":{}}', /unknown src "": use the node_id of init, which is n0/],
+    [
+      `print {"src":"n0","dest":"n0","body":{"a":"${'a'.repeat(200)}"}}{"src":"${'b'.repeat(200)}"}`,
+      /`\.\.\.a+"\}\}\{"src":"b+\.\.\.`, which has two messages on one line/,
+    ],
+    [`print {"src":"${'a'.repeat(200)}"oops"${'b'.repeat(200)}"}`, /a"oops"b+\.\.\.`, which is not one JSON object/],
     ['exit', /exit code 3.*giving up.*init_ok/s],
     ['throw', /exit code 1.*TypeError: no such thing/s],
     ['endless-line', /is longer than 16 MB/],
@@ -52,16 +59,18 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
   ])('a node that does %s ends the run with one message', async (words, message) => {
     const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
     expect(code).toBe(1);
-    expect(result.checkers).toEqual({ nodes: expect.objectContaining({ because: expect.stringMatching(message) }) });
+    expect(notValid(result.checkers)).toEqual([
+      ['nodes', expect.objectContaining({ because: expect.stringMatching(message) })],
+    ]);
     expect(result.virtualMs).toBeLessThan(500_000);
   });
 
   test('a wrong line after init_ok is invalid, also during topology', async () => {
     const { code, result } = await run('-w broadcast --node-count 2 print Hello');
     expect(code).toBe(1);
-    expect(result.checkers).toEqual({
-      nodes: expect.objectContaining({ because: expect.stringContaining('`Hello`') }),
-    });
+    expect(notValid(result.checkers)).toEqual([
+      ['nodes', expect.objectContaining({ because: expect.stringContaining('`Hello`') })],
+    ]);
   });
 });
 
