@@ -26,11 +26,23 @@ interface Rig {
   /** The answer to every question of a rule. */
   reply?(nowMs: number): Reply;
   readonly hasFault?: boolean;
+  /** The times of faults under load. `serve` decides what they do. */
+  readonly faultsMs?: readonly number[];
   readonly keyPrefix?: string;
+  readonly recoverySeconds?: number;
 }
 
 /** Two seconds of load, with six clients on two nodes. */
-async function run({ requests, rules = {}, serve, reply, hasFault, keyPrefix }: Rig) {
+async function run({
+  requests,
+  rules = {},
+  serve,
+  reply,
+  hasFault,
+  faultsMs = [],
+  keyPrefix,
+  recoverySeconds = 30,
+}: Rig) {
   const scheduler = new Scheduler();
   const clock = { now: () => scheduler.now, at: (ns: number, fire: () => void) => scheduleAt(scheduler, ns, fire) };
   const sleep = (ms: number) => new Promise<void>((resolve) => void clock.at(clock.now() + msToNs(ms), resolve));
@@ -76,11 +88,13 @@ async function run({ requests, rules = {}, serve, reply, hasFault, keyPrefix }: 
   const options = { keyCount: 3, opsPerKey: 20, settings: {}, nodes: 2, keyPrefix, history };
   const phases = async () => {
     companion.start();
+    for (const ms of faultsMs) clock.at(msToNs(ms), () => record('start-kill', { nemesis: 'kill', bites: 1 }));
     const load = workload.generator({ ...options, contactOf: (process) => `n${process % 2}` });
     await interpreter.run(timeLimit(secondsToNs(2), stagger(msToNs(10), load)));
     if (hasFault) record('start-kill', { nemesis: 'kill', bites: 1 });
+    record('heal-all', { phase: 'start' });
     record('heal-all', { phase: 'done' });
-    await interpreter.run(timeLimit(secondsToNs(30), workload.finalGenerator(options)));
+    await interpreter.run(timeLimit(secondsToNs(recoverySeconds), workload.finalGenerator(options)));
     record(recoveryOver(0).f, recoveryOver(0).value);
     await companion.finish();
   };
@@ -238,17 +252,86 @@ test.each([
   },
 );
 
-test('an API that refuses everything at the end has recovered, and one that is down has not', async () => {
-  const endingWith = (error: Error) =>
-    run({
-      requests: ORDER,
-      serve(_name, _values, nowMs) {
-        if (nowMs > 1_000) throw error;
-        return { status: 200, body: '' };
-      },
-    });
-  expect((await endingWith(new DidNotHappen('answered 409: sold out'))).valid).toBe(true);
-  expect((await endingWith(new DidNotHappen('answered 503'))).verdicts.liveness?.valid).toBe(false);
+describe('after healing', () => {
+  const SHOP: ApiRequests = {
+    list: { request: 'GET /orders' },
+    order: { request: 'POST /orders/{{key}}/{{size}}', inputs: { size: '1..100' }, twice: 0.3 },
+    pay: { request: 'POST /{{order.body.id}}/pay/{{amount}}', inputs: { amount: '1..100' } },
+    ship: { request: 'POST /{{order.body.id}}/ship' },
+    refund: { request: 'POST /{{pay.body.id}}/refund' },
+  };
+  const FAULT_MS = 1_200;
+  interface Seen {
+    readonly name: string;
+    readonly ms: number;
+    readonly isAfter: boolean;
+    readonly size: number;
+    readonly amount: number;
+    readonly orders: number;
+    /** The object of the request: when it was made, and which requests have succeeded on it. */
+    readonly object: { readonly madeMs: number; readonly done: Set<string> };
+  }
+  /** Each request succeeds once on an object, unless `statusOf` returns a status. */
+  function shop(statusOf: (seen: Seen) => number | false): NonNullable<Rig['serve']> {
+    const objects: Seen['object'][] = [];
+    let orders = 0;
+    return (name, values, ms) => {
+      const made = { madeMs: ms, done: new Set<string>() };
+      const object = objects[Number(values['order.body.id'] ?? values['pay.body.id'])] ?? made;
+      const [size, amount] = [Number(values.size), Number(values.amount)];
+      const status = statusOf({ name, ms, isAfter: ms > FAULT_MS, size, amount, orders, object });
+      if (status === 429 || Number(status) >= 500) throw new Error(`answered ${status}`);
+      if (status || object.done.has(name)) throw new DidNotHappen(`answered ${status || 409}`);
+      object.done.add(name);
+      orders += Number(name === 'order');
+      return { status: 200, body: { id: objects.push({ madeMs: ms, done: new Set() }) - 1 } };
+    };
+  }
+  type Case = readonly [string, (seen: Seen) => number | false, boolean | 'unknown', string];
+  const only = (kind: string, status: number) => (seen: Seen) => seen.isAfter && seen.name === kind && status;
+
+  test.each<Case>([
+    ['a correct shop', () => false, true, ''],
+    ['old objects are lost', ({ isAfter, object }) => isAfter && object.madeMs <= FAULT_MS && 404, true, ''],
+    ['errors for 10 s', ({ isAfter, ms }) => isAfter && ms < 12_000 && 500, true, ''],
+    ['sold out before the fault', ({ name, orders }) => name === 'order' && orders >= 12 && 409, true, ''],
+    ['sold out after the fault', ({ name, ms }) => name === 'order' && ms > 1_600 && 409, true, ''],
+    ['sold out size by size', ({ name, size, ms }) => name === 'order' && size < ms / 6 && 409, true, ''],
+    ['a rare success', ({ name, size, orders }) => name === 'order' && size > 3 && orders > 2 && 422, true, ''],
+    ['half of all orders are unsuitable', ({ name, amount }) => name === 'pay' && amount > 50 && 422, true, ''],
+    ['a step that it does not name', ({ name, object }) => name === 'ship' && !object.done.has('pay') && 409, true, ''],
+    [
+      'a worker that is slow after the fault',
+      ({ name, isAfter, ms, object }) => name === 'ship' && isAfter && ms < object.madeMs + 5_000 && 409,
+      true,
+      '',
+    ],
+    ['a rate limit that lets some pass', ({ isAfter, ms }) => isAfter && ms % 1_000 > 250 && 429, true, ''],
+    ['a rate limit for an hour', ({ isAfter }) => isAfter && 429, 'unknown', 'raise --recovery'],
+    ['everything is refused', ({ isAfter }) => isAfter && 401, 'unknown', 'had succeeded before'],
+    ['everything is refused before the fault', ({ ms }) => ms > 600 && 409, 'unknown', 'had succeeded before'],
+    ['everything fails', ({ isAfter }) => isAfter && 503, false, 'did not recover'],
+    ...Object.keys(SHOP).flatMap((name): Case[] => [
+      [`${name} fails`, only(name, 500), false, `(${name})`],
+      [`${name} is refused`, only(name, 409), 'unknown', `(${name})`],
+    ]),
+    [
+      'refusals hide the errors of a rare request',
+      ({ name, isAfter, ms, amount }) => name === 'pay' && ms > 300 && (isAfter && amount > 30 ? 500 : 422),
+      'unknown',
+      'pay had succeeded before',
+    ],
+    [
+      'sold out, and the next step fails',
+      (seen) => (seen.name === 'order' && seen.orders >= 12 ? 409 : only('ship', 500)(seen)),
+      false,
+      '(ship)',
+    ],
+  ])('%s', async (_what, statusOf, valid, because) => {
+    const recoverySeconds = valid === true ? 30 : 6;
+    const { verdicts } = await run({ requests: SHOP, serve: shop(statusOf), faultsMs: [FAULT_MS], recoverySeconds });
+    expect(verdicts.liveness).toMatchObject({ valid, ...(because && { because: expect.stringContaining(because) }) });
+  });
 });
 
 describe('rules', () => {

@@ -14,11 +14,12 @@ import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
-import { Ledger, placeholderValue } from './ledger.ts';
+import { Ledger, NOT_SENT, placeholderValue } from './ledger.ts';
 import { requestLoad } from './load.ts';
+import { withRefusalsAsService } from './recovery.ts';
 import { RuleWatch } from './rule-watch.ts';
 import { type RequestShape, shapesOf } from './shapes.ts';
-import { requestsChecker, ruleChecker, withRefusalsAsService } from './verdicts.ts';
+import { requestsChecker, ruleChecker } from './verdicts.ts';
 import { withoutWrongPaths } from './wrong-paths.ts';
 
 /** What the client of the target gets: the value of each placeholder. */
@@ -37,7 +38,7 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
     finalGenerator: (options) => lastRequests(shapes, options),
     checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
     adjust(checker) {
-      if (checker.name === 'liveness') return withRefusalsAsService(checker);
+      if (checker.name === 'liveness') return withRefusalsAsService(checker, shapes);
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     companion: (host) => companionOf(shapes, rules, host),
@@ -72,7 +73,7 @@ async function send(client: AnyClient, { f, value }: Invocation, { shapes, ledge
   const earlier: { [name: string]: AcknowledgedRequest } = {};
   for (const [name, request] of Object.entries(uses)) {
     const answer = ledger.answerTo(request);
-    if (answer === undefined) throw new DidNotHappen(`not sent, because ${requestLabel(name, request)} has no answer`);
+    if (answer === undefined) throw new DidNotHappen(`${NOT_SENT} ${requestLabel(name, request)} has no answer`);
     earlier[name] = answer;
   }
   const values: { [placeholder: string]: Json } = {};

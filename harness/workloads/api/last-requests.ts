@@ -1,64 +1,147 @@
 /**
- * The requests after all faults are healed. Each client must be served once more. Then one client tries the requests that
- * have not succeeded yet, so that a short run is not unknown by chance.
+ * The requests after all faults are healed. Each client sends each request that has ever succeeded until it succeeds
+ * again, on objects that the client makes anew, because old ones may be used up or lost. One client also tries the
+ * requests that have not succeeded yet, so that a short run is not unknown by chance. `recovery.ts` judges the answers.
  */
 import type { RequestOps } from '../../../histories/api-requests.ts';
-import type { Invocation } from '../../../histories/op.ts';
+import type { Invocation, Op } from '../../../histories/op.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
-import { from, unfold } from '../../generators/basic.ts';
-import { phases } from '../../generators/composition.ts';
-import type { Generator } from '../../generators/generator.ts';
-import { clients, eachThread, onThreads } from '../../generators/threads.ts';
-import { delay, limit, nothing, until } from '../../generators/timing.ts';
+import { type Step, type Unfolding, unfold } from '../../generators/basic.ts';
+import type { Generator, GeneratorContext, GeneratorEvent, Thread } from '../../generators/generator.ts';
+import { clients, eachThread } from '../../generators/threads.ts';
 import { RETRY_DELAY_MS } from '../ending.ts';
 import type { FinalOptions } from '../workload.ts';
 import { Inputs } from './inputs.ts';
 import { isRefusal, Ledger } from './ledger.ts';
-import type { RequestShape } from './shapes.ts';
+import { ENOUGH_REFUSALS, refusedByNature } from './recovery.ts';
+import { type RequestShape, usedBy } from './shapes.ts';
 
 type Request = Invocation<RequestOps>;
 
 /** For a request that has never succeeded. */
 const MAX_ATTEMPTS = 10;
 
-export function lastRequests(shapes: readonly RequestShape[], options: FinalOptions): Generator<Request> {
-  const { history = [], keyPrefix } = options;
-  const ledger = new Ledger(history);
-  const inputs = new Inputs(shapes, keyPrefix);
-  const hasSucceeded = ({ name }: RequestShape): boolean => ledger.latest(name) !== undefined;
-  const draw = (shape: RequestShape, random: Random): Request | null => {
-    const uses = shape.uses.map((name) => [name, ledger.latest(name)?.request] as const);
-    if (uses.some(([, used]) => used === undefined)) return null;
-    const request = ledger.nextNumber;
-    const drawn = inputs.draw(shape, { request, random, keyOf: () => request });
-    const earlier = Object.fromEntries(uses.map(([name, used]) => [name, Number(used)]));
-    return { f: shape.name, value: { request, inputs: drawn, ...(uses.length > 0 && { uses: earlier }) } };
-  };
-  const spaced = (requests: Generator<Request>) => delay(msToNs(RETRY_DELAY_MS), requests);
-  const working = shapes.filter((shape) => shape.uses.length === 0 && hasSucceeded(shape));
-  const served = until<RequestOps>(
-    // The interpreter has just recorded this event.
-    ({ type }) => type === 'ok' || isRefusal(history.at(-1)),
-    spaced(
-      unfold(null, {
-        next(state, { random }, thread) {
-          const shape = working[Number(thread) % working.length];
-          const op = shape && draw(shape, random);
-          return op ? { op, state } : null;
-        },
-      }),
-    ),
-  );
-  const missing = shapes.map((shape) =>
-    hasSucceeded(shape)
-      ? nothing
-      : limit(MAX_ATTEMPTS, spaced(from(({ random }) => (hasSucceeded(shape) ? null : draw(shape, random))))),
-  );
-  return clients(
-    phases(
-      eachThread(served),
-      onThreads((thread) => thread === 0, phases(...missing)),
-    ),
-  );
+/** The numbers of requests that have succeeded one after the other, by their names. */
+type Chain = { readonly [name: string]: number };
+
+/** A request that one client still has to get through. */
+interface Goal {
+  readonly shape: RequestShape;
+  readonly attempts: number;
+  /** How many attempts in a row were refused. */
+  readonly refusals: number;
+  readonly notBeforeNs: number;
+  /** How far earlier attempts came. */
+  readonly chains: readonly Chain[];
 }
+
+interface Attempt {
+  /** The requests that are left. The goal is the last one. */
+  readonly steps: readonly RequestShape[];
+  readonly chain: Chain;
+  /** Set if all steps share this key. Such an attempt continues after a refusal, on an old object if necessary. */
+  readonly sharedKey?: number;
+}
+
+/** The attempt is for the first goal. After a failure that goal moves to the end, so that it holds up no other one. */
+interface State {
+  readonly goals?: readonly Goal[];
+  readonly attempt?: Attempt;
+}
+
+export const lastRequests = (shapes: readonly RequestShape[], options: FinalOptions): Generator<Request> =>
+  clients(eachThread(unfold<State, Request>({}, new LastRequests(shapes, options))));
+
+class LastRequests implements Unfolding<State, Request> {
+  readonly #shapes: readonly RequestShape[];
+  readonly #history: readonly Op[];
+  readonly #ledger: Ledger;
+  readonly #inputs: Inputs;
+  readonly #working: readonly RequestShape[];
+  readonly #mayBeRefused: ReadonlySet<string>;
+  readonly #firstNumber: number;
+
+  constructor(shapes: readonly RequestShape[], { history = [], keyPrefix }: FinalOptions) {
+    this.#shapes = shapes;
+    this.#history = history;
+    this.#ledger = new Ledger(history);
+    this.#inputs = new Inputs(shapes, keyPrefix);
+    this.#working = shapes.filter(({ name }) => this.#ledger.latest(name) !== undefined);
+    this.#mayBeRefused = refusedByNature(history, shapes);
+    this.#firstNumber = this.#ledger.nextNumber;
+  }
+
+  next(state: State, { random }: GeneratorContext, thread: Thread): Step<State, Request> | null {
+    const { goals = this.#goalsOf(thread) } = state;
+    const [goal] = goals;
+    if (goal === undefined) return null;
+    const attempt = state.attempt ?? this.#attemptAt(goal, random);
+    const [shape = goal.shape] = attempt.steps;
+    const request = this.#ledger.nextNumber;
+    const inputs = this.#inputs.draw(shape, { request, random, keyOf: () => attempt.sharedKey ?? request });
+    const uses = shape.uses.map((name) => [name, attempt.chain[name]]);
+    const value = { request, inputs, ...(uses.length > 0 && { uses: Object.fromEntries(uses) }) };
+    return { op: { f: shape.name, value }, state: { goals, attempt }, at: goal.notBeforeNs };
+  }
+
+  update(state: State, { type, op, time }: GeneratorEvent<Request>): State {
+    const { goals = [], attempt } = state;
+    const [goal, ...others] = goals;
+    if (type === 'invoke' || goal === undefined || attempt === undefined) return state;
+    const [, ...steps] = attempt.steps;
+    const after = (request: number): Attempt => ({ ...attempt, steps, chain: { ...attempt.chain, [op.f]: request } });
+    if (type === 'ok') {
+      const left = goals.filter(({ shape }) => shape.name !== op.f);
+      return { goals: left, ...(steps.length > 0 && { attempt: after(op.value.request) }) };
+    }
+    // The interpreter has just recorded this event.
+    const isRefused = isRefusal(this.#history.at(-1));
+    const isShared = attempt.sharedKey !== undefined;
+    const old = isRefused && isShared && steps.length > 0 ? this.#ledger.latest(op.f) : undefined;
+    if (old !== undefined) return { goals, attempt: after(old.request) };
+    const again: Goal = {
+      shape: goal.shape,
+      attempts: goal.attempts + 1,
+      refusals: isRefused ? goal.refusals + 1 : 0,
+      notBeforeNs: time + msToNs(RETRY_DELAY_MS),
+      chains: isShared ? goal.chains : [...goal.chains, attempt.chain],
+    };
+    return { goals: this.#isHopeless(again) ? others : [...others, again] };
+  }
+
+  /** Long chains come first, because they serve the goals of their steps, too. */
+  #goalsOf(thread: Thread): readonly Goal[] {
+    const shapes = thread === 0 ? this.#shapes : this.#working;
+    return shapes.toReversed().map((shape) => ({ shape, attempts: 0, refusals: 0, notBeforeNs: 0, chains: [] }));
+  }
+
+  /**
+   * Three ways take turns. A new chain helps if the object was unsuitable. An earlier chain helps if a worker has to
+   * process the object first. Other requests on the same object or key help if the request needs them without naming
+   * them, as a refund needs a capture.
+   */
+  #attemptAt({ shape, attempts, chains }: Goal, random: Random): Attempt {
+    const needed = [...usedBy(shape, this.#shapes), shape];
+    if (attempts % 3 === 0) return { steps: needed, chain: {} };
+    if (attempts % 3 === 1) {
+      const longest = Math.max(...chains.map((one) => Object.keys(one).length));
+      const chain = random.pick(chains.filter((one) => Object.keys(one).length === longest));
+      return { steps: needed.filter(({ name }) => !Object.hasOwn(chain, name)), chain };
+    }
+    const objects = needed.flatMap(objectsOf);
+    const related = this.#working.filter((other) => objectsOf(other).some((one) => objects.includes(one)));
+    const chosen = related.filter(() => random.chance(0.5)).flatMap((one) => [...usedBy(one, this.#shapes), one]);
+    const before = this.#shapes.filter((one) => needed.includes(one) || chosen.includes(one));
+    const steps = before.filter((one) => one !== shape && !usedBy(one, this.#shapes).includes(shape));
+    return { steps: [...steps, shape], chain: {}, sharedKey: this.#ledger.nextNumber };
+  }
+
+  #isHopeless({ shape, attempts, refusals }: Goal): boolean {
+    if (!this.#working.includes(shape)) return attempts >= MAX_ATTEMPTS;
+    const isServing = this.#shapes.some(({ name }) => (this.#ledger.latest(name)?.request ?? 0) >= this.#firstNumber);
+    return isServing && this.#mayBeRefused.has(shape.name) && refusals >= ENOUGH_REFUSALS;
+  }
+}
+
+const objectsOf = ({ uses, pools }: RequestShape): readonly string[] => [...uses, ...pools];

@@ -6,6 +6,7 @@ import { isRequestInput, type RequestOps } from '../../../histories/api-requests
 import type { Op } from '../../../histories/op.ts';
 import type { AcknowledgedRequest, SentRequest } from '../../../targets/api-definition.ts';
 import { at } from '../../../targets/exchange.ts';
+import { UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { nsToMs } from '../../core/time.ts';
 import { follow } from '../ending.ts';
@@ -73,7 +74,8 @@ export class Ledger {
     this.#open.delete(op.process);
     const answeredMs = nsToMs(op.time);
     if (op.type !== 'ok') {
-      const status = statusIn(op.error);
+      // Rules do not get the status of an answer that was not understood.
+      const status = op.error?.startsWith(UNEXPLAINED) ? undefined : answerIn(op as Op)?.status;
       const outcome = op.type === 'fail' ? 'fail' : 'unknown';
       this.#requests[place] = { ...sent, outcome, ...(status !== undefined && { status, answeredMs }) };
       return;
@@ -87,17 +89,29 @@ export class Ledger {
   }
 }
 
-/** The history has the status of an answer that is not `ok` only in the text of its error. */
-function statusIn(error = ''): number | undefined {
-  const [, status] = /^answered (\d{3})\b/.exec(error) ?? [];
-  return status === undefined ? undefined : Number(status);
+/** Begins the error of a request that needs an answer which the run does not have. */
+export const NOT_SENT = 'not sent, because';
+
+/** An answer that the target file does not list has advice at its end. */
+const ANSWER = /^(?:unexplained: )?answered (\d{3})\b(?:: )?(.*?)(?:, but the target file does not list .*)?$/s;
+
+/** The history has an answer that is not `ok` only in the text of its error. `text` is the beginning of its body. */
+export function answerIn(op: Op | undefined): { readonly status: number; readonly text: string } | undefined {
+  const [, status, text = ''] = ANSWER.exec((op && 'error' in op && op.error) || '') ?? [];
+  return status === undefined ? undefined : { status: Number(status), text };
+}
+
+/** Whether the API has answered without an error of the server, and without a success. */
+export function isAnswer(op: Op): boolean {
+  const status = answerIn(op)?.status;
+  return status === 429 || isRefusalStatus(status);
 }
 
 /** Whether the API has worked, and said no. Too Many Requests and errors of the server are no service. */
-export function isRefusal(op: Op | undefined): boolean {
-  const status = op?.type === 'fail' ? statusIn(op.error) : undefined;
-  return status !== undefined && status < 500 && status !== 408 && status !== 429;
-}
+export const isRefusal = (op: Op | undefined): boolean => op?.type === 'fail' && isRefusalStatus(answerIn(op)?.status);
+
+export const isRefusalStatus = (status: number | undefined): boolean =>
+  status !== undefined && status < 500 && status !== 408 && status !== 429;
 
 type Holder = Pick<SentRequest, 'inputs' | 'earlier' | 'body' | 'headers'>;
 

@@ -11,6 +11,8 @@ export interface RequestShape {
   readonly inputs: ReadonlyMap<string, ApiInput>;
   /** The names of the requests whose values it uses. */
   readonly uses: readonly string[];
+  /** The names of its inputs that are keys of a pool. */
+  readonly pools: readonly string[];
 }
 
 export const BUILT_IN_INPUTS: ReadonlyMap<string, ApiInput> = new Map([
@@ -25,11 +27,13 @@ export function shapeOf(name: string, definition: ApiRequest, requests: ApiReque
   );
   const builtIn = [...BUILT_IN_INPUTS].filter(([input]) => placeholders.includes(input));
   const heads = placeholders.flatMap((one) => (one.includes('.') ? one.split('.', 1) : []));
+  const inputs = new Map([...builtIn, ...Object.entries(definition.inputs ?? {})]);
   return {
     name,
     definition,
     placeholders,
-    inputs: new Map([...builtIn, ...Object.entries(definition.inputs ?? {})]),
+    inputs,
+    pools: [...inputs.keys()].filter((input) => inputs.get(input) === 'pool'),
     uses: [...new Set(heads.filter((head) => Object.hasOwn(requests, head)))],
   };
 }
@@ -43,6 +47,15 @@ export function shapesOf(requests: ApiRequests): readonly RequestShape[] {
     if (next === undefined) return [...ordered.values()];
     ordered.set(next.name, next);
   }
+}
+
+/** The requests that have to succeed before this one can be sent, in the order of `shapesOf`. */
+export function usedBy({ uses }: RequestShape, shapes: readonly RequestShape[]): readonly RequestShape[] {
+  const names = new Set(uses);
+  for (const shape of shapes.toReversed()) {
+    if (names.has(shape.name)) for (const used of shape.uses) names.add(used);
+  }
+  return shapes.filter(({ name }) => names.has(name));
 }
 
 type Text = readonly [path: readonly string[], text: string];

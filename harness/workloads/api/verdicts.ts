@@ -9,8 +9,9 @@ import type { Op } from '../../../histories/op.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { count, duration, printable } from '../../core/wording.ts';
-import { isRefusal, Ledger } from './ledger.ts';
-import { checkerOfRule, isRuleEvent, type RuleResult, resultOf } from './rule-event.ts';
+import { Ledger } from './ledger.ts';
+import { succeededIn } from './recovery.ts';
+import { checkerOfRule, type RuleResult, resultOf } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
 import { type Witness, witnessOf } from './witness.ts';
 import { wrongPaths } from './wrong-paths.ts';
@@ -134,7 +135,8 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
     summary: 'Each named request has succeeded.',
     async check(history) {
       const wrong = wrongPaths(history, shapes);
-      if (wrong.length > 0) return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' ') };
+      if (wrong.length > 0)
+        return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' ') };
       const working = succeededIn(history);
       const broken = shapes.find(({ name }) => !working.has(name));
       if (broken === undefined) return { valid: true };
@@ -142,27 +144,8 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
       const because =
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`
-          : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} Correct its path, headers and body, or its statuses under ok.`;
+          : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} Correct its path, headers and body, or its answers under ok.`;
       return { valid: 'unknown', because };
     },
   };
 }
-
-const succeededIn = (history: readonly Op[]): ReadonlySet<string> =>
-  new Set(history.filter(({ type }) => type === 'ok').map(({ f }) => f));
-
-/**
- * An API that refuses a request, such as a refund above the payment, serves its client. A request that has never
- * succeeded says nothing about the recovery.
- */
-export const withRefusalsAsService = (liveness: AnyChecker): AnyChecker => ({
-  ...liveness,
-  async check(history, signal) {
-    const working = succeededIn(history);
-    if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
-    const judged = history
-      .filter((op) => (op.process === 'nemesis' ? !isRuleEvent(op) : working.has(op.f)))
-      .map((op): Op => (isRefusal(op) ? { ...op, type: 'ok' } : op));
-    return liveness.check(judged, signal);
-  },
-});

@@ -2,6 +2,7 @@
 import type { AnyChecker } from '../../../checkers/checker.ts';
 import type { Op } from '../../../histories/op.ts';
 import { printable } from '../../core/wording.ts';
+import { answerIn } from './ledger.ts';
 import type { RequestShape } from './shapes.ts';
 
 interface WrongPath {
@@ -9,21 +10,15 @@ interface WrongPath {
   readonly because: string;
 }
 
-/** An answer whose status is not listed has advice at its end, which would be wrong here. */
-const ANSWER = /^(?:unexplained: )?answered (\d{3})\b(.*?)(?:, but the target file does not list .*)?$/s;
-
 /** The requests that never succeeded, and whose answers were all 404 or 405. Faults explain timeouts and 5xx. */
 export function wrongPaths(history: readonly Op[], shapes: readonly RequestShape[]): readonly WrongPath[] {
   return shapes.flatMap(({ name, definition }) => {
     const own = history.filter(({ process, f }) => process !== 'nemesis' && f === name);
     if (own.some(({ type }) => type === 'ok')) return [];
-    const answers = own.flatMap((op) => {
-      const [, status, rest] = ANSWER.exec(('error' in op && op.error) || '') ?? [];
-      return status === undefined || Number(status) >= 500 ? [] : [{ status, rest }];
-    });
+    const answers = own.flatMap((op) => answerIn(op) ?? []).filter(({ status }) => status < 500);
     const [first] = answers;
-    if (first === undefined || answers.some(({ status }) => status !== '404' && status !== '405')) return [];
-    const because = `The request ${name} never succeeded, so the rules say nothing about it. ${definition.request} was answered ${first.status}${first.rest}. Check its method and path.`;
+    if (first === undefined || answers.some(({ status }) => status !== 404 && status !== 405)) return [];
+    const because = `The request ${name} never succeeded, so the rules say nothing about it. ${definition.request} was answered ${first.status}${first.text && `: ${first.text}`}. Check its method and path.`;
     return [{ name, because: printable(because) }];
   });
 }
