@@ -20,23 +20,37 @@ export type Statuses = StatusPattern | readonly StatusPattern[];
 /** A status such as 204, or a class such as `2xx`. */
 export type StatusPattern = number | string;
 
-/** An HTTP request, and what the status of its answer means. */
+/** Statuses, tests of the body, or a list of both: `[409, { 'body.code': 'SOLD_OUT' }]`. */
+export type Answers = StatusPattern | BodyTest | readonly (StatusPattern | BodyTest)[];
+
+/** Matches an answer if all its fields do. `body` is the whole body, and `body.errors.0.code` a value in its JSON. */
+export interface BodyTest {
+  /** The default is `2xx` under `ok`. Elsewhere it is any status but 5xx, 408 and 429. */
+  readonly status?: Statuses | undefined;
+  readonly [place: `body${string}`]: ValueTest;
+}
+
+/** A value, a list of which one must be equal, the opposite of these, or a part of a text. A missing field is null. */
+export type ValueTest = PlainValues | { readonly not: PlainValues } | { readonly contains: string };
+type PlainValues = string | number | boolean | null | readonly (string | number | boolean | null)[];
+
+/** An HTTP request, and what its answer means. */
 export interface HttpRequest {
   /** The method and the path: `PUT /kv/{{key}}`. */
   readonly request: string;
   /** The headers of the request. They may contain placeholders. */
   readonly headers?: { readonly [name: string]: string } | undefined;
   /**
-   * A text, or a structure that is sent as JSON. In JSON, the text `"{{value}}"` becomes the value itself, for example
-   * a number.
+   * A text, or a structure that is sent as JSON, or as a form if `content-type` says so. In JSON, the text
+   * `"{{value}}"` becomes the value itself, for example a number. In a text, values are escaped for its content type.
    */
   readonly body?: BodyTemplate | undefined;
-  /** Statuses that mean that the operation happened. The default is `2xx`. */
-  readonly ok?: Statuses | undefined;
-  /** Statuses that mean that the operation certainly did not happen. */
-  readonly fail?: Statuses | undefined;
-  /** Statuses after which the outcome is unknown. 5xx, 408 and 429 need not be listed. */
-  readonly unknown?: Statuses | undefined;
+  /** Answers that mean that the operation happened. The default is `2xx`, unless GraphQL reports `errors`. */
+  readonly ok?: Answers | undefined;
+  /** Answers that mean that the operation certainly did not happen. */
+  readonly fail?: Answers | undefined;
+  /** Answers after which the outcome is unknown. 5xx, 408 and 429 need not be listed. */
+  readonly unknown?: Answers | undefined;
   /** The name of the port. The default is the first port. */
   readonly port?: string | undefined;
 }

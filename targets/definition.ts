@@ -7,7 +7,7 @@
 import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
-import type { Api, ApiRequests, HttpRequest, Rule, Statuses } from './api-definition.ts';
+import type { Answers, Api, ApiRequests, HttpRequest, Rule, Statuses } from './api-definition.ts';
 import type { DatabaseName } from './named-service.ts';
 import type { NodeId, Runtime } from './runtime.ts';
 import type { ChoiceSetting, Setting, Settings } from './settings.ts';
@@ -32,15 +32,18 @@ import type {
 
 export type {
   AcknowledgedRequest,
+  Answers,
   ApiInput,
   ApiRequest,
   BodyTemplate,
+  BodyTest,
   HttpRequest,
   Rule,
   RuleContext,
   SentRequest,
   Statuses,
   StatusPattern,
+  ValueTest,
 } from './api-definition.ts';
 
 /** A target definition without type parameters: the default export of a target file, or the content of a YAML file. */
@@ -533,16 +536,16 @@ export interface ReadRequest extends HttpRequest {
   /** Where the value is in the answer, such as `body.value`. The default is the whole body. */
   readonly value?: string | undefined;
   /**
-   * Statuses that mean that the key does not exist: the read returns null. The word `empty` stands for a successful
+   * Answers that mean that the key does not exist: the read returns null. The word `empty` stands for a successful
    * answer whose value is missing or an empty text.
    */
-  readonly absent?: Statuses | undefined;
+  readonly absent?: Answers | undefined;
 }
 
 /** The field `operations.cas`. */
 export interface CasRequest extends HttpRequest {
-  /** Statuses that mean that the current value was not `from`, so nothing changed. */
-  readonly refused?: Statuses | undefined;
+  /** Answers that mean that the current value was not `from`, so nothing changed. */
+  readonly refused?: Answers | undefined;
   /** Where the answer says whether the value was swapped, such as `body.swapped`, if the status does not say it. */
   readonly applied?: string | undefined;
 }

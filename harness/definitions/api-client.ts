@@ -1,6 +1,6 @@
 /**
  * The client of definitions with `requests`. It sends a named request with the values that it is given, and derives the
- * outcome from the status. The workload draws these values, and sends copies and retries.
+ * outcome from the answer. The workload draws these values, and sends copies and retries.
  */
 import type { RequestAnswer } from '../../histories/api-requests.ts';
 import type { Invocation } from '../../histories/op.ts';
@@ -12,8 +12,9 @@ import { nodesNamed } from '../environments/launch/named-services.ts';
 import { fill } from '../environments/launch/placeholders.ts';
 import type { FilledRequest } from '../workloads/api/index.ts';
 import { usedHeaders } from '../workloads/api/shapes.ts';
-import { HttpSender, pathOf, type SenderOptions, textOf, throwUnlessOk } from './http-sender.ts';
-import { meaningOf } from './questions.ts';
+import { meaningOfAnswer, throwUnlessOk } from './http-answers.ts';
+import { textOf } from './http-body.ts';
+import { HttpSender, pathOf, type SenderOptions } from './http-sender.ts';
 
 interface ApiClientOptions extends SenderOptions {
   readonly requests: ApiRequests;
@@ -46,7 +47,7 @@ export class ApiClient implements AnyClient {
     const answer = await this.#sender.send(request, values, { timeoutMs, keptHeaders, node: this.#nodeFor(request) });
     const { ok = '2xx', fail, unknown } = request;
     const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
-    throwUnlessOk(answer, meaningOf(answer.status, { fail, ok, unknown }), advice);
+    throwUnlessOk(answer, meaningOfAnswer(answer, { fail, ok, unknown }), advice);
     const { status, text, body = text, headers } = answer;
     return { status, body, ...(headers && { headers }) };
   }

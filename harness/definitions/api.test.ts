@@ -2,6 +2,7 @@
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import type { ApiRequest } from '../../targets/api-definition.ts';
 import { defineTarget } from '../../targets/definition.ts';
+import { parsedJson } from '../../targets/exchange.ts';
 import type { ExchangeRequest } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { ApiClient } from './api-client.ts';
@@ -55,6 +56,12 @@ describe('target files', () => {
     ['  refund:', '  a.b:', ':11: requests.a.b: choose another name'],
     ['fail: 409', 'twice: 2', ':13: requests.refund.twice: expected true, or a share'],
     ['fail: 409', 'fail: 409\n    ok: 409', 'status 409 is already listed under ok'],
+    ['409', '{ code: SOLD_OUT }', ':13: requests.refund.fail.code: expected status, body, or a field in it'],
+    ['409', '[409, { body: { ok: false } }]', 'a field in it is body.FIELD'],
+    ['409', '{ body.code: [] }', 'expected a value, a list of values, { not: VALUE } or { contains: TEXT }'],
+    ['409', '{ status: 4, body.ok: false }', ':13: requests.refund.fail.status: expected a status'],
+    ['409', '{}', ':13: requests.refund.fail: expected a'],
+    ['409', '{ body.ok: true }\n    ok: { body.ok: true }', 'the test {"body.ok":true} is already listed under ok'],
     ['fail: 409', 'service: web', ':13: requests.refund.service: clients contact no service web'],
     ['fail: 409', 'port: admin', ':13: requests.refund.port: unknown port admin'],
     ['db: postgres', 'db: redis', ':15: rules.stored: it needs PostgreSQL'],
@@ -77,13 +84,13 @@ describe('target files', () => {
 });
 
 describe('the client', () => {
-  async function send(request: ApiRequest, values: { [name: string]: Json }, status = 200) {
+  async function send(request: ApiRequest, values: { [name: string]: Json }, status = 200, text = 'done') {
     const sent: ExchangeRequest[] = [];
     const client = new ApiClient({ nodes: ['n1'], route: () => ({ host: 'api', port: 80 }) }, 'n1', {
       definition: { ports: 80 },
       requests: { it: request },
       timeoutMs: 1_000,
-      send: async (one) => ({ status, text: 'done', body: undefined, ...(sent.push(one) && {}) }),
+      send: async (one) => ({ status, text, body: parsedJson(text), ...(sent.push(one) && {}) }),
     });
     const outcome = await client
       .invoke({ f: 'it', value: { values, timeoutMs: 50 } })
@@ -120,6 +127,99 @@ describe('the client', () => {
     [401, /^info: unexplained.* add it to requests\.it\.fail/],
   ])('understands status %i', async (status, outcome) => {
     expect((await send({ request: 'GET /', fail: 409, unknown: 202 }, {}, status)).outcome).toMatch(outcome);
+  });
+
+  const REST = { request: 'POST /imports', body: { query: 'red shoes' } };
+  const GRAPHQL = { request: 'POST /shop-api', body: { query: 'mutation { pay { __typename } }' } };
+  const TYPED = { ...GRAPHQL, ok: { 'body.data.pay.__typename': 'Order' } };
+  const errors = [{ message: 'no', extensions: { code: 'SOLD_OUT' } }];
+  const paid = (__typename: string) => ({ data: { pay: { __typename } } });
+
+  test.each<readonly [ApiRequest, number, Json, string]>([
+    [GRAPHQL, 200, { errors, data: null }, 'info'],
+    [GRAPHQL, 200, { errors }, 'info'],
+    [{ ...GRAPHQL, ok: 200 }, 200, { errors, ...paid('Order') }, 'info'],
+    [GRAPHQL, 200, { errors: [], ...paid('Order') }, 'ok'],
+    [{ ...GRAPHQL, fail: 400 }, 400, { errors }, 'fail'],
+    [{ ...GRAPHQL, body: [GRAPHQL.body] }, 200, [paid('Order'), { errors }], 'info'],
+    [{ ...GRAPHQL, body: '{"query":"# all\\n{ orders { id } }"}' }, 200, { errors }, 'info'],
+    [{ request: 'GET /api?query=%7Borders%7D' }, 200, { errors }, 'info'],
+    [{ request: 'POST /graphql', body: { id: 'stored' } }, 200, { errors }, 'info'],
+    [REST, 200, { errors, data: {} }, 'ok'],
+    [{ ...GRAPHQL, fail: { 'body.errors.0.extensions.code': ['GONE', 'SOLD_OUT'] } }, 200, { errors }, 'fail'],
+    [TYPED, 200, { errors, ...paid('Order') }, 'ok'],
+    [TYPED, 200, { errors, data: null }, 'info'],
+    [TYPED, 200, paid('OrderPaymentStateError'), 'unexplained'],
+    [{ ...TYPED, fail: 200 }, 200, paid('OrderPaymentStateError'), 'fail'],
+    [{ ...TYPED, fail: 200 }, 200, { errors, data: null }, 'info'],
+    [{ ...REST, fail: [409, { 'body.error': { not: null } }] }, 200, { error: 'no' }, 'fail'],
+    [{ ...REST, fail: [409, { 'body.error': { not: null } }] }, 200, { id: 1 }, 'ok'],
+    [{ ...REST, fail: { 'body.ok': false } }, 422, { ok: false }, 'fail'],
+    [{ ...REST, fail: { 'body.ok': false } }, 500, { ok: false }, 'info'],
+    [{ ...REST, fail: { status: '5xx', 'body.ok': false } }, 500, { ok: false }, 'fail'],
+    [{ ...REST, fail: { body: { contains: 'sold out' } } }, 200, 'Sorry, sold out', 'fail'],
+    [{ ...REST, ok: { 'body.error': null } }, 404, {}, 'unexplained'],
+    [
+      { ...REST, ok: { 'body.id': { not: null } }, unknown: { 'body.done': false } },
+      200,
+      { id: 1, done: false },
+      'info',
+    ],
+  ])('%j, answered %i %j, is %s', async (request, status, body, expected) => {
+    const { outcome } = await send(request, {}, status, JSON.stringify(body));
+    expect(typeof outcome === 'string' ? /^(?:info: (?=unexplained))?(\w+)/.exec(outcome)?.[1] : 'ok').toBe(expected);
+  });
+
+  const x = 'ann+news@example.com &a="<é>\\\n]]>';
+  async function bodySent(type: string | undefined, body: ApiRequest['body']) {
+    const headers = type === undefined ? {} : { 'Content-Type': type };
+    return (await send({ request: 'POST /', headers, body }, { x, n: 7 })).sent[0]?.body;
+  }
+
+  test.each<readonly [ApiRequest['body'], readonly (readonly string[])[]]>([
+    [
+      'email={{x}}&a=b+c',
+      [
+        ['email', x],
+        ['a', 'b c'],
+      ],
+    ],
+    [
+      { email: '{{x}}', n: ['{{n}}', true] },
+      [
+        ['email', x],
+        ['n', '7'],
+        ['n', 'true'],
+      ],
+    ],
+    [
+      { card: { name: 'Ms {{x}}' }, items: [{ n: null }] },
+      [
+        ['card[name]', `Ms ${x}`],
+        ['items[0][n]', ''],
+      ],
+    ],
+  ])('sends %j as a form', async (body, fields) => {
+    const text = await bodySent('application/x-www-form-urlencoded; charset=UTF-8', body);
+    expect([...new URLSearchParams(String(text))]).toEqual(fields);
+  });
+
+  test.each(['application/json', 'application/vnd.api+json', undefined])(
+    'escapes a text of JSON as %s',
+    async (type) => {
+      const text = await bodySent(type, '{"a": "\\"{{x}}", "b": {{x}}, "c": {{n}}, "d": "{{n}}"}');
+      expect(JSON.parse(String(text))).toEqual({ a: `"${x}`, b: x, c: 7, d: '7' });
+    },
+  );
+
+  test.each<readonly [string | undefined, ApiRequest['body'], Json]>([
+    ['text/plain', 'a {{x}}', `a ${x}`],
+    ['application/json', '{{x}}', x],
+    ['text/xml', '<a>{{x}}</a>', '<a>ann+news@example.com &#38;a=&#34;&#60;é&#62;\\&#10;]]&#62;</a>'],
+    ['application/soap+xml', '<![CDATA[{{x}}]]>', `<![CDATA[${x.slice(0, -1)}]]><![CDATA[>]]>`],
+    [undefined, { query: '{ f(a: "{{x}}", n: {{n}}) }' }, { query: `{ f(a: ${JSON.stringify(x)}, n: 7) }` }],
+  ])('fills a body of %s: %j', async (type, body, expected) => {
+    expect(await bodySent(type, body)).toEqual(expected);
   });
 });
 

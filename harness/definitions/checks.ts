@@ -3,12 +3,12 @@
  * needs, and fields that contradict each other. Every problem is reported before anything starts.
  */
 import type {
+  Answers,
   AnyDefinition,
   BodyTemplate,
   Commands,
   HttpRequest,
   Operations,
-  Statuses,
 } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
@@ -244,17 +244,18 @@ function bodyTexts(path: FieldPath, body: BodyTemplate | undefined): readonly Te
 
 /** Statuses that are listed under two meanings, such as `ok` and `fail`. */
 function* ambiguousStatuses(path: FieldPath, operation: HttpRequest): Generator<Problem> {
-  const meanings = new Map<string | number, string>();
+  const meanings = new Map<string, string>();
   for (const meaning of ['ok', 'absent', 'refused', 'fail', 'unknown']) {
-    const statuses: Statuses | undefined = Object.entries(operation).find(([name]) => name === meaning)?.[1];
-    for (const pattern of patternsOf(statuses)) {
-      const other = meanings.get(pattern);
+    const answers: Answers | undefined = Object.entries(operation).find(([name]) => name === meaning)?.[1];
+    for (const pattern of patternsOf(answers)) {
+      const listed = typeof pattern === 'object' ? `the test ${JSON.stringify(pattern)}` : `status ${pattern}`;
+      const other = meanings.get(listed);
       if (other !== undefined)
         yield {
           path: [...path, meaning],
-          text: `status ${pattern} is already listed under ${other}: remove it from one of them`,
+          text: `${listed} is already listed under ${other}: remove it from one of them`,
         };
-      meanings.set(pattern, meaning);
+      meanings.set(listed, meaning);
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The client of definitions with `operations`: it sends one HTTP request for each operation, and derives the outcome
- * from the status of the answer. If the status is not listed, the outcome of a change is unknown. A read without a
+ * from its answer. If the answer is not listed, the outcome of a change is unknown. A read without a
  * usable answer always counts as failed, because it has changed nothing. An answer that is neither listed nor an outage
  * is marked as unexplained.
  */
@@ -16,8 +16,10 @@ import type { Json } from '../core/json.ts';
 import { operationValues } from '../environments/launch/placeholders.ts';
 import { registers } from '../workloads/registers.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
-import { HttpSender, type SenderOptions, throwUnlessOk, unexplained, type Values } from './http-sender.ts';
-import { meaningOf, patternsOf, valueAt } from './questions.ts';
+import { meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
+import type { Values } from './http-body.ts';
+import { HttpSender, type SenderOptions } from './http-sender.ts';
+import { patternsOf, valueAt } from './questions.ts';
 
 /** The operations that each workload needs. Only these workloads work with a client that consists of HTTP requests. */
 export const NEEDED_OPERATIONS: { readonly [workload: string]: readonly (keyof Operations)[] | undefined } = {
@@ -81,7 +83,7 @@ export class HttpClient implements Client<RegisterOps> {
     try {
       const answer = await this.#sender.send(request, values);
       const { ok = '2xx', absent, fail, unknown } = request;
-      const meaning = meaningOf(answer.status, { absent, fail, ok, unknown });
+      const meaning = meaningOfAnswer(answer, { absent, fail, ok, unknown });
       if (meaning === 'absent') return null;
       throwUnlessOk(answer, meaning, `operations.read.absent if the key has no value${orNotServing(answer)}`);
       const value = valueAt(answer, request.value ?? 'body');
@@ -97,7 +99,7 @@ export class HttpClient implements Client<RegisterOps> {
     const { ok = '2xx', fail, unknown } = request;
     throwUnlessOk(
       answer,
-      meaningOf(answer.status, { fail, ok, unknown }),
+      meaningOfAnswer(answer, { fail, ok, unknown }),
       `operations.${name}.ok if the change was made, or else to unknown`,
     );
   }
@@ -105,7 +107,7 @@ export class HttpClient implements Client<RegisterOps> {
   async #cas(request: CasRequest, values: Values): Promise<boolean> {
     const answer = await this.#sender.send(request, values);
     const { ok = '2xx', refused, fail, unknown, applied } = request;
-    const meaning = meaningOf(answer.status, { refused, fail, ok, unknown });
+    const meaning = meaningOfAnswer(answer, { refused, fail, ok, unknown });
     if (meaning === 'refused') return false;
     throwUnlessOk(answer, meaning, 'operations.cas.refused if the value was another one, or else to unknown');
     if (applied === undefined) return true;

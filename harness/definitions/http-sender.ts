@@ -1,22 +1,21 @@
 /**
  * Sends the HTTP requests that a definition describes, for `operations` and `requests`: fills in their placeholders, and
- * follows the redirects 307 and 308, but only to nodes of the cluster. It also turns a status into an outcome.
+ * follows the redirects 307 and 308, but only to nodes of the cluster. `http-answers.ts` says what an answer means.
  */
-import type { BodyTemplate, CasRequest, Deployment, HttpRequest, ReadRequest } from '../../targets/definition.ts';
+import type { CasRequest, Deployment, HttpRequest, ReadRequest } from '../../targets/definition.ts';
 import { type ExchangeAnswer, exchange, requestTo } from '../../targets/exchange.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
-import { UNEXPLAINED } from '../core/errors.ts';
-import { type Json, stringifyJson } from '../core/json.ts';
+import { type Addresses, type ClientOptions, hostAndPort } from '../../targets/target.ts';
 import { secretsIn, secretValue } from '../core/secret-variables.ts';
 import { hideSecrets } from '../core/secrets.ts';
-import { fill, portNamed, singlePlaceholder } from '../environments/launch/placeholders.ts';
+import { fill, portNamed } from '../environments/launch/placeholders.ts';
+import { type HttpAnswer, hasErrors, unexplained } from './http-answers.ts';
+import { bodyOf, encoded, isGraphQl, textOf, type Values } from './http-body.ts';
 import { meaningOf } from './questions.ts';
 
 /** Followers may send a request in circles while they disagree about the leader. */
 const MAX_REDIRECTS = 5;
-
-export type Values = { readonly [placeholder: string]: Json };
+const MAX_SHOWN = 80;
 
 export interface SenderOptions extends Pick<ClientOptions, 'timeoutMs'> {
   readonly definition: Deployment;
@@ -45,7 +44,7 @@ export class HttpSender {
     this.#options = options;
   }
 
-  async send(definitionOfRequest: HttpRequest, given: Values, sending: Sending = {}): Promise<ExchangeAnswer> {
+  async send(definitionOfRequest: HttpRequest, given: Values, sending: Sending = {}): Promise<HttpAnswer> {
     const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
     const { node = this.#node, keptHeaders = [] } = sending;
@@ -54,11 +53,11 @@ export class HttpSender {
     const [method = ''] = request.split(' ');
     const port = portNamed(definition, definitionOfRequest.port, node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
+    const filledHeaders = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)]));
     const content = {
       method,
-      headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)])),
-      // A body that is a text stays text, even if it is only `{{value}}`. Only inside JSON do values keep their type.
-      body: typeof body === 'string' ? text(body) : body === undefined ? undefined : fillBody(body, values),
+      headers: filledHeaders,
+      body: body === undefined ? undefined : bodyOf(body, values, filledHeaders),
       timeoutMs: Math.min(timeoutMs, sending.timeoutMs ?? timeoutMs),
       ...(keptHeaders.length > 0 && { keptHeaders }),
     };
@@ -67,7 +66,11 @@ export class HttpSender {
       this.answeredBy = next.node;
       const destination = requestTo(this.#endpoints.route('client', next.node, port), next.path);
       const answer = await send({ ...destination, ...content });
-      if (!isFollowed(answer, definitionOfRequest)) return answer;
+      if (!isFollowed(answer, definitionOfRequest)) {
+        return hasErrors(answer) && isGraphQl({ ...content, path: next.path })
+          ? { ...answer, hasGraphQlErrors: true }
+          : answer;
+      }
       next = this.#destinationOf(answer, destination.url, port);
     }
     throw new Error(`redirected more than ${MAX_REDIRECTS} times`);
@@ -90,9 +93,9 @@ export class HttpSender {
   }
 }
 
-/** `request` is the method and the path. Half of a surrogate pair has no encoding, so a buffer replaces it first. */
+/** `request` is the method and the path. */
 export const pathOf = (request: string, values: Values): string =>
-  fill(request.split(' ')[1] ?? '', (name) => encodeURIComponent(Buffer.from(textOf(values[name])).toString()));
+  fill(request.split(' ')[1] ?? '', (name) => encoded(textOf(values[name])));
 
 /** Other redirects allow a client to change the method. A status that the file lists keeps its meaning. */
 function isFollowed({ status, location }: ExchangeAnswer, request: ReadRequest & CasRequest): boolean {
@@ -102,46 +105,3 @@ function isFollowed({ status, location }: ExchangeAnswer, request: ReadRequest &
 }
 
 const withoutLocalhost = (address: string): string => address.replace(/^localhost:/, '127.0.0.1:');
-
-/** Throws DidNotHappen if the operation certainly failed, and another error if its outcome is unknown. */
-export function throwUnlessOk(
-  answer: ExchangeAnswer,
-  meaning: 'ok' | 'fail' | 'unknown' | undefined,
-  fields: string,
-): void {
-  if (meaning === 'ok') return;
-  if (meaning === 'fail') throw new DidNotHappen(describe(answer));
-  if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
-  throw unexplained(answer, `the target file does not list this status: add it to ${fields}`);
-}
-
-/** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
-export const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;
-
-export const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
-  new Error(`${UNEXPLAINED} ${describe(answer)}, but ${problem}`);
-
-/**
- * Fills placeholders into a JSON body. A text that is only a placeholder becomes the value itself: `"{{value}}"`
- * becomes 7.
- */
-function fillBody(body: BodyTemplate, values: Values): Json {
-  if (typeof body === 'string') {
-    const name = singlePlaceholder(body);
-    return name === undefined ? fill(body, (each) => textOf(values[each])) : (values[name] ?? null);
-  }
-  if (typeof body !== 'object' || body === null) return body;
-  if (isList(body)) return body.map((one) => fillBody(one, values));
-  return Object.fromEntries(Object.entries(body).map(([name, one]) => [name, fillBody(one, values)]));
-}
-
-const isList = (body: BodyTemplate): body is readonly BodyTemplate[] => Array.isArray(body);
-
-export const textOf = (value: Json = ''): string => (typeof value === 'string' ? value : stringifyJson(value));
-
-const MAX_SHOWN = 80;
-
-function describe({ status, text }: ExchangeAnswer): string {
-  const [line = ''] = hideSecrets(text).trim().split('\n');
-  return `answered ${status}${line === '' ? '' : `: ${line.slice(0, MAX_SHOWN)}`}`;
-}

@@ -18,7 +18,7 @@ import { percentDecoded } from '../core/secrets.ts';
 import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
 import { NodePlaceholders, portNamed, portsOf } from '../environments/launch/placeholders.ts';
 import { isHeaderText } from './api-client.ts';
-import { isOutage } from './http-sender.ts';
+import { isOutage } from './http-answers.ts';
 import { textOf } from './user-code.ts';
 
 export interface Database {

@@ -2,7 +2,7 @@
  * Requests to a node that are not operations: whether it accepts connections, and what it answers over HTTP or TCP.
  * Readiness checks and status checks use them. Apart from that, this module maps HTTP statuses to their meanings.
  */
-import type { Statuses, StatusPattern } from '../../targets/definition.ts';
+import type { Answers, BodyTest, Statuses, StatusPattern } from '../../targets/definition.ts';
 import { at, connectTo, exchange, requestTo } from '../../targets/exchange.ts';
 import { type Endpoint, hostAndPort } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
@@ -113,10 +113,8 @@ export function valueAt({ text, body }: Answer, place: string): Json | undefined
   return steps.length === 0 && body === undefined ? text : at(body, ...steps);
 }
 
-export const patternsOf = (statuses: Statuses | undefined): readonly StatusPattern[] => {
-  if (statuses === undefined) return [];
-  return typeof statuses === 'object' ? statuses : [statuses];
-};
+export const patternsOf = (answers: Answers | undefined): readonly (StatusPattern | BodyTest)[] =>
+  answers === undefined ? [] : [answers].flat();
 
 /**
  * The meaning of a status, if it is listed. A single status has precedence over a class: with `{ ok: '2xx', fail: 202
@@ -125,7 +123,7 @@ export const patternsOf = (statuses: Statuses | undefined): readonly StatusPatte
 export function meaningOf<M extends string>(
   status: number,
   lists: {
-    readonly [meaning in M]: Statuses | undefined;
+    readonly [meaning in M]: Answers | undefined;
   },
 ): M | undefined {
   const meanings = Object.keys(lists) as M[];

@@ -130,6 +130,33 @@ const leader = strictFields({
   .refine(({ tcp, role }) => tcp === undefined || isPattern(role), { path: ['role'], error: PATTERN })
   .refine(({ tcp, term = '()' }) => tcp === undefined || isPattern(term), { path: ['term'], error: PATTERN });
 
+const VALUE_TEST = 'expected a value, a list of values, { not: VALUE } or { contains: TEXT }';
+const plainValue = z.union([text, z.number(), z.boolean(), z.null()]);
+const plainValues = z.union([plainValue, z.array(plainValue).min(1)]);
+const valueTest = z.union([
+  plainValues,
+  z.strictObject({ not: plainValues }),
+  z.strictObject({ contains: nonEmptyText }),
+]);
+
+const bodyTest = z.record(z.string(), z.unknown()).superRefine((fields, context) => {
+  const refuse = (message: string, ...path: string[]) => context.addIssue({ code: 'custom', path, message });
+  for (const [name, value] of Object.entries(fields)) {
+    if (name === 'status') {
+      if (!statuses.optional().safeParse(value).success) refuse(`${STATUS}, or a list of them`, name);
+    } else if (!IN_BODY.test(name)) refuse('expected status, body, or a field in it such as body.code', name);
+    else if (!valueTest.safeParse(value).success) refuse(`${VALUE_TEST}; a field in it is ${name}.FIELD`, name);
+  }
+  if (Object.keys(fields).every((name) => name === 'status')) refuse('expected a test such as { body.ok: true }');
+});
+
+function answersOf(pattern: z.ZodType, expected: string) {
+  const one = z.union([pattern, bodyTest], { error: expected });
+  return z.union([one, z.array(one).min(1, expected)], { error: expected });
+}
+
+const answers = answersOf(status, `${STATUS}, a test such as { body.ok: true }, or a list of them`);
+
 const request = {
   request: text.regex(
     /^(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S*$/,
@@ -137,21 +164,22 @@ const request = {
   ),
   headers: byName(text, 'expected headers such as { accept: text/plain }').optional(),
   body: z.json('expected text, or a structure to send as JSON').optional(),
-  ok: statuses.optional(),
-  fail: statuses.optional(),
-  unknown: statuses.optional(),
+  ok: answers.optional(),
+  fail: answers.optional(),
+  unknown: answers.optional(),
   port: text.optional(),
 };
 
-const ABSENT = 'expected a status such as 404, a class such as 4xx, the word empty, or a list of them';
+const ABSENT =
+  'expected a status such as 404, a class such as 4xx, the word empty, a test such as { body.found: false }, or a list of them';
 const absence = z.union([status, z.literal('empty')], { error: ABSENT });
-const absent = z.union([absence, z.array(absence).min(1, ABSENT)], { error: ABSENT });
+const absent = answersOf(absence, ABSENT);
 
 const operationsSchema = strictFields({
   read: strictFields({ ...request, value: inBody.optional(), absent: absent.optional() }),
   write: strictFields(request),
   remove: strictFields(request).optional(),
-  cas: strictFields({ ...request, refused: statuses.optional(), applied: inBody.optional() }).optional(),
+  cas: strictFields({ ...request, refused: answers.optional(), applied: inBody.optional() }).optional(),
 });
 
 const KNOWN = Object.keys(workloads);

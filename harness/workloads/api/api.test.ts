@@ -11,7 +11,7 @@ import { DidNotHappen } from '../../../targets/client.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
-import { throwUnlessOk } from '../../definitions/http-sender.ts';
+import { throwUnlessOk } from '../../definitions/http-answers.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
 import { stagger, timeLimit } from '../../generators/timing.ts';
 import { Interpreter, Recorder } from '../../runner/interpreter.ts';

@@ -1,0 +1,78 @@
+/** Turns an HTTP answer into the outcome of its operation, by the statuses and the tests of the body in a definition. */
+import type { Answers, BodyTest, ValueTest } from '../../targets/definition.ts';
+import { at, type ExchangeAnswer } from '../../targets/exchange.ts';
+import { DidNotHappen } from '../../targets/target.ts';
+import { UNEXPLAINED } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
+import { excerptOfAnswer } from '../workloads/api/answer-forms.ts';
+import { textOf } from './http-body.ts';
+import { meaningOf, patternsOf, valueAt } from './questions.ts';
+
+export interface HttpAnswer extends ExchangeAnswer {
+  readonly hasGraphQlErrors?: boolean;
+}
+
+/** Whether an answer, or one of a batch, has a list `errors` that is not empty. */
+export const hasErrors = ({ body }: ExchangeAnswer): boolean =>
+  (Array.isArray(body) ? body : [body]).some((one) => {
+    const errors = at(one, 'errors');
+    return Array.isArray(errors) && errors.length > 0;
+  });
+
+/**
+ * Tests of the body come before statuses, and those under `ok` last. The errors of GraphQL leave the outcome unknown, even
+ * without `data`: a mutation can commit before one of its fields fails.
+ */
+export function meaningOfAnswer<M extends string>(
+  answer: HttpAnswer,
+  lists: { readonly [meaning in M]: Answers | undefined },
+): M | 'unknown' | undefined {
+  const meanings = (Object.keys(lists) as M[]).sort((a, b) => Number(a === 'ok') - Number(b === 'ok'));
+  const tested = meanings.find((meaning) =>
+    patternsOf(lists[meaning]).some((test) => typeof test === 'object' && passes(answer, test, meaning)),
+  );
+  if (tested !== undefined) return tested;
+  return answer.hasGraphQlErrors && isSuccess(answer) ? 'unknown' : meaningOf(answer.status, lists);
+}
+
+/** A server that fails may send the same body as one that refuses, so such a status has to be named. */
+function passes(answer: ExchangeAnswer, { status, ...places }: BodyTest, meaning: string): boolean {
+  const byDefault = meaning === 'ok' ? isSuccess(answer) : !isOutage(answer);
+  return (
+    (status === undefined ? byDefault : meaningOf(answer.status, { status }) !== undefined) &&
+    Object.entries<ValueTest>(places).every(([place, test]) => matches(valueAt(answer, place) ?? null, test))
+  );
+}
+
+function matches(value: Json, test: ValueTest): boolean {
+  if (typeof test !== 'object' || test === null) return value === test;
+  if ('not' in test) return !matches(value, test.not);
+  if ('contains' in test) return value !== null && textOf(value).includes(test.contains);
+  return test.some((one) => value === one);
+}
+
+/** Throws DidNotHappen if the operation certainly failed, and another error if its outcome is unknown. */
+export function throwUnlessOk(
+  answer: ExchangeAnswer,
+  meaning: 'ok' | 'fail' | 'unknown' | undefined,
+  fields: string,
+): void {
+  if (meaning === 'ok') return;
+  if (meaning === 'fail') throw new DidNotHappen(describe(answer));
+  if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
+  const what = isSuccess(answer) ? 'answer' : 'status';
+  throw unexplained(answer, `the target file does not list this ${what}: add it to ${fields}`);
+}
+
+const isSuccess = ({ status }: ExchangeAnswer): boolean => status >= 200 && status < 300;
+
+/** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
+export const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;
+
+export const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
+  new Error(`${UNEXPLAINED} ${describe(answer)}, but ${problem}`);
+
+function describe(answer: ExchangeAnswer): string {
+  const excerpt = excerptOfAnswer(answer);
+  return `answered ${answer.status}${excerpt === '' ? '' : `: ${excerpt}`}`;
+}
