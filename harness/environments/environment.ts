@@ -237,6 +237,8 @@ export interface ClusterReport {
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
    */
   readonly notReached?: readonly string[];
+  /** The names that simulated processes looked up in vain, such as that of a payment provider. */
+  readonly unknownHosts?: readonly string[];
   /** Those of the cluster after its end. The verdict is then unknown. The runner adds this. */
   readonly lostMachines?: readonly string[] | undefined;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */

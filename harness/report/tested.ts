@@ -1,8 +1,9 @@
-/** Says in three lines how hard a run or a series tested its system, and warns if that was too little. */
+/** Says in a few lines how hard a run or a series tested its system, and warns if that was too little. */
 import type { Validity } from '../../checkers/checker.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number } from '../core/wording.ts';
 import { hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
+import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
 
 export type Row = readonly [label: string, text: string];
@@ -12,18 +13,29 @@ export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[
 
 /** `mark` highlights what tested nothing. */
 export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
-  const { faults, leaderChanges, served, notTried, notReached, unseen = [] } = tested;
+  const { faults, leaderChanges, served, notTried, notReached, unseen = [], answers = {} } = tested;
   const did = Object.entries(faults).map(([name, one]) => faultText(name, one, mark));
   const leaders =
     leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
   const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
   const rows: readonly Row[] = [
+    ...answerRows(answers),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],
     ['Not tried', missed.join('; ')],
   ];
   return rows.filter(([, text]) => text !== '');
 }
+
+const SHOWN_FORMS = 4;
+
+const answerRows = (answers: AnswerForms): readonly Row[] =>
+  Object.entries(answers)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, forms], at) => {
+      const shown = Object.entries(mostFrequent(Object.entries(forms), SHOWN_FORMS));
+      return [at === 0 ? 'Answers' : '', `${name}: ${shown.map(([form, n]) => `${number(n)} x ${form}`).join('; ')}`];
+    });
 
 function faultText(name: string, faults: InjectedFaults, mark: (text: string) => string): string {
   const { times, effects, powerFailures } = faults;

@@ -61,6 +61,7 @@ export async function judgeRun(
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
     ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
+    ...withUnknownHosts(verdicts, report?.unknownHosts),
     ...(report?.isLeaderless && missedLeader(test, verdicts)),
     ...(report === undefined || plan.limits === undefined
       ? {}
@@ -104,6 +105,13 @@ function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []):
   const { liveness: recovery } = verdicts;
   if (recovery?.valid !== false) return verdicts;
   return { ...verdicts, liveness: { ...recovery, because: [recovery.because, ...doubts].join(' ') } };
+}
+
+/** A request may never succeed because its handler calls a host outside of the run. */
+function withUnknownHosts({ requests }: Verdicts, hosts: readonly string[] = []): Verdicts {
+  if (requests?.valid !== 'unknown' || hosts.length === 0) return {};
+  const advice = `A service looked up ${hosts.join(', ')} in vain. If the request needs such a host, add a service that stands in for it, or turn the call off.`;
+  return { requests: { ...requests, because: `${requests.because} ${advice}` } };
 }
 
 /** A mistake in `status` would otherwise turn faults of the leader into faults of any node, without a word. */

@@ -27,6 +27,8 @@ export interface Tested {
   readonly notReached: readonly string[];
   /** The rules that held on a table without rows, or on a field that no answer has, in short clauses. */
   readonly unseen?: readonly string[];
+  /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
+  readonly answers?: { readonly [request: string]: { readonly [form: string]: number } };
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
   /** Faults under which clients are still served. Empty if they need every node; left out for nodes n1, n2 and so on. */
@@ -59,10 +61,11 @@ export interface Served {
 interface Observed {
   readonly leaderChanges?: number | undefined;
   readonly notReached?: readonly string[] | undefined;
+  readonly unknownHosts?: readonly string[] | undefined;
 }
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
-  const { leaderChanges, notReached = [] } = observed;
+  const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
   const faults = faultsIn(history, new Map(test.nemeses.map(({ name, bites }) => [name, bites])));
   const served = servedIn(verdicts);
   const isBlind = leaderChanges === undefined && Object.keys(faults).some((name) => name.includes(':primaries'));
@@ -71,8 +74,14 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(leaderChanges !== undefined && { leaderChanges }),
     ...(served && { served }),
     notTried: notTried(test, faults),
-    notReached: [...notReached, ...blindSpotsOf(test), ...(isBlind ? [NO_LEADER] : [])],
+    notReached: [
+      ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have`),
+      ...notReached,
+      ...blindSpotsOf(test),
+      ...(isBlind ? [NO_LEADER] : []),
+    ],
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
+    ...answersIn(verdicts.requests?.evidence?.answers),
     ...warningOf(served),
     ...gentleFaultsOf(test.plan),
   };
@@ -86,6 +95,11 @@ function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
 }
 
 const unseenOf = (unseen: readonly string[]): Pick<Tested, 'unseen'> => (unseen.length === 0 ? {} : { unseen });
+
+function answersIn(value: Json | undefined): Pick<Tested, 'answers'> {
+  if (typeof value !== 'object' || value === null) return {};
+  return { answers: Object.fromEntries(Object.entries(value).map(([name, forms]) => [name, numbersIn(forms)])) };
+}
 
 const textsIn = (value: Json | undefined): readonly string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
@@ -140,7 +154,7 @@ function servedIn({ availability, stats }: Verdicts): Served | undefined {
   return { loadMs, outages, outageMs, longestGapMs, invoked: invoke, succeeded: ok };
 }
 
-function numbersIn(value: Json | undefined): { readonly [name: string]: number | undefined } {
+function numbersIn(value: Json | undefined): ByName<number> {
   const fields = typeof value === 'object' && value !== null ? Object.entries(value) : [];
   return Object.fromEntries(fields.filter((field): field is [string, number] => typeof field[1] === 'number'));
 }
@@ -187,6 +201,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
+    ...((a.answers ?? b.answers) && { answers: addByName(a.answers ?? {}, b.answers ?? {}, addCounts) }),
     ...warningOf(served),
     ...(a.gentleFaults && { gentleFaults: a.gentleFaults }),
   };
@@ -194,7 +209,7 @@ export function addTested(a: Tested, b: Tested): Tested {
 
 const addFaults = (a: InjectedFaults, b: InjectedFaults): InjectedFaults => ({
   times: a.times + b.times,
-  effects: addByName(a.effects, b.effects, (one, other) => one + other),
+  effects: addCounts(a.effects, b.effects),
   powerFailures: a.powerFailures + b.powerFailures,
   powerFailuresWithLoss: a.powerFailuresWithLoss + b.powerFailuresWithLoss,
   writesLost: a.writesLost + b.writesLost,
@@ -210,6 +225,8 @@ const addServed = (a: Served, b: Served): Served => ({
 });
 
 type ByName<T> = { readonly [name: string]: T };
+
+const addCounts = (a: ByName<number>, b: ByName<number>) => addByName(a, b, (one, other) => one + other);
 
 function addByName<T>(a: ByName<T>, b: ByName<T>, add: (one: T, other: T) => T): ByName<T> {
   const sums = new Map(Object.entries(a));

@@ -27,6 +27,7 @@ function isTested(value: Json | undefined): value is Json & Tested {
     isByName(objectOf(one).effects, isNumber);
   return (
     isByName(faults, areFaults) &&
+    isByName(objectOf(value).answers ?? {}, (forms) => isByName(forms, isNumber)) &&
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&

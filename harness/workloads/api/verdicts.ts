@@ -9,6 +9,7 @@ import type { Op } from '../../../histories/op.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { count, duration, printable } from '../../core/wording.ts';
+import { answerForms } from './answer-forms.ts';
 import { Ledger } from './ledger.ts';
 import { succeededIn } from './recovery.ts';
 import { checkerOfRule, type RuleResult, resultOf } from './rule-event.ts';
@@ -134,18 +135,19 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
     name: 'requests',
     summary: 'Each named request has succeeded.',
     async check(history) {
+      const evidence = { answers: answerForms(history) };
       const wrong = wrongPaths(history, shapes);
       if (wrong.length > 0)
-        return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' ') };
+        return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' '), evidence };
       const working = succeededIn(history);
       const broken = shapes.find(({ name }) => !working.has(name));
-      if (broken === undefined) return { valid: true };
+      if (broken === undefined) return { valid: true, evidence };
       const own = history.filter(({ process, f }) => process !== 'nemesis' && f === broken.name);
       const because =
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`
           : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} Correct its path, headers and body, or its answers under ok.`;
-      return { valid: 'unknown', because };
+      return { valid: 'unknown', because, evidence };
     },
   };
 }

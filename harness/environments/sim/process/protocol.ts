@@ -110,6 +110,8 @@ export type ProcessEffect =
     ]
   /** The process called a function that cannot be simulated, such as `child_process.spawn`. */
   | readonly ['unsupported', call: string]
+  /** The process looked up a name that no host of the cluster has. */
+  | readonly ['unknownHost', name: string]
   | readonly ['clean']
   /** Only with the option `isRecorded`. */
   | readonly ['record', record: ProcessRecord]

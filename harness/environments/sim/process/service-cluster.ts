@@ -2,6 +2,7 @@
  * A simulated cluster whose nodes run a service: ordinary Node.js programs. It adds the operating systems of the hosts,
  * the thread of the clients, and the requests of the harness to the nodes.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
@@ -12,6 +13,7 @@ import type { NodeId } from '../../../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, type ClientError, type Service } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS, secondsToNs } from '../../../core/time.ts';
+import { printable } from '../../../core/wording.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
 import { loopbackComplaint, startTimeoutMessage } from '../../executables.ts';
 import { refuseCrash, START_TIMEOUT_S, Supervisor } from '../../launch/supervisor.ts';
@@ -36,12 +38,16 @@ const STATUS_POLL_MS = 500;
 /** The host from which the harness itself asks the nodes. */
 const OBSERVER = 'harness';
 
+/** A service can make a new name for each request. */
+const MAX_UNKNOWN_HOSTS = 20;
+
 interface ClusterParts {
   readonly systems: HostSystems;
   readonly service: SimulatedService;
   readonly threads: RunThreads;
   readonly servers: RunServers;
   readonly undecided: string[];
+  readonly unknownHosts: ReadonlySet<string>;
   readonly supervisor: Supervisor;
 }
 
@@ -55,6 +61,7 @@ export class ServiceCluster extends SimCluster {
   readonly #service: SimulatedService;
   readonly #clientThread: SimulatedClients;
   readonly #undecided: readonly string[];
+  readonly #unknownHosts: ReadonlySet<string>;
   readonly #supervisor: Supervisor;
   readonly #servers: RunServers;
   #serverDisks: ServerDisks | undefined;
@@ -65,6 +72,7 @@ export class ServiceCluster extends SimCluster {
     const { program, nodes } = request;
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
     const undecided: string[] = [];
+    const unknownHosts = new Set<string>();
     const systems = new HostSystems(nodes, request.killLosesWrites !== true);
     const threads = new RunThreads(request.onThreadReuse, request.abandon);
     const servers = new RunServers({ onServer: request.onServer });
@@ -77,6 +85,9 @@ export class ServiceCluster extends SimCluster {
       hostOf: (incarnation) => systems.of(incarnation),
       record: request.observer?.serviceRecord?.bind(request.observer),
       undecided: (reason) => undecided.push(reason),
+      unknownHost(name) {
+        if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(printable(name.toLowerCase()));
+      },
     });
     const supervisor = new Supervisor(program.services);
     const log = (node: NodeId, line: string): void => {
@@ -86,7 +97,7 @@ export class ServiceCluster extends SimCluster {
     };
     const cluster = new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, threads, servers, supervisor },
+      { systems, service, undecided, unknownHosts, threads, servers, supervisor },
     );
     try {
       await cluster.drive(cluster.#waitUntilReady(program));
@@ -100,7 +111,7 @@ export class ServiceCluster extends SimCluster {
 
   private constructor(
     request: DeployRequest,
-    { systems, service, undecided, threads, servers, supervisor }: ClusterParts,
+    { systems, service, undecided, unknownHosts, threads, servers, supervisor }: ClusterParts,
   ) {
     super(request, (incarnation) => service.start(incarnation), { supervisor });
     this.#supervisor = supervisor;
@@ -115,6 +126,7 @@ export class ServiceCluster extends SimCluster {
     this.#systems = systems;
     this.#service = service;
     this.#undecided = undecided;
+    this.#unknownHosts = unknownHosts;
     systems.addresses.add(OBSERVER);
     this.#clientThread = new SimulatedClients({
       origin,
@@ -188,6 +200,7 @@ export class ServiceCluster extends SimCluster {
       ...report,
       counts: { ...report.counts, ...this.#supervisor.counts },
       undecided: [...this.#undecided],
+      ...(this.#unknownHosts.size > 0 && { unknownHosts: [...this.#unknownHosts] }),
       ...(this.#serverDisks && { answers: this.#servers.answers(), notReached: [this.#serverDisks.notReached] }),
     };
   }

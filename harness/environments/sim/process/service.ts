@@ -28,6 +28,7 @@ export interface ServiceOptions {
   /** Gives a host its operating system. */
   hostOf(incarnation: Incarnation): ProcessHost;
   undecided(reason: string): void;
+  unknownHost(name: string): void;
   /** If present, the processes record their requests and the lines of code that send messages. */
   readonly record?: ((record: ServiceRecord) => void) | undefined;
 }
@@ -195,7 +196,7 @@ export class SimulatedService {
   }
 
   #environmentOf(incarnation: Incarnation): Omit<ProcessEnvironment, 'exited'> {
-    const { addresses, undecided, hostOf, threads } = this.#options;
+    const { addresses, undecided, unknownHost, hostOf, threads } = this.#options;
     const system = hostOf(incarnation);
     return {
       threads,
@@ -203,6 +204,7 @@ export class SimulatedService {
       hostNamed: (name) => addresses.find(name),
       addressOf: (name) => addresses.of(name),
       undecided: (reason) => undecided(`${incarnation.host.id} ${reason}`),
+      unknownHost,
     };
   }
 

@@ -61,6 +61,7 @@ export interface ProcessEnvironment {
   clientError?(error: Extract<ProcessEffect, readonly ['clientError', unknown]>[1]): void;
   /** The run says nothing about the real system from now on, for this reason. */
   undecided(reason: string): void;
+  unknownHost?(name: string): void;
   record?(record: ProcessRecord): void;
   /** Receives what the process prints, in place of the log of its node. */
   print?(text: string, isOutput: boolean): void;
@@ -305,6 +306,9 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'unsupported':
         this.#environment.undecided(`called ${effect[1]}, which cannot be simulated`);
+        return;
+      case 'unknownHost':
+        this.#environment.unknownHost?.(effect[1]);
         return;
       case 'exit':
         this.#stop();

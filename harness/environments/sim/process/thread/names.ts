@@ -25,7 +25,9 @@ export function replaceLookups(kernel: ProcessKernel, hosts: Hosts): void {
   const later = (callback: () => void): void => kernel.pending.callLater(callback, []);
   replace(binding, {
     getaddrinfo(request: Request, name: string, family: number, hints: number) {
-      const address = addressOf(hosts.addressOf(name) ?? numericAddress(name), family, hints);
+      const found = hosts.addressOf(name) ?? numericAddress(name);
+      if (found === undefined) kernel.emit('unknownHost', name);
+      const address = addressOf(found, family, hints);
       later(() => (address === undefined ? request.oncomplete(NO_NAME) : request.oncomplete(0, [address])));
       return 0;
     },
@@ -58,6 +60,7 @@ function replaceQueries(kernel: ProcessKernel, hosts: Hosts, later: (callback: (
   });
   const answerTo = (query: string, name: string): Parameters<Request['oncomplete']> => {
     const found = query === 'getHostByAddr' ? hosts.nameOf(name) : hosts.addressOf(name);
+    if (found === undefined && query !== 'getHostByAddr') kernel.emit('unknownHost', name);
     if (found === undefined) return ['ENOTFOUND'];
     if (query === 'queryA') return [0, [found], [TTL_SECONDS]];
     if (query === 'queryAny') return [0, [{ address: found, ttl: TTL_SECONDS, type: 'A' }]];
