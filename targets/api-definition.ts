@@ -120,9 +120,12 @@ export interface RuleContext<R extends ApiRequests = ApiRequests> {
   readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
   /** All requests, with any outcome. */
   readonly sent: { readonly [N in keyof R]: SentRequest<R, N>[] };
-  /** Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... */
+  /**
+   * Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... Unlike `pg`, it returns
+   * `bigint` and `numeric` as numbers: select `id::text` to compare with an id that an answer has as text.
+   */
   sql<Row = Fields>(query: string, values?: readonly Json[]): Promise<Row[]>;
-  /** Sends a command to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. */
+  /** Sends a command that only reads to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. */
   redis<Reply = Json>(command: string, ...parameters: readonly (string | number)[]): Promise<Reply>;
   /** Sends a GET to the API. After no answer or a 5xx, the rule is tried again later. */
   get<Body = Fields>(path: string, headers?: HttpRequest['headers']): Promise<{ status: number; body: Body }>;
@@ -187,6 +190,8 @@ export type Question =
       readonly database?: string | undefined;
       readonly query: string;
       readonly values: readonly Json[];
+      /** Asks for the parse tree of the query, as text, in place of its rows. */
+      readonly wantsTree?: boolean;
     }
   | { readonly kind: 'redis'; readonly database?: string | undefined; readonly words: readonly (string | number)[] }
   | { readonly kind: 'get'; readonly path: string; readonly headers: { readonly [name: string]: string } };
@@ -194,4 +199,9 @@ export type Question =
 /** `outage`: it may work later. `missing`: a table does not exist, or not yet. `mistake`: it will never work. */
 export type Reply =
   | { readonly value: Json }
-  | { readonly problem: 'outage' | 'missing' | 'mistake'; readonly error: string };
+  | {
+      readonly problem: 'outage' | 'missing' | 'mistake';
+      readonly error: string;
+      /** What to do, as a clause, if the error does not show it. */
+      readonly advice?: string;
+    };

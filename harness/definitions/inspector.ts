@@ -1,6 +1,7 @@
 /**
  * Reads the databases and the API of a running system for its rules. It keeps one connection to each database, and tells
- * an outage, after which a rule is tried again, from a mistake in the rule. Sessions of PostgreSQL are read-only.
+ * an outage, after which a rule is tried again, from a mistake in the rule. It refuses writes, and a query from which
+ * row-level security would hide rows.
  */
 import type { Redis } from 'ioredis';
 import type { Client, CustomTypesConfig } from 'pg';
@@ -19,6 +20,7 @@ import { contactsIn, servicesOf } from '../environments/launch/named-services.ts
 import { NodePlaceholders, portNamed, portsOf } from '../environments/launch/placeholders.ts';
 import { isHeaderText } from './api-client.ts';
 import { isOutage } from './http-answers.ts';
+import { NotReading, RedisReads } from './redis-reads.ts';
 import { textOf } from './user-code.ts';
 
 export interface Database {
@@ -53,6 +55,12 @@ export function databaseFor(all: readonly Database[], kind: Database['kind'], na
 
 const DEFAULT_PORTS = { sql: 5432, redis: 6379 };
 
+/** Without `row_security`, a query fails if a policy applies to it, also behind a view. */
+const SESSION = 'set default_transaction_read_only = on; set row_security = off';
+
+/** The name of a second connection. */
+const secondOf = ({ name }: Database): string => `${name} 2`;
+
 type Asked<K> = Extract<Question, { kind: K }>;
 
 export class SystemInspector implements Inspector {
@@ -61,6 +69,7 @@ export class SystemInspector implements Inspector {
   readonly #settings: Settings;
   readonly #postgres = new Connections<Client>(postgres.disconnect);
   readonly #redis = new Connections<Redis>((connection) => connection.disconnect());
+  readonly #reads = new Map<string, RedisReads>();
   /** The contact that gets the next GET. */
   #contact = 0;
 
@@ -80,8 +89,10 @@ export class SystemInspector implements Inspector {
       };
     } catch (error) {
       const problem = question.kind === 'sql' ? problemOfPostgres(error) : problemOfRedis(error);
-      if (problem === 'outage') (question.kind === 'sql' ? this.#postgres : this.#redis).drop(database.name);
-      return { problem, error: `${database.name}: ${textOf(error)}` };
+      const connections = question.kind === 'sql' ? this.#postgres : this.#redis;
+      if (problem === 'outage') for (const name of [database.name, secondOf(database)]) connections.drop(name);
+      const advice = adviceOn(error);
+      return { problem, error: `${database.name}: ${textOf(error)}`, ...(advice !== undefined && { advice }) };
     }
   }
 
@@ -90,7 +101,7 @@ export class SystemInspector implements Inspector {
     this.#redis.close();
   }
 
-  async #query(database: Database, { query, values }: Asked<'sql'>): Promise<Json> {
+  async #query(database: Database, { query, values, wantsTree }: Asked<'sql'>): Promise<Json> {
     const { timeoutMs } = this.#inquiry;
     const db = await this.#postgres.get(database.name, async () => {
       const { endpoint, path } = this.#placeOf(database);
@@ -99,16 +110,15 @@ export class SystemInspector implements Inspector {
         connectTimeoutMs: timeoutMs,
         queryTimeoutMs: 2 * timeoutMs,
       });
-      await opened
-        .query(`set default_transaction_read_only = on; set statement_timeout = ${Math.ceil(timeoutMs)}`)
-        .catch((error: unknown) => {
-          postgres.disconnect(opened);
-          throw error;
-        });
+      await opened.query(`${SESSION}; set statement_timeout = ${Math.ceil(timeoutMs)}`).catch((error: unknown) => {
+        postgres.disconnect(opened);
+        throw error;
+      });
       return opened;
     });
     // With the extended protocol, a text is one statement, also if it has no parameters.
     const config = { text: query, rowMode: 'array' as const, queryMode: 'extended', types: typesOf(db) };
+    if (wantsTree) return parseTreeOf(db, () => db.query(config, [...values]));
     const { fields, rows } = await db.query<Json[], Json[]>(config, [...values]);
     const columns = fields.map(({ name }, index) =>
       fields.findIndex((other) => other.name === name) === index ? name : `${name} ${index + 1}`,
@@ -118,7 +128,7 @@ export class SystemInspector implements Inspector {
 
   async #command(database: Database, { words }: Asked<'redis'>): Promise<Json> {
     const { timeoutMs } = this.#inquiry;
-    const connection = await this.#redis.get(database.name, async () => {
+    const connect = async () => {
       const { endpoint, path } = this.#placeOf(database);
       const opened = await redis.connect(endpoint, { connectTimeoutMs: timeoutMs, commandTimeoutMs: timeoutMs });
       if (path === undefined) return opened;
@@ -127,9 +137,12 @@ export class SystemInspector implements Inspector {
         throw error;
       });
       return opened;
-    });
-    const [command = '', ...parameters] = words;
-    return (await connection.call(String(command), ...parameters)) as Json;
+    };
+    const connection = await this.#redis.get(database.name, connect);
+    const reads = this.#reads.get(database.name) ?? new RedisReads();
+    this.#reads.set(database.name, reads);
+    const command = await reads.commandFor(words, () => this.#redis.get(secondOf(database), connect));
+    return (await connection.call(command, ...words.slice(1))) as Json;
   }
 
   async #get({ path, headers }: Asked<'get'>): Promise<Reply> {
@@ -207,6 +220,27 @@ class Connections<C> {
   }
 }
 
+/** The server sends the tree as a notice. Only a superuser can keep it out of the log of the server. */
+const PRINT_TREES = `begin;
+  select set_config('log_min_messages', 'fatal', true) where current_setting('is_superuser')::boolean;
+  set local client_min_messages = log; set local debug_pretty_print = off; set local debug_print_parse = on`;
+
+async function parseTreeOf(db: Client, run: () => Promise<unknown>): Promise<Json> {
+  let tree: string | null = null;
+  const take = ({ detail }: { readonly detail?: string | undefined }): void => {
+    if (detail?.startsWith('{QUERY')) tree ??= detail;
+  };
+  try {
+    await db.query(PRINT_TREES);
+    db.on('notice', take);
+    await run();
+    return tree;
+  } finally {
+    db.off('notice', take);
+    await db.query('rollback');
+  }
+}
+
 /** By the number of the type: bigint and numeric, json and jsonb. */
 const EXACT_TYPES = [20, 1700];
 const JSON_TYPES = [114, 3802];
@@ -239,8 +273,17 @@ function problemOfPostgres(error: unknown): Problem {
 }
 
 const problemOfRedis = (error: unknown): Problem =>
-  error instanceof Error &&
-  error.name === 'ReplyError' &&
-  !/^(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|MISCONF)\b/.test(error.message)
+  error instanceof NotReading ||
+  (error instanceof Error &&
+    error.name === 'ReplyError' &&
+    !/^(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|MISCONF)\b/.test(error.message))
     ? 'mistake'
     : 'outage';
+
+function adviceOn(error: unknown): string | undefined {
+  if (Object(error).routine === 'check_enable_rls') {
+    return 'let the rule see all rows: put the URL of a superuser or of a role with BYPASSRLS into databases, and read no view whose owner is neither';
+  }
+  if (!/ can write$|not allowed from read-only scripts|with write flag using/.test(textOf(error))) return undefined;
+  return 'use commands that only read, such as lrange in place of lpop, because a rule must not change the system';
+}

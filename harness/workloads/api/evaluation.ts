@@ -26,9 +26,17 @@ export interface Found {
 
 export type Problem = Extract<Reply, { problem: string }> & { readonly where?: string };
 
+export interface Asked {
+  readonly question: Question;
+  readonly reply: Reply;
+}
+
 export type Evaluation = (Found | Problem) & {
   /** What the rule has read. `sent` includes requests that were not acknowledged. */
   readonly sources: ReadonlySet<'ok' | 'sent' | 'system'>;
+  /** What a function that returned has got: the requests, and the replies to its questions. */
+  readonly requests?: readonly SentRequest[];
+  readonly asked?: readonly Asked[];
 };
 
 export interface Scene {
@@ -55,11 +63,14 @@ async function evaluateQuery({ database }: NamedRule, sql: string, scene: Scene)
 async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }: Scene): Promise<Evaluation> {
   const sources = new Set<'ok' | 'sent' | 'system'>();
   const { database } = rule;
+  const asked: Asked[] = [];
   let outage: Problem | undefined;
   const ask = async <T>(question: Question): Promise<T> => {
     sources.add('system');
     const reply = await inspector.ask(question);
-    if ('value' in reply) return reply.value as T;
+    asked.push({ question, reply });
+    // The function may empty the list.
+    if ('value' in reply) return (Array.isArray(reply.value) ? [...reply.value] : reply.value) as T;
     if (reply.problem === 'outage') outage ??= reply;
     throw new Unanswered(reply);
   };
@@ -86,13 +97,20 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
   try {
     const result = await rule.call(() => (rule.never as (context: RuleContext) => unknown)(seen));
     // A function that has caught the error has not seen the system either.
-    return { ...(outage ?? foundIn(result)), sources };
+    return { ...(outage ?? foundIn(result)), sources, requests, asked };
   } catch (error) {
     if (outage !== undefined) return { ...outage, sources };
     if (error instanceof Unanswered) return { ...error.reply, sources };
     return { problem: 'mistake', error: `it threw ${String(error)}`, where: rule.whereOf(error), sources };
+  } finally {
+    // A function may turn policies on to test them. The next rule has the same session, and must see all rows.
+    if (asked.some(({ question }) => question.kind === 'sql' && CHANGES_POLICIES.test(question.query))) {
+      await inspector.ask({ kind: 'sql', database, query: 'set row_security = off', values: [] });
+    }
   }
 }
+
+const CHANGES_POLICIES = /\brow_security\b|\b(?:reset|discard)\s+all\b/i;
 
 class Unanswered extends Error {
   readonly reply: Problem;
@@ -140,7 +158,7 @@ const isRequest = (value: object): value is SentRequest =>
   'operation' in value && 'request' in value && 'earlier' in value;
 
 /** A misspelt field would put everything into one group, or hide a difference. */
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][] {
+export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][] {
   const groups = new Map<string, T[]>();
   for (const item of items) {
     const key = keyOf(item);

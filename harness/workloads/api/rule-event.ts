@@ -28,8 +28,15 @@ export type RuleOutcome =
       readonly operations: readonly number[];
       /** For how long the number of rows had not fallen. */
       readonly stalledMs?: number;
+      /** A sentence about a mistake in the rule that explains its rows. */
+      readonly hint?: string;
     }
-  | { readonly outcome: 'outage' | 'missing' | 'mistake'; readonly error: string; readonly where: string };
+  | {
+      readonly outcome: 'outage' | 'missing' | 'mistake';
+      readonly error: string;
+      readonly where: string;
+      readonly advice?: string;
+    };
 
 export const isRuleEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === RULE_EVENT;
 

@@ -10,8 +10,11 @@ import type { CompanionHost } from '../workload.ts';
 import { type Evaluation, evaluate, type Found, type NamedRule, type Problem, type Scene } from './evaluation.ts';
 import type { Ledger } from './ledger.ts';
 import { checkerOfRule, RULE_EVENT, type RuleOutcome, type RuleResult } from './rule-event.ts';
+import { hintFor } from './rule-hint.ts';
+import { Lookups } from './rule-lookups.ts';
+import { misplacedClause, mistakeAmong } from './rule-subqueries.ts';
 import type { RequestShape } from './shapes.ts';
-import { unseenBy } from './unseen.ts';
+import { misplacedBy, unseenBy } from './unseen.ts';
 
 const INTERVAL_MS = 500;
 /** A rule that reads the requests takes longer as they grow, so it is checked less often. */
@@ -25,6 +28,7 @@ const EVALUATION_LIMIT_S = 60;
 
 interface Watched {
   readonly rule: NamedRule;
+  readonly lookups: Lookups;
   checks: number;
   skipped: number;
   dueNs: number;
@@ -51,7 +55,7 @@ export class RuleWatch {
     this.#shapes = shapes;
     this.#ledger = ledger;
     this.#rules = rules;
-    this.#undecided = new Set(rules.map((rule) => ({ rule, checks: 0, skipped: 0, dueNs: 0 })));
+    this.#undecided = new Set(rules.map((rule) => ({ rule, lookups: new Lookups(), checks: 0, skipped: 0, dueNs: 0 })));
   }
 
   start(): void {
@@ -82,7 +86,7 @@ export class RuleWatch {
           ? this.#judgeAlways(watched, result, endNs)
           : this.#judgeInTheEnd(watched, result, endNs);
         if (typeof next === 'number') deadlines.push(next);
-        else this.#decide(watched, next.outcome === 'held' ? await this.#held(watched) : next);
+        else this.#decide(watched, await this.#reviewed(watched, result, next));
       }
       const pauseNs = Math.max(msToNs(MIN_PAUSE_MS), Math.round((clock.now() - endNs) * PAUSE_SHARE));
       if (deadlines.length > 0) await this.#sleepUntil(Math.min(clock.now() + pauseNs, ...deadlines));
@@ -106,9 +110,13 @@ export class RuleWatch {
   async #refuseMistakes(): Promise<void> {
     for (const { rule } of this.#undecided) {
       if (typeof rule.never !== 'string') continue;
-      const result = await evaluate(rule, { shapes: this.#shapes, requests: [], inspector: this.#host.inspector });
-      if (!('problem' in result) || result.problem !== 'mistake') continue;
-      throw new UserError(`${rule.where}: rule "${rule.name}": ${result.error}: correct its query`);
+      const scene = { shapes: this.#shapes, requests: [], inspector: this.#host.inspector };
+      const result = await evaluate(rule, scene);
+      if ('problem' in result && result.problem !== 'mistake') continue;
+      const mistake = 'problem' in result ? result : mistakeAmong(await misplacedBy(rule, [], scene));
+      if (mistake === undefined) continue;
+      const { error, advice = 'correct its query' } = mistake;
+      throw new UserError(`${rule.where}: rule "${rule.name}": ${error}: ${advice}`);
     }
   }
 
@@ -125,7 +133,8 @@ export class RuleWatch {
     }
     // A request that began meanwhile can be in the database, and not in the list of those that were sent.
     const isTorn = sources.has('sent') && sources.has('system') && this.#ledger.requests.length > length;
-    if (result.count > 0 && !isTorn) this.#decide(watched, rowsOf('broken', result));
+    if (result.count === 0 || isTorn) return;
+    this.#decide(watched, await this.#reviewed(watched, result, rowsOf('broken', result)));
   }
 
   /** Returns the outcome, or the time until which the rule is tried again. */
@@ -177,13 +186,28 @@ export class RuleWatch {
     const result = await this.#inTime((scene) => evaluate(watched.rule, scene), late);
     if ('problem' in result) watched.skipped++;
     else watched.checks++;
+    watched.lookups.add(result.asked ?? []);
     return result;
   }
 
-  async #held({ rule }: Watched): Promise<RuleOutcome> {
-    const isSearch = this.#host.onlyChecker !== undefined;
-    const unseen = isSearch ? [] : await this.#inTime((scene) => unseenBy(rule, scene), []);
-    return { outcome: 'held', ...(unseen.length > 0 && { unseen }) };
+  /** Looks for mistakes in the rule before its outcome counts. */
+  async #reviewed({ rule, lookups }: Watched, result: Evaluation, outcome: RuleOutcome): Promise<RuleOutcome> {
+    const { asked = [], requests = [] } = result;
+    if ('error' in outcome) return outcome;
+    // A search does not show what was not tried.
+    if (this.#host.onlyChecker !== undefined && outcome.outcome === 'held') return outcome;
+    return this.#inTime(async (scene): Promise<RuleOutcome> => {
+      const misplaced = await misplacedBy(rule, asked, scene);
+      const mistake = mistakeAmong(misplaced);
+      if (mistake !== undefined) return problemOf(rule, mistake);
+      if (outcome.outcome !== 'held') {
+        const [first] = misplaced;
+        const hint = first ? `Check ${misplacedClause(first)}.` : await hintFor(rule, asked, { ...scene, requests });
+        return { ...outcome, ...(hint !== undefined && { hint }) };
+      }
+      const unseen = await unseenBy(rule, { asked, lookups, misplaced }, scene);
+      return { ...outcome, ...(unseen.length > 0 && { unseen }) };
+    }, outcome);
   }
 
   /** Resolves with `late` if the function of a rule does not return. */
@@ -226,8 +250,9 @@ const rowsOf = <O extends string>(outcome: O, { count, rows, operations }: Found
   operations,
 });
 
-const problemOf = (rule: NamedRule, { problem, error, where = rule.where }: Problem): RuleOutcome => ({
+const problemOf = (rule: NamedRule, { problem, error, advice, where = rule.where }: Problem): RuleOutcome => ({
   outcome: problem,
   error,
   where,
+  ...(advice !== undefined && { advice }),
 });

@@ -1,83 +1,83 @@
 /**
- * Finds what a rule has read although it never existed: a table that never had a row, or a field that no answer has.
- * Such a rule holds whatever the system does. It changes no verdict, because a table of errors is rightly empty.
+ * Finds what a rule has read although it never existed: a table that never had a row, a field that no answer has, a path
+ * or a Redis key. Such a rule holds whatever the system does. It changes no verdict, because a table of errors is rightly
+ * empty.
  */
-import type { Inspector, Question, SentRequest } from '../../../targets/api-definition.ts';
+import type { Inspector, RuleContext } from '../../../targets/api-definition.ts';
 import { at } from '../../../targets/exchange.ts';
 import type { Json } from '../../core/json.ts';
-import { evaluate, type NamedRule, type Scene } from './evaluation.ts';
+import { type Asked, evaluate, type NamedRule, type Scene } from './evaluation.ts';
+import { answerClause, FieldWatch } from './rule-fields.ts';
+import { type Lookups, patternsOf } from './rule-lookups.ts';
 import { ruleQuery, tablesIn } from './rule-query.ts';
-
-type Query = Extract<Question, { kind: 'sql' }>;
-
-interface Field {
-  /** The names of the requests in whose answers the rule has looked. */
-  readonly names: readonly string[];
-  readonly path: readonly string[];
-}
-
-interface Reads {
-  readonly queries: readonly Query[];
-  readonly fields: readonly Field[];
-}
+import { hasSubquery, type Misplaced, misplacedClause, misplacedIn, type Query } from './rule-subqueries.ts';
 
 /** A function may build a query for each request. */
 const MAX_QUERIES = 10;
-const MAX_FIELDS = 5;
+/** Of each kind. */
+const MAX_CLAUSES = 5;
+
+/** What the checks of a rule have shown. */
+interface Checks {
+  /** In the last one. */
+  readonly asked: readonly Asked[];
+  readonly lookups: Lookups;
+  readonly misplaced: readonly Misplaced[];
+}
 
 /** Returns clauses such as `the table audits, which never had a row`. */
-export async function unseenBy(rule: NamedRule, scene: Scene): Promise<readonly string[]> {
-  const { queries, fields } =
-    typeof rule.never === 'string' ? readsOfQuery(rule, rule.never, scene) : await readsOfFunction(rule, scene);
+export async function unseenBy(rule: NamedRule, checks: Checks, scene: Scene): Promise<readonly string[]> {
   const tables: string[] = [];
-  for (const query of queries.slice(0, MAX_QUERIES)) tables.push(...(await emptyTables(query, scene.inspector)));
-  const isAnswered = ({ names, path }: Field): boolean =>
-    scene.requests.some(({ name, body }) => names.includes(name) && at(body, ...path) !== undefined);
-  const lacking = fields.filter((field) => !isAnswered(field)).slice(0, MAX_FIELDS);
-  return [
-    ...new Set([
-      ...tables.map((table) => `the table ${table}, which never had a row`),
-      ...lacking.map(({ names, path }) => `the field ${path.join('.')}, which no answer to ${names.join(' or ')} has`),
-    ]),
+  for (const query of queriesOf(rule, checks.asked, scene)) tables.push(...(await emptyTables(query, scene.inspector)));
+  const kinds = [
+    tables.map((table) => `the table ${table}, which never had a row`),
+    checks.misplaced.map(misplacedClause),
+    ...(typeof rule.never === 'string'
+      ? [fieldsOfQuery(rule.never, scene)]
+      : await unseenByFunction(rule, checks, scene)),
   ];
+  return kinds.flatMap((clauses) => [...new Set(clauses)].slice(0, MAX_CLAUSES));
+}
+
+/** Asks nothing about a rule without subqueries. */
+export async function misplacedBy(rule: NamedRule, asked: readonly Asked[], scene: Scene): Promise<Misplaced[]> {
+  const found: Misplaced[] = [];
+  for (const query of queriesOf(rule, asked, scene)) {
+    const written = typeof rule.never === 'string' ? rule.never : query.query;
+    if (hasSubquery(written)) found.push(...(await misplacedIn(query, scene.inspector)));
+  }
+  return found;
+}
+
+function queriesOf({ never, database }: NamedRule, asked: readonly Asked[], { shapes }: Scene): readonly Query[] {
+  if (typeof never === 'string') return [{ kind: 'sql', database, ...ruleQuery(never, shapes, []) }];
+  const queries = asked.flatMap(({ question }) => (question.kind === 'sql' ? [question] : []));
+  return [...new Map(queries.map((one) => [one.query, one])).values()].slice(0, MAX_QUERIES);
 }
 
 /** `body->>'id'`, `s.body->'order'->>'state'` */
 const BODY_FIELD = /(?:\b(\w+)\.)?\bbody((?:\s*->>?\s*'[^']*')+)/gi;
 
-function readsOfQuery({ database }: NamedRule, sql: string, { shapes }: Scene): Reads {
-  const fields = [...sql.matchAll(BODY_FIELD)].flatMap(([, alias, steps = '']) => {
+function fieldsOfQuery(sql: string, { requests }: Scene): readonly string[] {
+  return [...sql.matchAll(BODY_FIELD)].flatMap(([, alias, steps = '']) => {
     // Another alias is a table of the user, which may have a column `body` too.
     const aliased = [...sql.matchAll(/(\{\{[^{}]*\}\})\s+(?:as\s+)?(\w+)/gi)].filter((found) => found[2] === alias);
     const tables = tablesIn(alias === undefined ? sql : aliased.map(([, table]) => table).join());
     const names = [...new Set(tables.flatMap((table) => table.split('.', 1)))];
     const path = [...steps.matchAll(/'([^']*)'/g)].map(([, step = '']) => step);
-    return names.length === 0 ? [] : [{ names, path }];
+    const isAnswered = requests.some(({ name, body }) => names.includes(name) && at(body, ...path) !== undefined);
+    return names.length === 0 || isAnswered ? [] : [answerClause(names, path)];
   });
-  return { queries: [{ kind: 'sql', database, ...ruleQuery(sql, shapes, []) }], fields };
 }
 
-/** Calls the function once more, and notes its queries and the fields that it reads of answers. */
-async function readsOfFunction(rule: NamedRule, { shapes, requests, inspector }: Scene): Promise<Reads> {
-  const queries = new Map<string, Query>();
-  const fields = new Map<string, Field>();
-  const watched = (request: SentRequest): SentRequest => {
-    const { name, body } = request;
-    if (typeof body !== 'object' || body === null || Array.isArray(body)) return request;
-    const get = (target: typeof body, field: string | symbol): unknown => {
-      // `await` and JSON.stringify ask for these.
-      if (typeof field === 'string' && !(field in target) && field !== 'then' && field !== 'toJSON')
-        fields.set(`${name}.${field}`, { names: [name], path: [field] });
-      return Reflect.get(target, field);
-    };
-    return { ...request, body: new Proxy(body, { get }) };
-  };
-  const ask = (question: Question) => {
-    if (question.kind === 'sql') queries.set(question.query, question);
-    return inspector.ask(question);
-  };
-  await evaluate(rule, { shapes, requests: requests.map(watched), inspector: { ask, close: () => undefined } });
-  return { queries: [...queries.values()], fields: [...fields.values()] };
+/** Calls the function once more, with data that notes which fields it reads. */
+async function unseenByFunction(rule: NamedRule, { asked, lookups }: Checks, scene: Scene) {
+  const patterns = patternsOf(scene.requests);
+  const fields = new FieldWatch(scene.requests, patterns);
+  const never = (context: RuleContext) => (rule.never as (context: RuleContext) => unknown)(fields.around(context));
+  await evaluate({ ...rule, never }, scene);
+  const caught = asked.flatMap(({ reply }) => ('error' in reply ? [`an error that it catches (${reply.error})`] : []));
+  return [fields.clauses(), lookups.paths(patterns), await lookups.keys(patterns, scene.inspector), caught];
 }
 
 /**

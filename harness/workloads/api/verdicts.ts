@@ -44,7 +44,8 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
     return { valid: true, evidence: { ...evidence, ...(unseen && { unseen }) } };
   }
   if ('error' in result) {
-    const because = `Rule "${rule}" (${result.where}) could not be evaluated${WHEN[result.outcome](waited)}: ${result.error}. ${ADVICE[result.outcome]}`;
+    const advice = result.advice === undefined ? `. ${ADVICE[result.outcome]}` : `: ${result.advice}.`;
+    const because = `Rule "${rule}" (${result.where}) could not be evaluated${WHEN[result.outcome](waited)}: ${result.error}${advice}`;
     return { valid: 'unknown', because: printable(because), evidence };
   }
   const rows = count(result.count, 'rows');
@@ -66,7 +67,12 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
     : `Rule "${rule}" is broken: at ${at(op.time)} it found ${rows}.`;
   const stalled = `Their number had not fallen for ${duration(result.stalledMs ?? 0)}. If the system may take longer, give the rule more seconds with within.`;
   const violation = invalid(kindNamed(rule), headline, {
-    details: [rowsText(result), ...(isMissed ? [stalled] : []), ...witnessText(witness, result.count)],
+    details: [
+      rowsText(result),
+      ...(result.hint ? [printable(result.hint)] : []),
+      ...(isMissed ? [stalled] : []),
+      ...witnessText(witness, result.count),
+    ],
     operations,
     facts: { rule, rows: result.rows, count: result.count, ...(isMissed && { waitedMs }) },
   });
