@@ -25,7 +25,7 @@ export interface Tested {
   readonly notTried: readonly string[];
   /** What the environment could not test, in short clauses. */
   readonly notReached: readonly string[];
-  /** The rules that held on a table without rows, or on a field that no answer has, in short clauses. */
+  /** The rules that held on something that never existed, such as a row, a field or a Redis key, in short clauses. */
   readonly unseen?: readonly string[];
   /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
   readonly answers?: { readonly [request: string]: { readonly [form: string]: number } };
