@@ -4,6 +4,7 @@
  */
 import { UserError } from '../harness/core/errors.ts';
 import { didYouMean, parseDecimal } from '../harness/core/input.ts';
+import { hideSecrets } from '../harness/core/secrets.ts';
 
 interface Grammar<Word extends string, Name extends string> {
   readonly family: string;
@@ -59,11 +60,15 @@ export function parseShape<Word extends string, Name extends string>(
 
 /** Whether `kind=PUT` selects a kind such as `PUT /kv/#`: it is the whole kind, or one of its words. */
 export const selectsKind = (word: string | undefined, kind: string): boolean =>
-  word === undefined || isKind(word, kind) || kind.split(' ').includes(word);
+  word === undefined || isKind(word, kind) || kind.split(' ').some((one) => isNamed(word, one));
 
 /** `DATA` also means the messages of databases, because stored plans and reproductions have no other name for them. */
 export const isKind = (wanted: string | undefined, kind: string | undefined): boolean =>
-  wanted === kind || (wanted === 'DATA' && /^(?:sql|redis) /.test(kind ?? ''));
+  isNamed(wanted, kind) || (wanted === 'DATA' && /^(?:sql|redis) /.test(kind ?? ''));
+
+/** The name of a message has no secret in it, also if the secret is only a word such as `users` in `GET /users`. */
+const isNamed = (wanted: string | undefined, name: string | undefined): boolean =>
+  wanted === name || (wanted !== undefined && name?.includes('{{') === true && hideSecrets(wanted) === name);
 
 /** The words of a group that a shape names, or the whole group if it names none. */
 export function namedOrAll<Word extends string>(words: readonly string[], group: readonly Word[]): readonly Word[] {

@@ -5,6 +5,7 @@
  */
 
 import type { Json } from '../../harness/core/json.ts';
+import { hideSecrets } from '../../harness/core/secrets.ts';
 import { printable } from '../../harness/core/wording.ts';
 import { canonical } from '../../histories/values.ts';
 import type { Keyed } from '../../histories/vocabularies.ts';
@@ -42,8 +43,9 @@ export function valueText(value: Json | undefined): string {
 
 export const scalarText: (value: Scalar) => string = valueText;
 
-/** Shortens a long text in the middle. */
-export function shortened(text: string): string {
+/** Shortens a long text in the middle. Its secrets are hidden first, because a part of one cannot be recognized. */
+export function shortened(whole: string): string {
+  const text = whole.length <= MOST_CHARACTERS ? whole : hideSecrets(whole);
   if (text.length <= MOST_CHARACTERS) return text;
   return `${text.slice(0, SHOWN)}... ${text.length - 2 * SHOWN} more characters ...${text.slice(-SHOWN)}`;
 }

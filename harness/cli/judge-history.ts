@@ -244,9 +244,10 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, s
   const { history, warnings } = run.history();
   for (const warning of warnings) session.warn(warning);
   const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);
-  const stored = storedOnly(run.results, judged.checkers, history);
+  const again = withoutCheckers(judged.checkers, objectOf(run.results).judgedWithSecrets);
+  const stored = storedOnly(run.results, again, history);
   // The history does not show that a machine was lost, and the cluster would be blamed for it.
-  const checkers: Verdicts = 'machines' in stored ? stored : { ...stored, ...judged.checkers };
+  const checkers: Verdicts = 'machines' in stored ? stored : { ...stored, ...again };
   const [, problem] = notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
@@ -271,6 +272,10 @@ async function ownWorkloadOf(run: OpenedRun, { io, warn }: Session): Promise<Tar
   if (remark !== undefined) warn(remark);
   return own;
 }
+
+/** Hiding a secret has changed what these checkers compare, so their stored verdicts count. */
+const withoutCheckers = (verdicts: Verdicts, names: Json | undefined): Verdicts =>
+  Object.fromEntries(Object.entries(verdicts).filter(([name]) => !(Array.isArray(names) && names.includes(name))));
 
 function storedOnly(results: Json | undefined, judged: Verdicts, history: readonly Op[]): Verdicts {
   const missing = storedVerdicts(results).filter(({ checker }) => !(checker in judged));

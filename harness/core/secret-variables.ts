@@ -1,6 +1,6 @@
 /** Reads the variables that `{{secret.NAME}}` stands for. From then on, `hideSecrets` hides their values. */
 import { UserError } from './errors.ts';
-import { addSecret, MIN_SECRET_LENGTH, SECRET } from './secrets.ts';
+import { addSecret, SECRET } from './secrets.ts';
 
 /** Whether this is the name of a placeholder for a secret, such as `secret.TOKEN`. */
 export const isSecret = (placeholder: string): boolean => /^secret\.[A-Za-z_]\w*$/.test(placeholder);
@@ -18,11 +18,6 @@ export function secretValue(placeholder: string): string {
   const value = process.env[variable]?.replace(/[\r\n]+$/, '') ?? '';
   if (value === '') {
     throw new UserError(`{{${placeholder}}} needs the environment variable ${variable}, which has no value: set it`);
-  }
-  if (value.length < MIN_SECRET_LENGTH) {
-    throw new UserError(
-      `the variable ${variable} is too short to be hidden in logs and reports: use a secret of at least ${MIN_SECRET_LENGTH} characters`,
-    );
   }
   addSecret(variable, value);
   return value;

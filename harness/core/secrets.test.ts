@@ -2,7 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { excerptOf, UserError } from './errors.ts';
 import { secretValue, withSecrets } from './secret-variables.ts';
-import { hideSecrets, hideSecretsIn } from './secrets.ts';
+import { hideReversibly, hideSecrets, hideSecretsIn, revealSecretsIn } from './secrets.ts';
 
 const VALUE = 'Zq7/k+"é <x>&\\9w_Tb$1';
 const HIDDEN = '{{secret.TOKEN}}';
@@ -63,9 +63,29 @@ test('a value is used as it is, without the line break of a file', () => {
   expect(withSecrets('{{key}} {{ secret.TOKEN }}')).toBe('{{key}} {{secret.OTHER}} $&');
 });
 
-test.each([
-  ['', /^\{\{secret.TOKEN\}\} needs the environment variable TOKEN, which has no value: set it$/],
-  ['abc', /^the variable TOKEN is too short to be hidden/],
-])('the value "%s" is refused', (value, sentence) => {
-  expect(() => read(value)).toThrow(sentence);
+test('an empty value is refused', () => {
+  expect(() => read('')).toThrow(
+    /^\{\{secret.TOKEN\}\} needs the environment variable TOKEN, which has no value: set it$/,
+  );
+});
+
+test('a very short value is hidden only as a whole word', () => {
+  read('ok', 'SHORT');
+  expect(hideSecrets('ok, a token, is=ok')).toBe('{{secret.SHORT}}, a token, is={{secret.SHORT}}');
+});
+
+test('a long number is hidden in an answer, and stays where a checker computes with it', () => {
+  read('73910482', 'PIN');
+  expect(hideSecretsIn({ value: 73910482, body: { pin: 73910482, other: 173910482 } })).toEqual({
+    value: 73910482,
+    body: { pin: '{{secret.PIN}}', other: 173910482 },
+  });
+});
+
+test('the value of an invocation can be sent again', () => {
+  read(VALUE);
+  read('admin', 'ROLE');
+  const value = { role: 'admin', passedOn: `key ${VALUE}` };
+  expect(hideReversibly(value)).toEqual({ role: 'admin', passedOn: `key ${HIDDEN}` });
+  expect(revealSecretsIn(hideReversibly(value))).toEqual(value);
 });

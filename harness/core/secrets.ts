@@ -1,14 +1,16 @@
 /**
  * Secrets: `{{secret.TOKEN}}` stands for the environment variable TOKEN. Plans and files keep the placeholder, and the
- * value is read where it is used. Text that comes back from a system goes through `hideSecrets`, which puts the
- * placeholder back. Values are remembered for the whole thread, as the variables are, so that any error can hide them.
+ * value is read where it is used. Text that is stored or printed goes through `hideSecrets`, which puts the placeholder
+ * back; nothing is hidden before it is judged. Values are remembered for the whole thread, as the variables are, so
+ * that any error can hide them.
  */
+import { tokens } from './tokens.ts';
 
 export const SECRET = /\{\{\s*secret\.([A-Za-z_]\w*)\s*\}\}/g;
 
 const HTML_NAMES: { readonly [character: string]: string } = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot' };
-/** Shorter values occur in any text, so hiding them would destroy it. */
-export const MIN_SECRET_LENGTH = 4;
+/** Shorter values occur in any text, so they are hidden only as whole words. */
+const MIN_SECRET_LENGTH = 4;
 /** From this length on, a text that was cut off inside a secret loses the rest of it, too. */
 const MIN_PREFIX_LENGTH = 6;
 /** A shorter secret may be an ordinary word, such as the name of a field. */
@@ -26,8 +28,11 @@ class Secrets {
     const forms = formsOf(value).map((text) => [text, `{{secret.${variable}}}`] as const);
     this.#forms = [...this.#forms, ...forms].sort(([a], [b]) => b.length - a.length);
     // A placeholder comes first and stays, because a secret may be a part of it.
-    const groups = this.#forms.map(([text]) => `(${[...text].map(spellingsOf).join('')})`);
-    this.#pattern = new RegExp([String.raw`\{\{secret\.\w+\}\}`, ...groups].join('|'), 'gi');
+    const groups = this.#forms.map(([text]) => {
+      const group = `(${[...text].map(spellingsOf).join('')})`;
+      return text.length < MIN_SECRET_LENGTH ? `(?<![a-z\\d])${group}(?![a-z\\d])` : group;
+    });
+    this.#pattern = new RegExp([String.raw`\{\{(?:secret|token)\.\w+\}\}`, ...groups].join('|'), 'gi');
   }
 
   hide(text: string, minLength = 0): string {
@@ -47,22 +52,65 @@ export const addSecret = (variable: string, value: string): void => secrets.add(
 /** The variables that were read so far, for a thread that has no environment of its own. */
 export const knownSecrets = (): { readonly [variable: string]: string } => Object.fromEntries(secrets.values);
 
-/** Call this before a text is shortened. */
-export const hideSecrets = (text: string): string => secrets.hide(text);
+export const hasSecrets = (): boolean => secrets.values.size > 0 || !tokens.isEmpty;
 
-/** The same for all texts in plain data. */
-export function hideSecretsIn<T>(data: T): T {
-  return secrets.values.size === 0 ? data : (hiddenIn(data) as T);
+/** Call this before a text is shortened. Tokens come first, because a secret may be a word in them. */
+export const hideSecrets = (text: string): string => secrets.hide(tokens.hide(text));
+
+/** The same for all texts in plain data, except for those in `kept`. Data without secrets is returned as it is. */
+export function hideSecretsIn<T>(data: T, kept?: ReadonlySet<string>): T {
+  if (!hasSecrets()) return data;
+  const text = (one: string): string => (kept?.has(one) ? one : hideSecrets(one));
+  const name = (one: string): string => (kept?.has(one) ? one : secrets.hide(tokens.hide(one), MIN_LENGTH_IN_NAMES));
+  return changed(data, { text, name }) as T;
 }
 
-function hiddenIn(data: unknown): unknown {
-  if (typeof data === 'string') return secrets.hide(data);
-  if (Array.isArray(data)) return data.map(hiddenIn);
+/**
+ * For the values of invocations, which must be sent again. They have a secret only if a generator has passed on an
+ * answer, so a short one is there by chance, and stays.
+ */
+export function hideReversibly<T>(data: T): T {
+  const long = [...secrets.values].filter(([, value]) => value.length >= MIN_LENGTH_IN_NAMES);
+  const text = (one: string): string =>
+    long.reduce((rest, [variable, value]) => rest.replaceAll(value, `{{secret.${variable}}}`), one);
+  return long.length === 0 ? data : (changed(data, { text }) as T);
+}
+
+/** Undoes `hideReversibly`. */
+export function revealSecretsIn<T>(data: T): T {
+  const text = (one: string): string => one.replaceAll(SECRET, (all, name: string) => secrets.values.get(name) ?? all);
+  return secrets.values.size === 0 ? data : (changed(data, { text }) as T);
+}
+
+interface Change {
+  text(text: string): string;
+  /** For the names of fields. */
+  name?(name: string): string;
+}
+
+/** The fields with the answer of an API and the rows of a rule. Only there may a number become a placeholder. */
+const FOREIGN_FIELDS = new Set(['body', 'rows']);
+
+function changed(data: unknown, change: Change, isForeign = false): unknown {
+  if (typeof data === 'string') return change.text(data);
+  if (isForeign && (typeof data === 'number' || typeof data === 'bigint') && `${data}`.length >= MIN_PREFIX_LENGTH) {
+    const text = change.name === undefined ? '' : change.text(`${data}`);
+    return /^\{\{[\w.]+\}\}$/.test(text) ? text : data;
+  }
   if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return data;
-  if ('toJSON' in data && typeof data.toJSON === 'function') return hiddenIn(data.toJSON());
-  return Object.fromEntries(
-    Object.entries(data).map(([name, value]) => [secrets.hide(name, MIN_LENGTH_IN_NAMES), hiddenIn(value)]),
-  );
+  if ('toJSON' in data && typeof data.toJSON === 'function') return changed(data.toJSON(), change, isForeign);
+  const isList = Array.isArray(data);
+  let isSame = true;
+  const fields = Object.entries(data).map(([name, value]) => {
+    const field = [
+      isList ? name : (change.name?.(name) ?? name),
+      changed(value, change, isForeign || FOREIGN_FIELDS.has(name)),
+    ] as const;
+    isSame &&= field[0] === name && Object.is(field[1], value);
+    return field;
+  });
+  if (isSame) return data;
+  return isList ? fields.map(([, value]) => value) : Object.fromEntries(fields);
 }
 
 /** The value, its parts that are secret by themselves, and their encodings. */
@@ -75,7 +123,7 @@ function formsOf(value: string): readonly string[] {
     const bytes = Buffer.from(text);
     return [bytes.toString('latin1'), bytes.toString('hex'), ...base64Forms(bytes)];
   });
-  return [...new Set([...plain, ...lines, ...encoded.filter(({ length }) => length >= MIN_PREFIX_LENGTH)])];
+  return [...new Set([value, ...plain, ...lines, ...encoded.filter(({ length }) => length >= MIN_PREFIX_LENGTH)])];
 }
 
 export function percentDecoded(text: string): string {

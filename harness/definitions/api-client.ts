@@ -10,6 +10,7 @@ import { type Addresses, type AnyClient, DidNotHappen } from '../../targets/targ
 import { excerptOf, UNEXPLAINED } from '../core/errors.ts';
 import { nodesNamed } from '../environments/launch/named-services.ts';
 import { fill } from '../environments/launch/placeholders.ts';
+import { AnswerTokens } from '../workloads/api/answer-tokens.ts';
 import type { FilledRequest } from '../workloads/api/index.ts';
 import { usedHeaders } from '../workloads/api/shapes.ts';
 import { meaningOfAnswer, throwUnlessOk } from './http-answers.ts';
@@ -23,6 +24,7 @@ interface ApiClientOptions extends SenderOptions {
 export class ApiClient implements AnyClient {
   readonly #sender: HttpSender;
   readonly #node: NodeId;
+  readonly #tokens: AnswerTokens;
   readonly #options: ApiClientOptions;
   readonly #keptHeaders: ReadonlyMap<string, readonly string[]>;
 
@@ -31,6 +33,7 @@ export class ApiClient implements AnyClient {
     this.#node = node;
     this.#options = options;
     const { requests } = options;
+    this.#tokens = new AnswerTokens(requests);
     this.#keptHeaders = new Map(Object.keys(requests).map((name) => [name, usedHeaders(name, requests)]));
   }
 
@@ -45,6 +48,7 @@ export class ApiClient implements AnyClient {
     refuseUnsendable(request, values);
     const keptHeaders = this.#keptHeaders.get(f);
     const answer = await this.#sender.send(request, values, { timeoutMs, keptHeaders, node: this.#nodeFor(request) });
+    this.#tokens.note(f, answer);
     const { ok = '2xx', fail, unknown } = request;
     const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
     throwUnlessOk(answer, meaningOfAnswer(answer, { fail, ok, unknown }), advice);

@@ -17,7 +17,6 @@ import { type AnyClient, ClientDefect, DidNotHappen, isDefect } from '../../targ
 import { ClientMistake } from '../core/errors.ts';
 import { inexactNumberIn, type Json } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
-import { hideSecretsIn } from '../core/secrets.ts';
 import type { RunClock } from '../environments/environment.ts';
 import type { Generator, Thread } from '../generators/generator.ts';
 import { Workers } from '../generators/workers.ts';
@@ -412,8 +411,8 @@ export class Recorder {
 
   record({ process, type, f, value, error, node }: RecordedEvent): void {
     if (type === 'invoke') this.invocations++;
-    const op = { index: this.#builder.length, time: this.#now(), process, type, f, value: hideSecretsIn(value) } as Op;
-    if (error !== undefined) Object.assign(op, { error: hideSecretsIn(error) });
+    const op = { index: this.#builder.length, time: this.#now(), process, type, f, value } as Op;
+    if (error !== undefined) Object.assign(op, { error });
     if (node !== undefined) Object.assign(op, { node });
     this.#builder.append(op);
     this.#sink(op);

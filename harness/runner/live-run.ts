@@ -13,7 +13,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { type ClientError, isService, type NodeStatus } from '../../targets/target.ts';
 import { stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
-import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
+import { hideSecrets } from '../core/secrets.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { Coverage } from '../coverage.ts';
 import { requireSecrets } from '../definitions/needed-secrets.ts';
@@ -130,8 +130,7 @@ export class LiveRun {
       logFolder: logs.folder,
       step: steps.step,
       onServer: (name, version) => writer.addServer(name, version),
-      log(node, written) {
-        const line = hideSecrets(written);
+      log(node, line) {
         writer.log(node, line);
         logs.read(node, line);
       },
@@ -289,13 +288,13 @@ export class LiveRun {
   /** Runs all phases, stops the cluster, and returns what it reports, with the verdicts on its logs. */
   async complete(): Promise<ClusterReport> {
     try {
-      const report = hideSecretsIn(await this.#runAndStop().finally(() => this.#logs.hideSecrets(this.#cluster.nodes)));
+      const report = await this.#runAndStop();
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
       return { ...report, lostMachines, logs: this.#logs.verdicts(), isLeaderless: this.leaderChanges === undefined };
     } finally {
-      this.#logs.discard();
+      await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
     }
   }
 

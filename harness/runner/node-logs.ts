@@ -14,7 +14,7 @@ import { kindNamed } from '../../histories/finding.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
-import { hideSecrets, knownSecrets } from '../core/secrets.ts';
+import { hasSecrets, hideReversibly, hideSecrets } from '../core/secrets.ts';
 
 /**
  * Lines that always tell of a defect, although the process continues. Not here: lines that a process prints before it
@@ -107,9 +107,9 @@ export class NodeLogs {
     }
   }
 
-  /** Rewrites the log files without the secrets in them. */
+  /** Rewrites the log files without the secrets in them. Call it after `readFiles`. */
   async hideSecrets(nodes: readonly NodeId[]): Promise<void> {
-    if (Object.keys(knownSecrets()).length === 0) return;
+    if (!hasSecrets()) return;
     for (const { path } of this.#files(nodes)) {
       const hidden = `${path}.hidden`;
       await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
@@ -141,7 +141,7 @@ export class NodeLogs {
     const isBroken = type === 'always' ? condition !== true : type === 'reachability' && mustHit === false;
     if (isBroken) {
       const values = details === undefined || details === null ? '' : ` ${JSON.stringify(details)}`;
-      this.#broken.add({ node, message: `${message}${values}`, invariant: message });
+      this.#broken.add({ node, message: `${message}${values}`, invariant: hideReversibly(message) });
     } else if (condition === true) {
       this.#reached(message);
     }

@@ -78,6 +78,11 @@ export interface TestResult {
   readonly repeats?: Repeats;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */
   readonly answers?: { readonly [node: string]: string };
+  /**
+   * The checkers that need the real values of secrets, which the stored history does not have. `harness check` keeps
+   * their verdicts.
+   */
+  readonly judgedWithSecrets?: readonly string[];
   /** The versions of the harness and of what it tested. Only stored runs have them. */
   readonly madeWith?: MadeWith;
   /** All options of the run. */

@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { checksumOf, FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
-import { encodeState, type NodeState } from '../../histories/states.ts';
+import { encodeState, FINISHED, type NodeState } from '../../histories/states.ts';
 import {
   type AppendFile,
   createRun,
@@ -19,14 +19,17 @@ import {
 import type { NodeId } from '../../targets/runtime.ts';
 import { StartFailure } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import { hideSecretsIn } from '../core/secrets.ts';
+import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
+import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
 import type { ClusterObserver, DropReason } from '../environments/environment.ts';
-import type { TestPlan } from '../plan.ts';
+import { nodeNames, type TestPlan } from '../plan.ts';
+import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
 
 /** Log lines of each node that the error of a failed start quotes. */
 const MAX_QUOTED_LINES = 5;
+const OWN_ROLES = new Set([FINISHED]);
 type Warn = (text: string) => void;
 
 export class RunWriter {
@@ -34,6 +37,8 @@ export class RunWriter {
   readonly #warn: Warn;
   #plan: StoredPlan;
   readonly #history: HistoryWriter | undefined;
+  readonly #hidden: HiddenEvents;
+  #hasHidden = false;
   readonly #logs = new Map<string, NodeLog>();
   #states: AppendFile | undefined;
   #trace: RunTrace | undefined;
@@ -64,6 +69,7 @@ export class RunWriter {
     this.#directory = directory;
     this.#warn = warn;
     this.#history = directory?.history();
+    this.#hidden = new HiddenEvents(nodeNames(plan));
   }
 
   get path(): string | null {
@@ -126,20 +132,24 @@ export class RunWriter {
   }
 
   append(op: Op): void {
-    this.#tryToRecord(() => this.#history?.append(op));
+    if (this.#history === undefined) return;
+    this.#hidden.note(op);
+    const hidden = this.#hidden.hide(op);
+    this.#hasHidden ||= hidden !== op;
+    this.#tryToRecord(() => this.#history?.append(hidden));
   }
 
   log(node: string, line: string): void {
     // Lines about processes that the harness ended do not explain why the start failed.
     if (!this.#clusterHasStarted && !line.endsWith(', as requested')) {
-      this.#lastLines.set(node, [...(this.#lastLines.get(node) ?? []), line].slice(-MAX_QUOTED_LINES));
+      this.#lastLines.set(node, [...(this.#lastLines.get(node) ?? []), hideSecrets(line)].slice(-MAX_QUOTED_LINES));
     }
     const directory = this.#directory;
     if (directory === undefined || this.#closed) return;
     this.#tryToRecord(() => {
       const log = this.#logs.get(node) ?? directory.nodeLog(node);
       this.#logs.set(node, log);
-      log.write(line);
+      log.write(hideSecrets(line));
     });
   }
 
@@ -166,6 +176,7 @@ export class RunWriter {
 
   /**
    * Stores the results and the messages. The results come first, because they are small and matter most on a full disk.
+   * `history` is the hidden one.
    */
   finish(result: TestResult, history: readonly Op[]): void {
     const directory = this.#directory;
@@ -173,7 +184,8 @@ export class RunWriter {
     this.flush();
     this.#tryTo(() => directory.writeJson('results.json', result as unknown as Json));
     // A write failed earlier. The whole history is in memory, so try again: there may be space now.
-    if (this.#hasFailed) this.#tryTo(() => directory.writeHistory(history));
+    // Also, an event may have a token that only a later answer has shown to be one.
+    if (this.#hasFailed || this.#hasHidden) this.#tryTo(() => directory.writeHistory(history));
     const messages = this.#trace?.messages();
     if (messages !== undefined) this.#tryTo(() => directory.writeMessages(messages));
   }
@@ -182,6 +194,8 @@ export class RunWriter {
     if (this.#closed) return;
     this.#closed = true;
     for (const file of [this.#history, this.#states, ...this.#logs.values()]) this.#tryTo(() => file?.close());
+    // A server logs a new token before its answer arrives.
+    if (!tokens.isEmpty) for (const log of this.#logs.values()) this.#tryTo(() => log.rewrite(hideSecrets));
   }
 
   /** Does the work unless a write has failed before, because later events would follow a gap. */
@@ -239,7 +253,7 @@ class RunTrace implements ClusterObserver {
   }
 
   state(time: number, node: NodeId, state: NodeState): void {
-    this.#write(encodeState({ time, node, ...hideSecretsIn(state) }));
+    this.#write(encodeState({ time, node, ...hideSecretsIn(state, OWN_ROLES) }));
   }
 
   /** Undefined if the environment reports no messages: only the simulation does. */

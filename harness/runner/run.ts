@@ -7,12 +7,15 @@
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { mergeValidity } from '../../checkers/checker.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
+import { hideSecretsIn } from '../core/secrets.ts';
+import { tokens } from '../core/tokens.ts';
 import { ensureLoaded } from '../definitions/loaded.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../made-with.ts';
-import { replayLine, type TestPlan } from '../plan.ts';
+import { nodeNames, replayLine, type TestPlan } from '../plan.ts';
 import { resolve, type Test } from '../test.ts';
 import { failsAs } from './failure.ts';
+import { judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { LiveRun } from './live-run.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
@@ -30,7 +33,7 @@ export const warnByNode = (text: string): void => process.emitWarning(text);
  */
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   const delegated = await delegateRun(plan, options);
-  return 'result' in delegated ? delegated.result : runConfirmed(delegated.plan, options);
+  return 'result' in delegated ? delegated.result : tokens.keepDuring(() => runConfirmed(delegated.plan, options));
 }
 
 /**
@@ -86,13 +89,11 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
     const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
     options.onHistory?.(history);
     // An interrupted run is judged too, so the judge does not get its signal.
-    const part = await judgeRun(
-      test,
-      history,
-      report,
-      options.abandon ?? new AbortController().signal,
-      options.judging,
+    const signal = options.abandon ?? new AbortController().signal;
+    const shown = await judgeAndHide(recorded, nodeNames(plan), (run) =>
+      judgeRun(test, run.history, run.report, signal, options.judging),
     );
+    const { judged: part, judgedWithSecrets } = shown;
     options.abandon?.throwIfAborted();
     if (recorded.isStoppedByChecker && part.valid !== false) {
       // The end of the run has cleared the system. A user's checker may take the last read so far for a final one.
@@ -110,23 +111,27 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       checkers: judged.checkers,
       ops: judged.ops,
       nemesis: judged.nemesis,
-      tested: testedBy(test, history, judged.checkers, { ...report, leaderChanges }),
+      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges }),
       counts: report.counts,
       ...(net && { net }),
-      ...coverage,
+      ...hideSecretsIn(coverage),
       operations: judged.operations,
       virtualMs: elapsedMs,
       wallMs: performance.now() - startedAt,
       ...(steps.length === 0 ? {} : { steps }),
       interrupted: options.signal?.aborted === true,
       ...(plan.reproduction && {
-        reproduction: { failed: failsAs(judged.checkers, plan.reproduction.failure), misfits: mismatches ?? [] },
+        reproduction: {
+          failed: failsAs(judged.checkers, plan.reproduction.failure),
+          misfits: hideSecretsIn(mismatches ?? []),
+        },
       }),
       ...(report.answers && { answers: report.answers }),
+      ...(judgedWithSecrets.length > 0 && { judgedWithSecrets }),
       ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
     };
-    writer.finish(result, history);
+    writer.finish(result, shown.history);
     return result;
   } finally {
     writer.close();

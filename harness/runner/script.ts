@@ -10,6 +10,7 @@ import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { isKind } from '../../nemesis/parameters.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Json } from '../core/json.ts';
+import { revealSecretsIn } from '../core/secrets.ts';
 import { NS_PER_US, nsToSeconds } from '../core/time.ts';
 import type { MessageFate, MessageOverrides } from '../environments/environment.ts';
 import type { Generator, GeneratorContext, Next, Thread } from '../generators/generator.ts';
@@ -110,7 +111,7 @@ class ScriptedOperations implements Generator<Invocation> {
     const { client, atMs, f, value } = next.operation;
     const invoked = new Map(this.invoked).set(client, (this.invoked.get(client) ?? 0) + 1);
     return {
-      scheduled: { thread: client, time: Math.max(nsOf(atMs), time), op: { f, value } },
+      scheduled: { thread: client, time: Math.max(nsOf(atMs), time), op: { f, value: revealSecretsIn(value) } },
       rest: new ScriptedOperations(this.queues, invoked, this.left - 1),
     };
   }

@@ -8,6 +8,7 @@ import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import { isService } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
+import { hideReversibly } from '../core/secrets.ts';
 import { nodeNames, type ReproductionPlan, type TestPlan } from '../plan.ts';
 import {
   type Failure,
@@ -247,7 +248,7 @@ function toOperation(
   contactOf: (client: number) => string,
 ): ScriptedOperation[] {
   if (process === 'nemesis' || type !== 'invoke') return [];
-  return [{ atMs: msOf(time), client: process, contact: contactOf(process), f, value }];
+  return [{ atMs: msOf(time), client: process, contact: contactOf(process), f, value: hideReversibly(value) }];
 }
 
 /** Each fault has two events. The first contains the decision, and the second the outcome. */

@@ -8,7 +8,7 @@
 import { closeSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { encodeOp } from '../codecs/jsonl.ts';
 import type { Op, Vocabulary } from '../op.ts';
-import { codeOf, storeError, withStoreError } from './json-file.ts';
+import { codeOf, storeError, withStoreError, writeFileAtomically } from './json-file.ts';
 
 const bufferedChars = 256 * 1024;
 
@@ -155,6 +155,13 @@ export class NodeLog {
     } finally {
       this.#beginning.close();
     }
+  }
+
+  /** Changes the text of a closed log. */
+  rewrite(change: (text: string) => string): void {
+    const text = readIfExists(this.path);
+    const changed = change(text);
+    if (changed !== text) writeFileAtomically(this.path, changed);
   }
 
   #startNextPart(): void {

@@ -311,6 +311,24 @@ test('secrets of the shell and of env files are not copied', async () => {
   ]);
 });
 
+test('a setting with KEY or TOKEN in its name is no secret', async () => {
+  const settings = { SORT_KEY: 'name', MAX_TOKENS: '1000', CACHE_KEY: 'v1', REPLY_TOKENS: '4096', TOKENIZER: 'simple' };
+  const secrets = {
+    ADMIN_PASSWORD: 'admin',
+    DB_PW: 'x',
+    API_KEY: '1234',
+    SIGNING_KEY: 'change me',
+    SORT_KEYS: '0a'.repeat(16),
+  };
+  const lines = Object.entries({ ...settings, ...secrets }).map(([name, value]) => `${name}=${value}\n`);
+  const { services } = await init({
+    ...withApi('env_file: app.env', 'command: node api.js'),
+    'app.env': lines.join(''),
+  });
+  expect(services.api.environment).toMatchObject(settings);
+  for (const name of Object.keys(secrets)) expect(services.api.environment[name]).toBe(`{{secret.${name}}}`);
+});
+
 /** `#` stands for the dollar sign before a brace. */
 test.each([
   ['$A-#{A}', 'a-a'],

@@ -10,7 +10,12 @@ export interface Variable {
 }
 
 const SECRET_NAME =
-  /PASS(?:WORD|WD|PHRASE)?(?![A-Z])|PWD_|_PWD|SECRET|TOKEN|KEYS?(?![A-Z])|CREDENTIAL|PRIVATE|SALT|PEPPER|AUTH$/i;
+  /PASS(?:WORD|WD|PHRASE)?(?![A-Z])|PWD_|_PWD|_PW$|_SK$|SECRET|CREDENTIAL|PRIVATE|SALT|PEPPER|(?:API|ACCESS|AUTH)_?(?:KEY|TOKEN)$/i;
+/** These words also name settings, as in `SORT_KEY=name`, `MAX_TOKENS=1000` and `TOKEN_VERSION=v1`. */
+const VAGUE_NAME = /TOKEN(?!I[SZ])|KEYS?(?![A-Z])|AUTH$/i;
+const OTHER_MEANING =
+  /(?:^|_)(?:SORT|ORDER|GROUP|CACHE|PARTITION|SHARD|ROUTING|FOREIGN|INDEX|QUEUE|STREAM|LOCK|IDEMPOTENCY)_?KEYS?$|(?:^|_)(?:MAX|MIN|NUM)_|_(?:NAME|TYPE|HEADER|FIELD|ALGORITHM)$/i;
+const SETTING_VALUE = /^(?:.{1,3}|[\d.]{1,5}[a-z]{0,2})$/i;
 /** `TOKEN_TTL` is about a secret, and is none. */
 const SETTING_NAME = /_(?:TTL|EXPIRES(?:_IN)?|EXPIRATION\w*|ENABLED|FILE|PATH|HOST|PORT|LENGTH|ROUNDS|PREFIX)$/i;
 /** A password in a URL or a connection string, other than the one that stands in for that of a built-in service. */
@@ -20,7 +25,9 @@ const CREDENTIALS =
 const hasToken = (text: string): boolean =>
   (text.match(/[A-Za-z0-9+=]{20,}|[0-9a-f-]{36}/g) ?? []).some((run) => /\d/.test(run) && /[a-z]/i.test(run));
 const holdsSecret = (text: string): boolean => CREDENTIALS.test(text) || hasToken(text);
-const isSecretName = (name: string): boolean => SECRET_NAME.test(name) && !SETTING_NAME.test(name);
+const isSecret = (name: string, value = ''): boolean =>
+  !SETTING_NAME.test(name) &&
+  (SECRET_NAME.test(name) || (VAGUE_NAME.test(name) && !OTHER_MEANING.test(name) && !SETTING_VALUE.test(value)));
 const placeholderOf = (name: string): string => `{{secret.${name.replaceAll(/\W/g, '_')}}}`;
 
 /** No real value comes near these. Variables that double each other would fill the memory. */
@@ -93,7 +100,7 @@ export class Variables {
 
   #guarded(name: string, { value, place }: Variable): string {
     const isCompound = /:\/\/|\b(?:host|server)=/i.test(value);
-    if (/^(?:|true|false)$/i.test(value) || !(isSecretName(name) || holdsSecret(value))) return value;
+    if (/^(?:|true|false)$/i.test(value) || !(isSecret(name, value) || holdsSecret(value))) return value;
     if (!isCompound && /^\{\{secret\.\w+\}\}$/.test(value)) return value;
     if (!this.secrets.has(placeholderOf(name))) this.secrets.set(placeholderOf(name), place);
     if (!isCompound || !holdsSecret(value)) return placeholderOf(name);
@@ -129,7 +136,7 @@ export class Variables {
   }
 
   #missing(name: string, place: string, isRequired: boolean): string {
-    if (isRequired && isSecretName(name)) return this.#guarded(name, { place, value: name });
+    if (isRequired && isSecret(name)) return this.#guarded(name, { place, value: `${name} is not set` });
     if (isRequired) throw refusal({ place }, `the variable ${name} is required: set it in your shell or in .env`);
     this.#note({ place }, `the variable ${name} is not set, and was read as empty`);
     return '';

@@ -9,7 +9,6 @@ import type { Endpoint, Endpoints, NodeId, Runtime } from '../../../targets/runt
 import { hostAndPort, type Inquiry, type NodeStatus, type Service } from '../../../targets/target.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
-import { hideSecretsIn } from '../../core/secrets.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Isolation } from '../environment.ts';
 import { startTimeoutMessage } from '../executables.ts';
 import { ProcessClock } from '../real/node/clock.ts';
@@ -151,7 +150,7 @@ class ExistingCluster implements Cluster {
 
   async #watch(service: Service, node: NodeId, onStatus: DeployRequest['onStatus']): Promise<void> {
     while (!this.#isStopped) {
-      const status = hideSecretsIn(await service.status?.(this.#inquiry, node));
+      const status = await service.status?.(this.#inquiry, node);
       this.#statuses.set(node, status);
       if (status !== undefined) onStatus?.(node, status);
       await sleep(POLL_MS, undefined, { ref: false });

@@ -99,7 +99,13 @@ export async function causeOf(plan: ReproductionPlan, signal?: AbortSignal): Pro
     return reproduction?.failed !== true;
   };
   const cause = await explain(traced, passes);
-  return signal?.aborted === true ? undefined : hideSecretsIn(cause);
+  return signal?.aborted === true ? undefined : hideSecretsIn(cause, namesIn(cause, plan));
+}
+
+/** Readers of a cause compare these, so they stay if a secret happens to be one of them. */
+function namesIn({ kind = '', interleaving }: Cause, { reproduction }: ReproductionPlan): ReadonlySet<string> {
+  const kinds = interleaving?.actions.flatMap(({ kind, statement }) => [kind, statement?.state ?? '']) ?? [];
+  return new Set([kind, ...kinds, ...reproduction.nodes]);
 }
 
 /** Whether the failure is gone after a change of the reproduction. */

@@ -81,7 +81,8 @@ export function decodeSegment(bytes: Uint8Array): Segment & { readonly sqlCode: 
   };
 }
 
-const REQUEST = /^([A-Z]{3,8} [^\s?]{1,60})[^\s]* HTTP\/1\.[01]\r\n/;
+const REQUEST = /^([A-Z]{3,8}) ([^\s?]+)[^\s]* HTTP\/1\.[01]\r\n/;
+const MAX_PATH = 60;
 const RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
 /** Enough for the first line of an HTTP message. */
 const MAX_FIRST_LINE = 200;
@@ -95,8 +96,17 @@ export function segmentName(bytes: Uint8Array): string | undefined {
   if (type !== 'DATA') return type;
   const segment = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const start = segment.toString('latin1', HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE);
-  const http = REQUEST.exec(hideSecrets(start))?.[1]?.replaceAll(/\d+/g, '#') ?? RESPONSE.exec(start)?.[1];
-  return http ?? statementName(decodeSegment(bytes), start) ?? type;
+  const [, method, path] = REQUEST.exec(start) ?? [];
+  if (path !== undefined) return `${method} ${pathName(path)}`;
+  return RESPONSE.exec(start)?.[1] ?? statementName(decodeSegment(bytes), start) ?? type;
+}
+
+/** Faults select messages by their names, so a number has the same name if it happens to be a secret. */
+function pathName(path: string): string {
+  const nameOf = (text: string): string => text.slice(0, MAX_PATH).replaceAll(/\d+/g, '#');
+  const hidden = hideSecrets(path);
+  const withoutNumbers = path.replaceAll(/(?<=\/)\d+(?=\/|$)/g, '#');
+  return nameOf(hidden !== path && hideSecrets(withoutNumbers) === withoutNumbers ? path : hidden);
 }
 
 /** The data of a segment. Undefined if it has none. */

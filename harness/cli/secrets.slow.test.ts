@@ -1,0 +1,150 @@
+/** The value of a secret changes no verdict, and neither a secret nor a token reaches a file or the terminal. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { build, root } from '../built.support.ts';
+import { Sandbox } from './cli.support.ts';
+import { filesWith } from './existing.support.ts';
+
+const sandbox = new Sandbox();
+beforeAll(build);
+
+/** In a process of its own, because a process remembers its secrets. */
+async function harness(typed: string, secret?: string) {
+  const env = { PASSWORD: secret, GITHUB_STEP_SUMMARY: sandbox.path('summary.md') };
+  const options = { cwd: sandbox.path(), env, reject: false, all: true } as const;
+  const { exitCode, all } = await execa('node', [join(root, 'bin/harness.js'), ...typed.trim().split(' ')], options);
+  return { code: exitCode, output: all };
+}
+
+const TEST = 'test --seed 1 --target ./target.mjs --time-limit 0.3';
+const stored = (file: string) => readFileSync(sandbox.path('store', 'latest', file), 'utf8');
+
+/** All its tokens begin with `Tk9`. It logs each one before the answer, and gives the role that it is asked for. */
+const SERVER = `
+import { randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+const { PASSWORD, PORT, HOST } = process.env;
+const sessions = new Set();
+const MARK = 'Tk9';
+createServer(async (request, response) => {
+  const { role } = JSON.parse((await text(request)) || '{}');
+  const { authorization = '', cookie = '' } = request.headers;
+  console.log(request.url, authorization, cookie, role, PASSWORD);
+  if (request.url === '/login') {
+    const [token, session] = [MARK + randomUUID(), MARK + '/' + randomUUID()];
+    sessions.add('Bearer ' + token).add('sid=' + encodeURIComponent(session));
+    console.log('new', token, session);
+    appendFileSync('access.log', token + ' ' + PASSWORD + '\\n');
+    response.setHeader('set-cookie', 'sid=' + encodeURIComponent(session) + '; Path=/');
+    return response.end(JSON.stringify({ data: { token }, refresh_token: MARK + randomUUID() }));
+  }
+  response.statusCode = sessions.has(authorization) && sessions.has(cookie.split(';')[0]) ? 200 : 401;
+  response.end(JSON.stringify({ role, authorization, cookie, password: PASSWORD }));
+}).listen(Number(PORT), HOST);`;
+
+function writeTarget(rule: string, more = ''): void {
+  sandbox.write('server.mjs', SERVER);
+  sandbox.write(
+    'target.mjs',
+    `export default {
+      name: 'users',
+      nodes: [1, 1],
+      ports: 8080,
+      local: { command: 'node {{folder}}/server.mjs' },
+      logs: ['access.log'],
+      environment: { HOST: '{{host}}', PORT: '{{port}}', PASSWORD: '{{secret.PASSWORD}}' },
+      requests: {
+        login: { request: 'POST /login', weight: 3 },
+        promote: {
+          request: 'POST /promote',
+          headers: { authorization: 'Bearer {{login.body.data.token}}', cookie: '{{login.headers.set-cookie}}' },
+          inputs: { role: ['admin', 'member'] },
+          body: { role: '{{role}}' },
+        },
+      },
+      rules: { 'nobody gets more rights': { never: ({ ok }) => ok.promote.filter(${rule}) } },
+      ${more}
+    };`,
+  );
+}
+
+const FAULTY = `({ body }) => body.role === 'admin'`;
+const CORRECT = `({ body, inputs, earlier }) =>
+  body.role !== inputs.role || body.authorization !== 'Bearer ' + earlier.login.body.data.token || /[{]/.test(body.password + body.cookie)`;
+
+test.each(['sim', 'local'])('in %s, no secret and no token is in any file or output', async (env) => {
+  writeTarget(FAULTY);
+  const secret = 'Qx7Zw-long-random-value';
+  const run = await harness(`${TEST} --env ${env} --junit junit.xml ${env === 'sim' ? '' : '--no-shrink'}`, secret);
+  expect(run.output).toMatch(/^INVALID/m);
+  expect(stored('history.jsonl')).toMatch(/"authorization":"Bearer \{\{token\.\w+\}\}".*\{\{secret\.PASSWORD\}\}/);
+  const later = [await harness('check latest --json'), await harness('inspect latest')];
+  if (env === 'sim') {
+    expect(stored('cause.json')).toContain('{{token.');
+    later.push(await harness('replay store/latest/reproduction.json --json', secret));
+    expect(later.at(-1)?.code).toBe(1);
+  }
+  for (const mark of ['Tk9', 'Qx7Zw']) {
+    expect(filesWith(sandbox.path(), mark)).toEqual(mark === 'Tk9' ? [sandbox.path('server.mjs')] : []);
+    expect([run, ...later].map(({ output }) => output).join()).not.toContain(mark);
+  }
+});
+
+test.each(['admin', 'nobody gets more rights', 'broken', 'n1', 'ok', 'promote', 'Bearer', '1000'])(
+  'the secret "%s" changes no verdict',
+  async (secret) => {
+    writeTarget(CORRECT);
+    expect((await harness(TEST, secret)).output).toMatch(/^VALID/m);
+    expect((await harness('check latest')).code).toBe(0);
+    writeTarget(FAULTY);
+    expect((await harness(TEST, secret)).output).toMatch(/^INVALID/m);
+    expect(JSON.parse(stored('cause.json'))).toMatchObject({
+      kind: 'nobody-gets-more-rights',
+      size: { operations: 2 },
+    });
+    expect((await harness('check latest')).code).toBe(1);
+    expect((await harness('replay store/latest/reproduction.json', 'another value')).code).toBe(1);
+  },
+);
+
+test.each([
+  ['forbiddenLogs: ["admin"]', 1],
+  ['forbiddenLogs: ["/promote"], allowedLogs: ["admin"]', 0],
+])('the log rules { %s } see the real lines', async (rules, code) => {
+  writeTarget(CORRECT, rules);
+  expect((await harness(`${TEST} --no-shrink`, 'admin')).code).toBe(code);
+  expect((await harness('check latest')).code).toBe(code);
+  expect(filesWith(sandbox.path('store', 'latest', 'nodes'), 'admin')).toEqual([]);
+});
+
+test('`check` keeps a verdict for which the stored history lacks the real values', async () => {
+  // These ids differ only in their case, so all are hidden as the same secret.
+  const secret = 'abcdefghijklmnop';
+  let count = 0;
+  const server = createServer((_, response) => {
+    count++;
+    response.end([...secret].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join(''));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  sandbox.write(
+    'target.mjs',
+    `import { uniqueIds } from ${JSON.stringify(join(root, 'dist/harness/workloads/unique-ids.js'))};
+    export default {
+      name: 'ids', ports: 1, workloads: [uniqueIds()], setup() {}, settings: { password: ['{{secret.PASSWORD}}'] },
+      open: ({ address: { host, port } }) => ({ invoke: async () => ({ id: await (await fetch('http://' + host + ':' + port)).text() }) }),
+    };`,
+  );
+  const { port } = server.address() as AddressInfo;
+  expect((await harness(`${TEST} --env existing --addresses 127.0.0.1:${port}`, secret)).output).toMatch(/^VALID/m);
+  expect(JSON.parse(stored('results.json')).judgedWithSecrets).toEqual(['linearizable']);
+  expect((await harness('check latest')).code).toBe(0);
+  expect(filesWith(sandbox.path('store'), 'klmnop')).toEqual([]);
+});

@@ -1,0 +1,77 @@
+/**
+ * Finds the tokens in the answers to named requests, so that no store or report shows them. The target file tells where
+ * they are: `authorization: Bearer {{login.body.token}}` makes `token` a credential in every answer to `login`, whether
+ * or not a later request uses that answer.
+ */
+import { createHash } from 'node:crypto';
+import type { ApiRequests } from '../../../targets/api-definition.ts';
+import { at, type ExchangeAnswer } from '../../../targets/exchange.ts';
+import type { Json } from '../../core/json.ts';
+import { percentDecoded } from '../../core/secrets.ts';
+import { tokens } from '../../core/tokens.ts';
+import { placeholdersIn } from '../../environments/launch/placeholders.ts';
+
+const CREDENTIAL_HEADER = /auth(?!or\b)|cookie|(?:api|access)[-_]?key|token|secret|session|jwt|[cx]srf/i;
+/** These fields are credentials in every answer, also if no header uses them. */
+const CREDENTIAL_FIELD = /^(?:(?:access|refresh|id|session|auth|bearer)[-_]?token|jwt)$/i;
+/** A server may store or log only a part of a token, such as the id in a signed cookie. */
+const PART = /[\w-]{20,}/g;
+/** A cookie in `set-cookie`, whose lines are joined by commas. Attributes follow a semicolon. */
+const COOKIE = /(?:^|,)\s*[^\s=;,]+=\s*"?([^\s;,"]+)/g;
+
+type Path = readonly string[];
+
+export class AnswerTokens {
+  /** The places of tokens in the answers, such as `body.token`, by the name of the request. */
+  readonly #paths = new Map<string, readonly Path[]>();
+
+  constructor(requests: ApiRequests) {
+    const headers = Object.values(requests).flatMap(({ headers = {} }) => Object.entries(headers));
+    const templates = headers.filter(([name]) => CREDENTIAL_HEADER.test(name)).map(([, template]) => template);
+    for (const name of new Set(templates.flatMap(placeholdersIn))) this.#addPath(name.split('.'));
+  }
+
+  /** `order.login.body.token` is in the answer to `login`. */
+  #addPath(steps: Path): void {
+    const start = steps.findIndex((step) => step === 'body' || step === 'headers');
+    const name = steps[start - 1];
+    if (name === undefined) return;
+    const rest = steps.slice(start + 1);
+    const path = steps[start] === 'body' ? ['body', ...rest] : ['headers', rest.join('.').toLowerCase()];
+    this.#paths.set(name, [...(this.#paths.get(name) ?? []), path]);
+  }
+
+  /** Call this before anything quotes the answer. */
+  note(name: string, { text, body = text, headers = {} }: ExchangeAnswer): void {
+    const found = [
+      ...(this.#paths.get(name) ?? []).flatMap((path) => textsIn(at({ body, headers }, ...path))),
+      ...Object.entries(headers).flatMap(([header, value]) => (CREDENTIAL_HEADER.test(header) ? [value] : [])),
+      ...namedTokens(body),
+    ];
+    for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) {
+      const decoded = percentDecoded(token);
+      const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
+      // The name depends only on the token, so that a seed gives the same files in every process.
+      const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
+      tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
+    }
+  }
+}
+
+/** The credentials without the names of cookies and schemes, which help the reader. */
+function valuesOf(text: string, isCookies: boolean): readonly string[] {
+  if (isCookies) return [...text.matchAll(COOKIE)].map(([, value = '']) => value);
+  return /^bearer$/i.test(text) ? [] : [text.replace(/^(?:Bearer|Basic) +/i, '')];
+}
+
+function textsIn(value: Json | undefined): readonly string[] {
+  if (typeof value === 'object' && value !== null) return Object.values(value).flatMap(textsIn);
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? [String(value)] : [];
+}
+
+function namedTokens(value: Json | undefined): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([name, field]) =>
+    typeof field === 'string' && CREDENTIAL_FIELD.test(name) ? [field] : namedTokens(field),
+  );
+}
