@@ -8,9 +8,10 @@ import { diskOfServices } from '../nemesis/disk.ts';
 import { parseNemeses } from '../nemesis/index.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { Target } from '../targets/target.ts';
+import { promiseIn } from './definitions/promise.ts';
 import { targetOfStoredRun } from './definitions/target-files.ts';
 import type { Environment } from './environments/environment.ts';
-import { environmentOf, isBuiltIn, nemesesOf, targetNamed, workloadOf } from './names.ts';
+import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from './names.ts';
 import type { TestPlan } from './plan.ts';
 import type { AnyWorkload } from './workloads/workload.ts';
 
@@ -38,10 +39,12 @@ export function resolve(plan: TestPlan, object?: Target): Test {
   };
 }
 
-/** Uses a stand-in for a user's target. That is enough to judge a built-in workload, so the file may have been deleted. */
-export function resolveForJudging(plan: TestPlan): Test {
+/** Uses a stand-in for a user's target that this program does not have. It keeps the `promise` of a plan.json. */
+export function resolveForJudging(plan: TestPlan & TargetReference & { readonly promise?: unknown }): Test {
   const { target: name, targetFile: file } = plan;
-  return resolve(plan, file === undefined && isBuiltIn(name) ? undefined : targetOfStoredRun({ ...plan, name, file }));
+  const isAtHand = file === undefined ? isBuiltIn(name) || OBJECT in plan : isLoaded(file.path);
+  if (isAtHand) return resolve(plan);
+  return resolve(plan, targetOfStoredRun({ ...plan, name, file, promise: promiseIn(plan.promise, 'the plan') }));
 }
 
 const OBJECT = Symbol('target');

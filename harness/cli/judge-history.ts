@@ -1,31 +1,18 @@
 /**
- * Checks histories for `harness check`, and prints the verdict. A stored run is judged with its plan. For a file, this
+ * Checks history files for `harness check`, and prints the verdict; `judge-run.ts` judges stored runs. This
  * module chooses between a model, isolation levels and other checkers. What the flags leave open is guessed from the
  * operations, and the verdict says so.
  */
 import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
 import { implies } from '../../checkers/isolation/levels.ts';
-import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { CheckerName } from '../../checkers/table.ts';
-import { type OpenedRun, suggestModel } from '../../histories/index.ts';
+import { suggestModel } from '../../histories/index.ts';
 import { changedArgument, misfitOf, nearestMisfit } from '../../histories/misfit.ts';
-import type { Op } from '../../histories/op.ts';
 import { withSharedValues } from '../../histories/values.ts';
-import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import type { Json } from '../core/json.ts';
 import { count, duration } from '../core/wording.ts';
-import { foundIn } from '../explain/old-verdicts.ts';
-import { objectOf, storedVerdicts } from '../explain/stored-verdicts.ts';
 import { type Canvas, labelled, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
 import { problems, reasonLines } from '../report/witness.ts';
-import { planOfRun } from '../reproduction/stored-plan.ts';
-import { loadTargetOfRun } from '../reproduction/target-file.ts';
-import { judgeRun } from '../runner/judge.ts';
-import { notValid, type Verdicts } from '../runner/result.ts';
-import { resolve, resolveForJudging } from '../test.ts';
-import { workloads } from '../workloads/index.ts';
-import type { Session } from './command.ts';
 import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
@@ -230,62 +217,6 @@ function together(all: Judgement, [name, part]: readonly [CheckerName, Judgement
     promises: { [name]: promise, ...all.promises },
   };
   return withNotes(joined, notes);
-}
-
-/**
- * Judges a stored run again. Some checkers need data that is not in the history, such as broken invariants and crashed
- * nodes. Their verdicts are taken from the stored results, so that an invalid run does not become valid.
- */
-export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, session: Session): Promise<Judgement> {
-  const startedAt = performance.now();
-  const own = await ownWorkloadOf(run, session);
-  const plan = planOfRun(run, own);
-  const test = own === undefined ? resolveForJudging(plan) : resolve(plan, own);
-  const { history, warnings } = run.history();
-  for (const warning of warnings) session.warn(warning);
-  const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);
-  const again = withoutCheckers(judged.checkers, objectOf(run.results).judgedWithSecrets);
-  const stored = storedOnly(run.results, again, history);
-  // The history does not show that a machine was lost, and the cluster would be blamed for it.
-  const checkers: Verdicts = 'machines' in stored ? stored : { ...stored, ...again };
-  const [, problem] = notValid(checkers)[0] ?? [];
-  const { finding, witness } = problem?.valid === false ? problem : {};
-  const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
-  return {
-    source: run.path,
-    valid: mergeValidity(Object.values(checkers).map(({ valid }) => valid)),
-    model: test.workload.model ?? null,
-    algorithm: typeof algorithm === 'string' ? algorithm : 'none',
-    operations: judged.operations,
-    elapsedMs: performance.now() - startedAt,
-    ...(problem && { because: problem.because }),
-    ...(finding && { finding }),
-    ...(witness === undefined ? {} : { witness }),
-    checkers,
-  };
-}
-
-/** Loads the target file of the run if it defines the workload; undefined for a built-in workload. */
-async function ownWorkloadOf(run: OpenedRun, { io, warn }: Session): Promise<Target | undefined> {
-  if (Object.hasOwn(workloads, String(run.plan.workload))) return undefined;
-  const { own, remark } = await loadTargetOfRun(run, io.cwd);
-  if (remark !== undefined) warn(remark);
-  return own;
-}
-
-/** Hiding a secret has changed what these checkers compare, so their stored verdicts count. */
-const withoutCheckers = (verdicts: Verdicts, names: Json | undefined): Verdicts =>
-  Object.fromEntries(Object.entries(verdicts).filter(([name]) => !(Array.isArray(names) && names.includes(name))));
-
-function storedOnly(results: Json | undefined, judged: Verdicts, history: readonly Op[]): Verdicts {
-  const missing = storedVerdicts(results).filter(({ checker }) => !(checker in judged));
-  return Object.fromEntries(
-    missing.map((stored) => {
-      // `storedVerdicts` has checked `valid`, and `foundIn` gives a violation its reason.
-      const verdict = objectOf(objectOf(objectOf(results).checkers)[stored.checker]) as Verdict;
-      return [stored.checker, verdict.valid === false ? { ...verdict, ...foundIn(stored, history) } : verdict];
-    }),
-  );
 }
 
 export function checkReport(judgement: Judgement, canvas: Canvas): string {

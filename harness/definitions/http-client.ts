@@ -14,7 +14,7 @@ import { type Addresses, type Client, DidNotHappen } from '../../targets/target.
 import { exactNumber } from '../core/input.ts';
 import type { Json } from '../core/json.ts';
 import { operationValues } from '../environments/launch/placeholders.ts';
-import { registers } from '../workloads/registers.ts';
+import { describedWorkloads } from '../workloads/described.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
 import type { Values } from './http-body.ts';
@@ -36,7 +36,7 @@ export const workloadsFor = (operations: Operations): readonly (string | AnyWork
     .filter((name) => NEEDED_OPERATIONS[name]?.every((operation) => operations[operation] !== undefined))
     .map((name) => (name === 'rw-register' && operations.remove === undefined ? WITHOUT_REMOVALS : name));
 
-const WITHOUT_REMOVALS = registers({ cas: false, removals: false });
+const WITHOUT_REMOVALS = describedWorkloads.registers({ cas: false, removals: false });
 
 interface HttpClientOptions extends SenderOptions {
   readonly operations: Operations;

@@ -4,6 +4,7 @@ import type { Setting, Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { maelstromTarget } from './maelstrom-target.ts';
+import { keeping, type StoredPromise } from './promise.ts';
 
 /** The extensions of target files: data (YAML or JSON) and code. */
 export const TARGET_FILES = {
@@ -27,11 +28,12 @@ interface StoredTarget extends Protocol {
   readonly env: string;
   readonly file?: Target['file'];
   readonly services?: Target['services'];
+  readonly promise?: StoredPromise | undefined;
 }
 
 /**
  * A target with the workload and settings of a stored run, for use when the target file is missing. It is enough to
- * judge the stored history again, but it cannot run. The workload must be a built-in one.
+ * judge the stored history again, but it cannot run. The workload must be a built-in or a ready one.
  */
 export function targetOfStoredRun(stored: StoredTarget): Target {
   const { name, workload, settings, env, file, faultsVersion, services } = stored;
@@ -59,6 +61,7 @@ export function targetOfStoredRun(stored: StoredTarget): Target {
     refuse: () => undefined,
     run: refuse,
     open: refuse,
+    ...(stored.promise && keeping(stored.promise, workload)),
     ...(stored.protocol && { ...maelstromTarget, nodeNames: stored.nodeNames }),
   };
 }

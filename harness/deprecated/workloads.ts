@@ -1,8 +1,9 @@
 /** The export `workloads`: the ready workloads, and the members that it had in release 85fa564. */
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type { Generator } from '../generators/generator.ts';
+import { describedWorkloads } from '../workloads/described.ts';
 import { workloads as byName } from '../workloads/index.ts';
-import * as ready from '../workloads/ready.ts';
+import type * as ready from '../workloads/ready.ts';
 import type { Workload, WorkloadOptions } from '../workloads/workload.ts';
 
 /** The options had no `nodes` in the release, and these workloads do not read it. */
@@ -18,7 +19,7 @@ const released = <V extends Vocabulary>(workload: Workload<V>): Released<V> => w
 // An object and no module, because TypeScript before 5.6 cannot read exports whose names have a dash.
 /** The built-in workloads, by name. */
 export const workloads = {
-  ...ready,
+  ...describedWorkloads,
   /** @deprecated Name the workload: `'register'`. */
   register: released(byName.register),
   /** @deprecated Name the workload: `'rw-register'`. */

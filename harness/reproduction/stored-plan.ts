@@ -12,6 +12,7 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { changesSince, harnessVersions, type MadeWith } from '../core/versions.ts';
 import { shellWord } from '../core/wording.ts';
+import { promiseIn } from '../definitions/promise.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { readOptions } from '../environments/options.ts';
@@ -25,31 +26,12 @@ export function planOfRun({ plan, path }: OpenedRun, own?: Target): TestPlan {
 
 /** The same for any file that contains a plan. */
 export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
-  const field = (name: keyof TestPlan, type: 'number' | 'string' | 'boolean'): unknown => {
-    if (typeof plan[name] === type) return plan[name];
-    throw new UserError(`${file}: expected ${name} to be a ${type}, got ${excerptOf(plan[name])}`);
-  };
-  const number = (name: keyof TestPlan): number => field(name, 'number') as number;
-  const text = (name: keyof TestPlan): string => field(name, 'string') as string;
+  const { field, number, text } = fieldsOf(plan, file);
   const workload = text('workload');
   const settings = settingsIn(plan.settings, file);
   const name = text('target');
-  const ownFile = targetFileIn(plan, file);
   const options: PlanOptions = {
-    target:
-      own ??
-      (ownFile === undefined && plan.inProgram !== true
-        ? name
-        : targetOfStoredRun({
-            name,
-            workload,
-            settings,
-            env: text('env'),
-            file: ownFile,
-            faultsVersion: plan.faultsVersion,
-            services: servicesIn(plan.services, file),
-            ...protocolIn(plan, file),
-          })),
+    target: own ?? standInOf(plan, file) ?? name,
     workload,
     settings,
     env: text('env'),
@@ -88,6 +70,34 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
   if (original !== undefined)
     checkedPlan({ ...drawn, ...original, concurrency: String(original.concurrency) }, `${file}: reproduction.original`);
   return checked;
+}
+
+function fieldsOf(plan: JsonObject, file: string) {
+  const field = (name: keyof TestPlan, type: 'number' | 'string' | 'boolean'): unknown => {
+    if (typeof plan[name] === type) return plan[name];
+    throw new UserError(`${file}: expected ${name} to be a ${type}, got ${excerptOf(plan[name])}`);
+  };
+  const number = (name: keyof TestPlan): number => field(name, 'number') as number;
+  const text = (name: keyof TestPlan): string => field(name, 'string') as string;
+  return { field, number, text };
+}
+
+/** Stands for a user's target when a run is judged. Undefined for a built-in target. */
+export function standInOf(plan: JsonObject, file: string): Target | undefined {
+  const { text } = fieldsOf(plan, file);
+  const ownFile = targetFileIn(plan, file);
+  if (ownFile === undefined && plan.inProgram !== true) return undefined;
+  return targetOfStoredRun({
+    name: text('target'),
+    workload: text('workload'),
+    settings: settingsIn(plan.settings, file),
+    env: text('env'),
+    file: ownFile,
+    faultsVersion: plan.faultsVersion,
+    services: servicesIn(plan.services, file),
+    promise: promiseIn(plan.promise, file),
+    ...protocolIn(plan, file),
+  });
 }
 
 function checkedPlan(options: PlanOptions, where: string): TestPlan {

@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { checksumOf, FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
+import { placesOf } from '../../histories/runs/places.ts';
 import { encodeState, FINISHED, type NodeState } from '../../histories/states.ts';
 import {
   type AppendFile,
@@ -22,8 +23,10 @@ import type { Json } from '../core/json.ts';
 import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
+import { promiseOf } from '../definitions/promise.ts';
 import type { ClusterObserver, DropReason } from '../environments/environment.ts';
 import { nodeNames, type TestPlan } from '../plan.ts';
+import type { Test } from '../test.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
 
@@ -50,14 +53,15 @@ export class RunWriter {
   readonly #lastLines = new Map<string, readonly string[]>();
 
   /** Creates the run's folder and stores the plan, before anything runs. With `store: null` nothing is written. */
-  static create(plan: TestPlan, store: string | null, warn: Warn, madeWith?: MadeWith): RunWriter {
+  static create(plan: TestPlan, store: string | null, warn: Warn, madeWith?: MadeWith, test?: Test): RunWriter {
     const stored = { ...plan, madeWith };
     if (store === null) return new RunWriter(undefined, warn, stored);
     const { target, workload, seed } = plan;
     const directory = createRun(store, { target, workload, seed, startedAt: new Date() });
     try {
-      directory.writeJson('plan.json', stored as unknown as Json);
-      return new RunWriter(directory, warn, stored);
+      const whole = { ...stored, ...(test && fieldsToJudge(test, join(directory.path, 'plan.json'))) };
+      directory.writeJson('plan.json', whole as unknown as Json);
+      return new RunWriter(directory, warn, whole);
     } catch (error) {
       removeRun(directory.store, directory.path);
       throw error;
@@ -217,6 +221,16 @@ export class RunWriter {
       return false;
     }
   }
+}
+
+/** What `harness check` needs in any folder: the promise of the target, and where its file is. */
+function fieldsToJudge({ plan, target, workload }: Test, holder: string) {
+  const promise = promiseOf(target, workload, plan.settings);
+  const { targetFile, inProgram } = plan;
+  return {
+    ...((targetFile ?? inProgram ?? promise.level) && { promise }),
+    ...(targetFile && target.location && { targetFile: { ...targetFile, ...placesOf(target.location, holder) } }),
+  };
 }
 
 type StoredPlan = TestPlan & { readonly madeWith: MadeWith | undefined };

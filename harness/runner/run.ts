@@ -83,7 +83,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   const { warn = warnByNode } = options;
   // Searches make thousands of runs that are not stored, and would hash the same files for each.
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
-  const writer = RunWriter.create(plan, options.store, warn, versions);
+  const writer = RunWriter.create(plan, options.store, warn, versions, test);
   try {
     const recorded = await recordRun(test, options, writer);
     const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;

@@ -17,7 +17,8 @@ import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.t
 import { type HistorySource, openSource } from '../history-source.ts';
 import { factsBeside } from '../jepsen-run.ts';
 import { CHECKER_FLAGS } from '../judge-checkers.ts';
-import { checkReport, type Judgement, judgeFile, rejudgeRun } from '../judge-history.ts';
+import { checkReport, type Judgement, judgeFile } from '../judge-history.ts';
+import { rejudgeRun } from '../judge-run.ts';
 import type { Choices } from '../judgement.ts';
 import { storeOf } from '../output-file.ts';
 import { Progress } from '../progress.ts';

@@ -48,9 +48,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     const isSimulated = stored.plan.env === 'sim';
 
     test('check and inspect give the stored verdict', async () => {
-      // Without --level, check does not know the level that the target has promised.
-      const level = valid ? checkers.isolation?.evidence.level : undefined;
-      const checked = await harness(level === undefined ? `check ${run}` : `check ${run} --level ${level}`);
+      const checked = await harness(`check ${run}`);
       expect(checked).toMatchObject({ valid, operations });
       for (const name of Object.keys(checked.checkers === undefined ? {} : checkers))
         expect(checked.checkers[name].valid, name).toBe(checkers[name].valid);

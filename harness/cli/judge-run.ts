@@ -1,0 +1,119 @@
+/**
+ * Judges a stored run again for `harness check`, by the promise that its target made then. What the history does not
+ * show, such as broken invariants and crashed nodes, comes from the stored results. So the verdict is that of the run.
+ */
+import { join } from 'node:path';
+import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
+import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
+import { type OpenedRun, planFile } from '../../histories/index.ts';
+import type { Op } from '../../histories/op.ts';
+import type { Target } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
+import { promiseIn } from '../definitions/promise.ts';
+import { foundIn } from '../explain/old-verdicts.ts';
+import { listOf, objectOf, storedVerdicts } from '../explain/stored-verdicts.ts';
+import { planOfRun, standInOf } from '../reproduction/stored-plan.ts';
+import { loadTargetOfPlan } from '../reproduction/target-file.ts';
+import { judgeRun } from '../runner/judge.ts';
+import { notValid, type Verdicts } from '../runner/result.ts';
+import { resolve, type Test } from '../test.ts';
+import type { Session } from './command.ts';
+import type { Judgement } from './judgement.ts';
+
+export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, session: Session): Promise<Judgement> {
+  const startedAt = performance.now();
+  const { test, isGuess } = await testOfRun(run, session);
+  const { history, warnings } = run.history();
+  for (const warning of warnings) session.warn(warning);
+  const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);
+  const stored = verdictsIn(run.results, history);
+  // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
+  const again = without(judged.checkers, listOf(objectOf(run.results).judgedWithSecrets));
+  const checkers = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
+  const [, problem] = notValid(checkers)[0] ?? [];
+  const { finding, witness } = problem?.valid === false ? problem : {};
+  const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
+  return {
+    source: run.path,
+    valid: mergeValidity(Object.values(checkers).map(({ valid }) => valid)),
+    model: test.workload.model ?? null,
+    algorithm: typeof algorithm === 'string' ? algorithm : 'none',
+    operations: judged.operations,
+    elapsedMs: performance.now() - startedAt,
+    ...(problem && { because: problem.because }),
+    ...(finding && { finding }),
+    ...(witness === undefined ? {} : { witness }),
+    checkers,
+  };
+}
+
+/** `isGuess`: the test has the built-in workload of that name, and the target may have promised something else. */
+async function testOfRun(run: OpenedRun, session: Session): Promise<{ test: Test; isGuess: boolean }> {
+  const file = join(run.path, planFile);
+  const testWith = (target: Target | undefined): Test => resolve(planOfRun(run, target), target);
+  const standIn = standInOf(run.plan, file);
+  if (standIn === undefined || run.plan.protocol !== undefined) return { test: testWith(standIn), isGuess: false };
+  const promise = promiseIn(run.plan.promise, file);
+  const isKnown = promise !== undefined && promise.workload !== 'own';
+  // The stand-in is refused if the run had a workload or a nemesis that only the target has.
+  const withoutFile = await orRefusal(async () => testWith(standIn));
+  if (isKnown && !(withoutFile instanceof UserError)) return { test: withoutFile, isGuess: false };
+  const withFile = await orRefusal(async () => {
+    const target = await targetOfRun(run, session);
+    // The programs of the nodes need not be installed here.
+    return testWith({ ...target, refuse: () => undefined, ...(promise && { isolation: () => promise.level }) });
+  });
+  if (!(withFile instanceof UserError)) return { test: withFile, isGuess: false };
+  if (withoutFile instanceof UserError) throw withFile;
+  session.warn(
+    `the checkers of the workload keep their stored verdicts, because only the target knows its promise: ${withFile.message}`,
+  );
+  return { test: withoutFile, isGuess: true };
+}
+
+const orRefusal = <T>(work: () => Promise<T>): Promise<T | UserError> =>
+  work().catch((error: unknown) => {
+    if (error instanceof UserError) return error;
+    throw error;
+  });
+
+async function targetOfRun({ plan, path }: OpenedRun, { io, warn }: Session): Promise<Target> {
+  const file = join(path, planFile);
+  const { own, remark } = await loadTargetOfPlan(plan, file, io.cwd);
+  if (own === undefined || own.name !== plan.target)
+    throw new UserError(`${file}: ${own?.file?.path} is not the target ${plan.target}: check the run in its project`);
+  if (remark !== undefined) warn(remark);
+  return own;
+}
+
+/** The default checkers of a workload may be stricter than those of the run, or more lenient. */
+function withoutGuesses(judged: Verdicts, stored: Verdicts, { plan, workload }: Test): Verdicts {
+  const guessed = workload.checkers({ ...plan, bounds: {} }).map(({ name }) => name);
+  const others = without(judged, guessed);
+  if (Object.keys(stored).length > 0) return others;
+  const because =
+    'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';
+  return { workload: { valid: 'unknown', because }, ...others };
+}
+
+const without = (verdicts: Verdicts, names: readonly Json[]): Verdicts =>
+  Object.fromEntries(Object.entries(verdicts).filter(([name]) => !names.includes(name)));
+
+function merged(stored: Verdicts, judged: Verdicts): Verdicts {
+  // The history does not show that a machine was lost or the simulation was not faithful, and the system would be blamed.
+  if ('machines' in stored || 'simulation' in stored) return stored;
+  // Nor does it show that the faults of the leader hit other nodes.
+  const { nemesis } = stored;
+  return { ...stored, ...judged, ...(nemesis && { nemesis }) };
+}
+
+function verdictsIn(results: Json | undefined, history: readonly Op[]): Verdicts {
+  return Object.fromEntries(
+    storedVerdicts(results).map((stored) => {
+      // `storedVerdicts` has checked `valid`, and `foundIn` gives a violation its reason.
+      const verdict = objectOf(objectOf(objectOf(results).checkers)[stored.checker]) as Verdict;
+      return [stored.checker, verdict.valid === false ? { ...verdict, ...foundIn(stored, history) } : verdict];
+    }),
+  );
+}

@@ -1,0 +1,48 @@
+/**
+ * Remembers which ready workload a target has chosen, and with which options. A stored run keeps that, so its checkers
+ * can be made again without the target file.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { UserError } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
+import * as ready from './ready.ts';
+import type { AnyWorkload } from './workload.ts';
+
+/** `workloads.queue({ redelivers: true })` as data. */
+export interface ReadyCall {
+  readonly ready: string;
+  readonly options: Json;
+}
+
+/** The mark is on the function `checkers`, because a user may copy a workload and replace that function. */
+const CALL = Symbol.for('consistency-harness.ready-call');
+
+type Make = (options?: object) => AnyWorkload;
+
+const described = Object.entries(ready).map(([name, make]) => [
+  name,
+  (options: object = {}) => {
+    const workload = (make as Make)(options);
+    const checkers: AnyWorkload['checkers'] = (judging) => workload.checkers(judging);
+    return { ...workload, checkers: Object.assign(checkers, { [CALL]: { ready: name, options } }) };
+  },
+]);
+
+/** The functions of `ready.ts`, whose results `callOf` recognizes. */
+export const describedWorkloads = Object.fromEntries(described) as typeof ready;
+
+/** Undefined if the workload has code of the user that judges, or options that JSON cannot express. */
+export function callOf({ checkers, adjust }: AnyWorkload): ReadyCall | undefined {
+  const call: ReadyCall | undefined = Reflect.get(checkers, CALL);
+  if (call === undefined || adjust !== undefined) return undefined;
+  const options = Object.fromEntries(Object.entries(Object(call.options)).filter(([, value]) => value !== undefined));
+  const stored: Json = JSON.parse(JSON.stringify(options, (_, value) => (typeof value === 'bigint' ? null : value)));
+  return isDeepStrictEqual(stored, options) ? { ready: call.ready, options: stored } : undefined;
+}
+
+/** Throws UserError if the name or the options are wrong. */
+export function workloadOfCall({ ready: name, options }: ReadyCall): AnyWorkload {
+  const make = Object.entries(ready).find(([own]) => own === name)?.[1] as Make | undefined;
+  if (make === undefined) throw new UserError(`this version has no workloads.${name}: check the run with a newer one`);
+  return make(Object(options));
+}
