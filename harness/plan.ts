@@ -80,6 +80,8 @@ export interface TestPlan extends EnvironmentOptions, Protocol {
   readonly bug: string | null;
   /** The number of nodes. */
   readonly nodes: number;
+  /** Set if the target has a default of its own for `nodes`, so that the line that repeats the run names them. */
+  readonly defaultNodes?: number;
   /** The named services of the target, with their nodes. Left out: the nodes are n1, n2 and so on. */
   readonly services?: readonly NamedService[];
   /** The number of nodes in each zone, such as `3-2-2` or `eu:3,us:2`. Left out: there are no zones. */
@@ -129,6 +131,7 @@ export type PlanOptions = Omit<
   | 'target'
   | 'targetFile'
   | 'inProgram'
+  | 'defaultNodes'
   | 'workload'
   | 'settings'
   | 'concurrency'
@@ -205,13 +208,13 @@ export const DEFAULTS = {
  * Addresses, and zones such as `3-2-2`, determine the number of nodes.
  */
 export const defaultsFor = (
-  { maximumNodes, services }: Pick<Target, 'maximumNodes' | 'services'>,
+  { maximumNodes, defaultNodes = maximumNodes, services }: Pick<Target, 'maximumNodes' | 'defaultNodes' | 'services'>,
   options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
   nodes: services
     ? maximumNodes
-    : (listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, maximumNodes)),
+    : (listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, defaultNodes)),
 });
 
 /** Checks the options and returns the plan. Throws UserError. */
@@ -328,6 +331,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...rest,
     ...protocolOf(target),
     ...(services && { services }),
+    ...(target.defaultNodes !== undefined && { defaultNodes: target.defaultNodes }),
     workload,
     settings,
     ...fabricOf(environment, fabric),
@@ -568,7 +572,8 @@ export function replayLine(plan: TestPlan): string {
   add('--nemesis', plan.nemesis, DEFAULTS.nemesis);
   add('--nemesis-interval', plan.nemesisIntervalSeconds, DEFAULTS.nemesisIntervalSeconds);
   if (plan.bug !== null) parts.push(`--bug ${plan.bug}`);
-  if (plan.services === undefined) add('--nodes', plan.nodes, listedNodes(plan) ?? DEFAULTS.nodes);
+  if (plan.services === undefined)
+    add('--nodes', plan.nodes, listedNodes(plan) ?? (plan.defaultNodes === undefined ? DEFAULTS.nodes : ''));
   if (plan.zones !== undefined) parts.push(`--zones ${plan.zones}`);
   if (plan.rttMs !== undefined) parts.push(`--rtt ${plan.rttMs}`);
   add('--concurrency', plan.concurrency, threadsOf(DEFAULTS.concurrency, plan.nodes));
@@ -607,8 +612,9 @@ function libraryOptions(plan: TestPlan): { readonly [option: string]: unknown } 
     fabric: ANY_FABRIC,
     failoverSeconds: defaultFailover(plan.env),
     readBack: true,
+    nodes: plan.defaultNodes ?? DEFAULTS.nodes,
   };
-  const omitted = ['services', 'version', 'target', 'inProgram', 'reproduction'];
+  const omitted = ['services', 'defaultNodes', 'version', 'target', 'inProgram', 'reproduction'];
   return Object.fromEntries(
     Object.entries({ ...plan, readBack: plan.readBack === true }).filter(([name, value]) => {
       const isEmpty = name === 'settings' && Object.keys(plan.settings).length === 0;

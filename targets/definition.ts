@@ -54,7 +54,7 @@ export interface AnyDefinition extends Deployment, Api {
   readonly summary?: string | undefined;
   /**
    * The minimum number of nodes, or the minimum and the maximum: `[1, 1]` for a server without replicas. The default is
-   * 1 to 64.
+   * 1 to 64. With `1`, runs have one node by default, unless the target connects its nodes, as with `{{peers}}`.
    */
   readonly nodes?: number | readonly [fewest: number, most: number] | undefined;
   /**

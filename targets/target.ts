@@ -273,6 +273,10 @@ export interface Target {
   readonly services?: readonly NamedService[] | undefined;
   readonly minimumNodes: number;
   readonly maximumNodes: number;
+  /** The most nodes that a run has unless the user names their number. Undefined: `maximumNodes`. */
+  readonly defaultNodes?: number | undefined;
+  /** Set if nothing in a user's definition tells a node or a client about other nodes. */
+  readonly areNodesApart?: true;
   readonly bugs: readonly PlantedBug[];
   readonly claims: readonly Claim[];
   readonly situations: { readonly [name: string]: string };

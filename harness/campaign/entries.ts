@@ -113,7 +113,9 @@ function entryOf(
       const text = request[FIELDS[field]];
       return text === undefined ? defaults[field] : parseAmount(text, FIELDS[field]);
     });
-  const sizes = target.services ? { choices: [target.maximumNodes] } : capAmount(defaults.nodes, target.maximumNodes);
+  const sizes = target.services
+    ? { choices: [target.maximumNodes] }
+    : capAmount(defaults.nodes, target.defaultNodes ?? target.maximumNodes);
   const nodes = request.nodes === undefined ? sizes : amount('nodes');
   const maxNodes = 'choices' in nodes ? Math.max(...nodes.choices) : nodes.high;
   inField('nodes', () => {

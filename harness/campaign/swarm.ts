@@ -48,10 +48,10 @@ export function drawPlan(entry: Entry, way: Way, random: Random): TestPlan {
 }
 
 function withAmounts(entry: Entry, amounts: Partial<Amounts>): Entry {
-  const { minimumNodes, maximumNodes } = targetNamed(entry.target);
+  const { minimumNodes, maximumNodes, defaultNodes = maximumNodes } = targetNamed(entry.target);
   const sizes = amounts.nodes !== undefined && 'choices' in amounts.nodes ? amounts.nodes.choices : undefined;
   const nodes = sizes && {
-    nodes: { choices: sizes.map((size) => Math.min(Math.max(size, minimumNodes), maximumNodes)) },
+    nodes: { choices: sizes.map((size) => Math.min(Math.max(size, minimumNodes), defaultNodes)) },
   };
   const open = Object.entries({ ...amounts, ...nodes }).filter(([field]) => !isFixed(entry, field));
   return { ...entry, ...Object.fromEntries(open) };

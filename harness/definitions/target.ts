@@ -20,7 +20,7 @@ import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
 import { runningNodeOf, sessionOf } from '../environments/launch/contexts.ts';
 import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
-import { placeholdersIn, wordsOf } from '../environments/launch/placeholders.ts';
+import { isAboutOthers, placeholdersIn, wordsOf } from '../environments/launch/placeholders.ts';
 import { serverOf } from '../environments/launch/server-command.ts';
 import { accessOfApi, workloadOfApi } from './api.ts';
 import { foreignDatabase } from './api-checks.ts';
@@ -67,6 +67,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     contacts: contactsIn(definition),
     ...(services && { services }),
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
+    ...(origin &&
+      areNodesApart(definition) && { areNodesApart: true, ...(definition.nodes === 1 && { defaultNodes: 1 }) }),
     bugs: (definition.bugs ?? []).map((bug) => ({
       ...bug,
       expect: bug.expect ?? 'a violation',
@@ -120,6 +122,19 @@ function isData(value: unknown): boolean {
 function sizesOf(nodes: AnyDefinition['nodes'] = 1): Pick<Target, 'maximumNodes' | 'minimumNodes'> {
   const [minimumNodes, maximumNodes] = typeof nodes === 'number' ? [nodes, MAX_NODES] : nodes;
   return { minimumNodes, maximumNodes };
+}
+
+/** Programs and named services always know each other. In doubt, code that mentions the nodes connects them. */
+function areNodesApart(definition: AnyDefinition): boolean {
+  const { start, services, lists, operator, contacts, sharesAddresses, local } = definition;
+  if ([start, services, lists, operator, contacts, sharesAddresses, local?.nodes].some(Boolean)) return false;
+  const connects = (value: unknown): boolean => {
+    if (typeof value === 'string') return placeholdersIn(value).some(isAboutOthers);
+    if (typeof value === 'function') return /\b(?:nodes|members)\b/.test(String(value));
+    return typeof value === 'object' && value !== null && Object.values(value).some(connects);
+  };
+  const { docker, environment, files, setup, open } = definition;
+  return ![local, docker, environment, files, setup, open].some(connects);
 }
 
 function settingsOf(

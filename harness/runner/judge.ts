@@ -11,6 +11,7 @@ import { liveness } from '../../checkers/liveness.ts';
 import { modelFor } from '../../checkers/models/index.ts';
 import { asStopped, bitesOf, healedAt, isRecoveryOver, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
+import { withAdvice } from '../../checkers/violation.ts';
 import type { Finding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Json } from '../core/json.ts';
@@ -23,7 +24,7 @@ import { clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
 import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
-import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
+import { type NemesisCounts, notValid, type OpCounts, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
@@ -60,7 +61,7 @@ export async function judgeRun(
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const checkers = {
     ...(report === undefined ? {} : clusterVerdicts(report)),
-    ...withRecoveryDoubts(verdicts, report?.recoveryDoubts),
+    ...withRecoveryDoubts(withHintAtNodes(test, verdicts, workloadCheckers), report?.recoveryDoubts),
     ...withUnknownHosts(verdicts, report?.unknownHosts),
     ...(report?.isLeaderless && missedLeader(test, verdicts)),
     ...(report === undefined || plan.limits === undefined
@@ -99,6 +100,15 @@ function historyToJudge({ plan: { reproduction, protocol } }: Test, history: rea
 function hasEndedEarly({ plan }: Test, history: readonly Op[]): boolean {
   const healedNs = history[healedAt(history) ?? -1]?.time ?? 0;
   return !isRecoveryOver(history) || healedNs < secondsToNs(plan.timeLimitSeconds);
+}
+
+/** Several copies of a single server break every promise. The verdict stays, because they may share a database. */
+function withHintAtNodes({ plan, target }: Test, verdicts: Verdicts, ofWorkload: readonly AnyChecker[]): Verdicts {
+  if (!target.areNodesApart || plan.nodes === 1 || plan.env === 'existing') return verdicts;
+  const [name, verdict] = notValid(verdicts)[0] ?? [];
+  if (verdict?.valid !== false || !ofWorkload.some((checker) => checker.name === name)) return verdicts;
+  const hint = `Nothing in the target connects its ${plan.nodes} nodes: if it is a single server, run it with --nodes 1.`;
+  return { ...verdicts, [String(name)]: withAdvice(verdict, hint) };
 }
 
 function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []): Verdicts {

@@ -93,6 +93,12 @@ const CLUSTER_PLACEHOLDERS: { readonly [name: string]: Resolver } = {
   directory: ({ self, context }) => context.directory(self),
 };
 
+/** Whether a placeholder tells a node about other nodes. */
+export function isAboutOthers(name: string): boolean {
+  const [stem = ''] = name.split('.');
+  return stem === 'count' || Object.hasOwn(CLUSTER_PORT_PLACEHOLDERS, stem);
+}
+
 /** The placeholder for the folder of the target file. Containers cannot use it. */
 export const FOLDER = 'folder';
 
