@@ -394,6 +394,47 @@ describe('rules', () => {
     ]);
   });
 
+  test.each<readonly [string, Rule['never'], (ms: number) => Json, readonly string[]]>([
+    [
+      'a path that is never found',
+      ({ get }) => get('/order/17').then(() => []),
+      () => ({ status: 404, body: '' }),
+      ['GET /order/*, which was always answered 404'],
+    ],
+    [
+      'a path that was found at one check',
+      ({ get }) => get('/order/17').then(() => []),
+      (ms) => ({ status: ms < 100 ? 200 : 404, body: '' }),
+      [],
+    ],
+    [
+      'a column that does not exist',
+      async ({ sql }) => (await sql('select *')).filter(({ id, totl }) => id === totl),
+      () => [{ id: 1, total: 2 }],
+      ['the column totl, which its query does not return'],
+    ],
+    [
+      'a field that only some rows have',
+      async ({ sql }) => (await sql<{ extra: { gift?: number } }>('select *')).filter(({ extra }) => extra.gift),
+      () => [{ extra: {} }, { extra: { gift: 0 } }],
+      [],
+    ],
+    [
+      'a field of answers without a body',
+      ({ ok }) => (ok.order ?? []).filter(({ body }) => body.error),
+      () => [],
+      ['the field error, which no answer to order has'],
+    ],
+  ])('a function that reads %s', async (_what, never, valueAt, clauses) => {
+    const { rule } = await run({
+      requests: ORDER,
+      rules: { it: { never } },
+      serve: () => ({ status: 204, body: '' }),
+      reply: (ms) => ({ value: valueAt(ms) }),
+    });
+    expect([rule?.valid, rule?.evidence?.unseen ?? []]).toEqual([true, clauses.map((one) => `rule "it" on ${one}`)]);
+  });
+
   test('the witness of a row without a key has the latest requests, and those that use them', async () => {
     let ids = 0;
     const { rule, sent } = await run({
