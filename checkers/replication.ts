@@ -313,6 +313,9 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     } else {
       const shared = { operation, op, process, key, call, return: end, context: contexts.get(reader) ?? {} };
       const value = operation.f === 'put' ? operation.input.value : null;
+      if (operation.outcome === 'ok' && operation.output.stamp === undefined) {
+        throw new Error(`the answer to ${operation.f} (op ${op}) has no stamp`);
+      }
       const stamp = operation.outcome === 'ok' ? (operation.output.stamp ?? undefined) : undefined;
       of.writes.push({ ...shared, value, acknowledged: operation.outcome === 'ok', stamp });
     }

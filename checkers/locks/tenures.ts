@@ -97,7 +97,8 @@ interface Lease {
 }
 
 export function leasesOf({ granted, renewals, ttlNs }: Tenure): readonly Lease[] {
-  const sentAt = granted.callTime + msToNs(granted.output.waitedMs);
+  // If the client does not say how long it has waited, the lease began with the call at the earliest.
+  const sentAt = granted.callTime + msToNs(granted.output.waitedMs ?? 0);
   return [
     { by: granted, until: sentAt + ttlNs * SAFE_LEASE_SHARE },
     ...renewals.map((by) => ({ by, until: by.callTime + msToNs(by.input.ttlMs) * SAFE_LEASE_SHARE })),
