@@ -8,6 +8,7 @@ import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
+import { functionOf, type KindOptions, withEveryKind } from './each-kind.ts';
 import { errorsOutside, isCrash, mostFrequentError } from './exceptions.ts';
 import {
   type EndedNodes,
@@ -20,7 +21,7 @@ import {
 } from './nemesis.ts';
 import { invalid, withAdvice, withMore } from './violation.ts';
 
-export interface LivenessOptions {
+export interface LivenessOptions extends KindOptions {
   /**
    * Number of client threads. If the outcome of an operation is unknown, its process continues as the process with this
    * number added.
@@ -43,7 +44,7 @@ const LATE_SHARE = 0.5;
 export const recoveryTimeoutSeconds = (opTimeoutSeconds: number): number => Math.max(opTimeoutSeconds, 1);
 
 /** Creates the checker `liveness`, for the recovery after all faults are healed. */
-export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions): Checker => ({
+export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionOf }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'After all faults were healed, every client is served again.',
   async check(history) {
@@ -55,14 +56,14 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5 }: LivenessOptions)
     // The clients of the load keep their timeout until they are replaced.
     const ofLoad = new Set(history.slice(0, healed).map(({ process }) => process));
     const timeoutNsOf = (process: number) => secondsToNs(ofLoad.has(process) ? opTimeoutSeconds : timeoutSeconds);
-    const attempts = attemptsAfter(history.slice(healed + 1), concurrency, timeoutNsOf);
+    const attempts = attemptsAfter(history.slice(healed + 1), { concurrency, timeoutNsOf, kindOf });
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     const verdict = verdictOf(attempts, nsToSeconds(spanNs), {
       isOver: isRecoveryOver(history),
       ended: endedAfterDamage(history),
       healing: healingText(history),
     });
-    if (verdict.valid === true) return withUnreadKeys(verdict, history, attempts);
+    if (verdict.valid === true) return withEveryKind(withUnreadKeys(verdict, history, attempts), history, { kindOf });
     if (verdict.valid !== false) return verdict;
     if (attempts.some(({ succeeded, errors }) => succeeded === 0 && errors.every(isUnexplained) && errors.length > 0)) {
       return inDoubt(verdict, 'But the cluster has answered, and the answers were not understood (see exceptions).');
@@ -128,7 +129,7 @@ const inDoubt = ({ because, evidence = {} }: Exclude<Verdict, { valid: true }>, 
   evidence,
 });
 
-/** The operations of one client thread with one function. */
+/** The operations of one client thread that are of one kind. */
 interface Attempts {
   readonly thread: number;
   readonly f: string;
@@ -190,19 +191,21 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
   );
 }
 
+interface Counting {
+  readonly concurrency: number;
+  timeoutNsOf(process: number): number;
+  kindOf(operation: Op): string;
+}
+
 /** Counts operations that were invoked after healing. */
-function attemptsAfter(
-  events: readonly Op[],
-  concurrency: number,
-  timeoutNsOf: (process: number) => number,
-): readonly Attempts[] {
+function attemptsAfter(events: readonly Op[], { concurrency, timeoutNsOf, kindOf }: Counting): readonly Attempts[] {
   const found = new Map<string, Attempts>();
   const open = new Map<Op['process'], { readonly attempts: Attempts; readonly sinceNs: number }>();
   for (const op of events) {
-    const { process, type, f, time } = op;
+    const { process, type, time } = op;
     if (process === 'nemesis') continue;
     if (type === 'invoke') {
-      const thread = process % concurrency;
+      const [thread, f] = [process % concurrency, kindOf(op)];
       const key = `${thread} ${f}`;
       const attempts = found.get(key) ?? { thread, f, tried: 0, succeeded: 0, failed: 0, refused: 0, errors: [] };
       found.set(key, attempts);

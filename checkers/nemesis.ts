@@ -84,6 +84,23 @@ function missesOf<V extends Vocabulary>(history: readonly Op<V>[]): string[] {
 export const hadFaults = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
   nemesisEvents(history).some((op) => typeof nemesisValue(op)?.nemesis === 'string' && !op.f.startsWith('heal-'));
 
+/** Follows a history and tells whether no fault is active. A fault that has no end, such as a jump of a clock, stays. */
+export class ActiveFaults {
+  readonly #nemeses = new Set<string>();
+
+  get isQuiet(): boolean {
+    return this.#nemeses.size === 0;
+  }
+
+  record(op: Op): void {
+    const { nemesis, bites, phase } = nemesisValue(op) ?? {};
+    if (op.f === 'heal-all' && phase === 'done') this.#nemeses.clear();
+    if (typeof nemesis !== 'string') return;
+    if (!/^(?:stop|heal)-/.test(op.f)) this.#nemeses.add(nemesis);
+    else if (bites !== undefined) this.#nemeses.delete(nemesis);
+  }
+}
+
 /** Continues `before` or `after`: the moment at which the final phase begins. */
 export const healingText = <V extends Vocabulary>(history: readonly Op<V>[]): string =>
   hadFaults(history) ? 'all faults were healed' : 'the load ended';

@@ -1,17 +1,24 @@
 /**
  * Counts operations under load, by function. Successes after healing do not count, because they show nothing about
- * faults. The run is `unknown` if a function never succeeded, or if hardly any operation did.
+ * faults. The run is `unknown` if a kind of operation never succeeded or mostly ended with an error although there was no
+ * fault, or if hardly any operation succeeded.
  */
-import type { Op, OpType, Vocabulary } from '../histories/op.ts';
+import type { Invocation, Op, OpType, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
+import { FEW, functionOf, type KindOptions, unhealthyKind } from './each-kind.ts';
 import { mostFrequentError } from './exceptions.ts';
 import { hadFaults, healingText, underLoad } from './nemesis.ts';
+import { withAdvice } from './violation.ts';
 
 type Counts = { readonly [type in OpType]: number };
 
-interface StatsOptions {
+interface StatsOptions extends KindOptions {
   /** The share of the operations invoked under load that must succeed, from 0 to 1. */
   readonly minOkRate: number;
+  /** The number of client threads. Without it, the errors of each kind are not judged. */
+  readonly concurrency?: number;
+  /** The functions that change nothing. */
+  readonly reads?: readonly string[] | undefined;
 }
 
 /**
@@ -20,26 +27,29 @@ interface StatsOptions {
  */
 export const MIN_OK_RATE = 0.01;
 
-/** If a function was tried less often than this under load, successes after healing count, too. */
-const FEW = 10;
-
-export const statsWith = ({ minOkRate }: StatsOptions): Checker => ({
+export const statsWith = (options: StatsOptions): Checker => ({
   name: 'stats',
   summary: 'Under load, enough operations succeeded, and at least one of every function that was tried.',
   async check(history) {
+    const { minOkRate, concurrency, kindOf = functionOf } = options;
     const loaded = underLoad(history);
-    const all = totalOf(countsByF(loaded));
-    const everSucceeded = new Set([...countsByF(history)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
-    return statsVerdict(all, countsToJudge(history), {
+    const byF = countsToJudge(history);
+    const evidence = { all: totalOf(countsByF(loaded)), byF: Object.fromEntries(byF) };
+    const everSucceeded = new Set([...countsByF(history, kindOf)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
+    const verdict = statsVerdict(evidence.all, options.kindOf ? countsToJudge(history, kindOf) : byF, {
       minOkRate,
       when: loaded.length < history.length ? ` before ${healingText(history)}` : '',
       hasFaults: hadFaults(history),
       everSucceeded,
-      errorOf: (fs) =>
-        mostFrequentError(
-          (loaded.some(({ f }) => fs.includes(f)) ? loaded : history).filter(({ f }) => fs.includes(f)),
-        ),
+      errorOf(kinds) {
+        const isOfKind = (op: Op): boolean => op.process !== 'nemesis' && kinds.includes(kindOf(op));
+        return mostFrequentError((loaded.some(isOfKind) ? loaded : history).filter(isOfKind));
+      },
     });
+    if (verdict.valid !== true || concurrency === undefined || minOkRate < MIN_OK_RATE) return { ...verdict, evidence };
+    const because = unhealthyKind(history, { ...options, concurrency });
+    if (because === undefined) return { valid: true, evidence };
+    return withAdvice({ valid: 'unknown' as const, because, evidence }, 'If you expect that, pass --min-ok-rate 0.');
   },
 });
 
@@ -49,18 +59,22 @@ export const stats: Checker = statsWith({ minOkRate: MIN_OK_RATE });
 /**
  * Counts operations before healing. Functions that were tried only afterwards, such as a final read, are counted there.
  */
-export function countsToJudge<V extends Vocabulary>(history: readonly Op<V>[]): Map<string, Counts> {
+export function countsToJudge<V extends Vocabulary>(
+  history: readonly Op<V>[],
+  kindOf = functionOf,
+): Map<string, Counts> {
   const loaded = underLoad(history);
-  return new Map([...countsByF(history.slice(loaded.length)), ...countsByF(loaded)]);
+  return new Map([...countsByF(history.slice(loaded.length), kindOf), ...countsByF(loaded, kindOf)]);
 }
 
 /** Counts client events by function and type. */
-function countsByF<V extends Vocabulary>(history: readonly Op<V>[]): Map<string, Counts> {
+function countsByF<V extends Vocabulary>(history: readonly Op<V>[], kindOf = functionOf): Map<string, Counts> {
   const byF = new Map<string, { [type in OpType]: number }>();
-  for (const { process, f, type } of history) {
-    if (process === 'nemesis') continue;
+  for (const op of history) {
+    if (op.process === 'nemesis') continue;
+    const f = kindOf(op as Invocation);
     const counts = byF.get(f) ?? { invoke: 0, ok: 0, fail: 0, info: 0 };
-    counts[type]++;
+    counts[op.type]++;
     byF.set(f, counts);
   }
   return byF;
@@ -80,8 +94,7 @@ function statsVerdict(
   byF: ReadonlyMap<string, Counts>,
   { minOkRate, when, hasFaults, everSucceeded, errorOf }: Circumstances,
 ): Verdict {
-  const evidence = { all, byF: Object.fromEntries(byF) };
-  const unknown = (because: string): Verdict => ({ valid: 'unknown', because, evidence });
+  const unknown = (because: string): Verdict => ({ valid: 'unknown', because });
   if (all.invoke === 0) return unknown(`No operation was tried${when}.`);
   if (all.ok < all.invoke * minOkRate) {
     const advice = hasFaults
@@ -92,10 +105,11 @@ function statsVerdict(
         `to show anything. ${advice} you expect so few successes, lower --min-ok-rate.${errorOf([...byF.keys()])}`,
     );
   }
+  // If a kind was tried only a few times under load, successes after healing count, too.
   const never = [...byF].filter(
     ([f, { invoke, ok }]) => invoke > 0 && ok === 0 && (invoke >= FEW || !everSucceeded.has(f)),
   );
-  if (never.length === 0) return { valid: true, evidence };
+  if (never.length === 0) return { valid: true };
   const tried = never.map(([f, { invoke, fail, info }]) => `${f} (${invoke} tried, ${fail} failed, ${info} unknown)`);
   return unknown(`Never succeeded${when}: ${tried.join(', ')}.${errorOf(never.map(([f]) => f))}`);
 }

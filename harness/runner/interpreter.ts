@@ -255,7 +255,7 @@ export class Interpreter {
 
   #isReplacedInRecovery({ process, invocation, invokedAtNs }: Call): boolean {
     const elapsedNs = this.#workers.time - invokedAtNs;
-    return !this.#mayLeave && this.#options.recovery?.replacesClient(process, invocation.f, elapsedNs) === true;
+    return !this.#mayLeave && this.#options.recovery?.replacesClient(process, invocation, elapsedNs) === true;
   }
 
   /** The thread of this call, if it still waits, can begin its next operation. With `isReplaced`, as a new process. */

@@ -162,15 +162,17 @@ function undecidedRun(history: readonly Op[], checkers: JudgedRun['checkers']): 
 }
 
 function generalCheckers(test: Test): readonly AnyChecker[] {
-  const { plan, nemeses } = test;
+  const { plan, nemeses, workload } = test;
   return [
-    statsWith(plan),
+    statsWith({ ...plan, kindOf: workload.kindOf, reads: workload.independent?.reads }),
     availabilityOf(test),
     exceptions,
-    liveness(plan),
+    livenessOf(test),
     ...(nemeses.length > 0 ? [nemesisBites(nemeses)] : []),
   ];
 }
+
+const livenessOf = ({ plan, workload }: Test): AnyChecker => liveness({ ...plan, kindOf: workload.kindOf });
 
 function availabilityOf(test: Test): AnyChecker {
   const nodes = nodeNames(test.plan);
@@ -187,8 +189,8 @@ function availabilityOf(test: Test): AnyChecker {
  * Checkers for a reproduction. It has few operations, so it is not judged by how much it did; liveness is judged only
  * if it heals the cluster.
  */
-function reproductionCheckers({ plan }: Test): readonly AnyChecker[] {
-  return [exceptions, ...(plan.reproduction?.healAtMs === undefined ? [] : [liveness(plan)])];
+function reproductionCheckers(test: Test): readonly AnyChecker[] {
+  return [exceptions, ...(test.plan.reproduction?.healAtMs === undefined ? [] : [livenessOf(test)])];
 }
 
 /**

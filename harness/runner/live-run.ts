@@ -504,7 +504,8 @@ async function runGeneratedPhases(context: RunContext): Promise<void> {
 
 /** Runs the end of the workload, and reads the keys that the last faults may have damaged. */
 async function recover(context: RunContext): Promise<void> {
-  const { plan, workload, clock, interpreter, recorder, recovery, readBack } = context;
+  const { plan, workload, clock, interpreter, recorder, recovery } = context;
+  const readBack = workload.readsAllAtEnd ? undefined : context.readBack;
   recovery.begin(clock.now());
   const ofWorkload = workload.finalGenerator({ ...context.load, history: recorder.history });
   const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.finalReads());
@@ -590,6 +591,7 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
     contacts: clientsFindLeader || plan.reproduction !== undefined ? [] : contactsOf(test),
     contactOf: (process) => contactOf(test, process),
     isPrimary: (node) => isPrimary(cluster, node),
+    kindOf: test.workload.kindOf,
   });
 }
 

@@ -4,14 +4,15 @@
  * - They wait at least a second for an answer. With a timeout of 1 ms, no cluster would seem to recover. After a timeout
  *   they wait twice as long, because clients that give up and ask again can keep a slow cluster overloaded for ever.
  * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
- *   the others refuse. If the run has shown that for a function, a client that is refused tries the next node.
+ *   the others refuse. If the run has shown that for a kind of operation, a client that is refused tries the next node.
  */
+import { functionOf, type KindOptions } from '../../checkers/each-kind.ts';
 import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
-import type { Op } from '../../histories/op.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { secondsToNs } from '../core/time.ts';
 
-interface RecoveryOptions {
+interface RecoveryOptions extends KindOptions {
   readonly concurrency: number;
   readonly opTimeoutSeconds: number;
   /** The nodes that a refused client may try. Empty if clients find the leader themselves. */
@@ -59,7 +60,8 @@ export class Recovery {
   }
 
   /** Call this for each event of the history. */
-  record({ process, type, f, time }: Op): void {
+  record(op: Op): void {
+    const { process, type, time } = op;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
     } else if (type === 'invoke') this.#invokedAt.set(process, time);
@@ -68,8 +70,7 @@ export class Recovery {
       this.#invokedAt.delete(process);
       if (type !== 'ok' && invokedAtNs >= this.#begunAtNs) this.#backOff(time - invokedAtNs);
       if (this.#options.contacts.length < 2) return;
-      const servers = this.#servers.get(f) ?? new Servers();
-      this.#servers.set(f, servers);
+      const servers = this.#serversOf(op);
       if (type === 'ok') servers.served(this.#contactOf(process), invokedAtNs, time);
       else servers.refused(this.#contactOf(process));
     }
@@ -81,18 +82,25 @@ export class Recovery {
   }
 
   /** Call this if an operation of the recovery did not succeed. Returns whether its thread needs a new client. */
-  replacesClient(process: number, f: string, elapsedNs: number): boolean {
+  replacesClient(process: number, operation: Invocation, elapsedNs: number): boolean {
     const { contacts, isPrimary, opTimeoutSeconds } = this.#options;
     const thread = this.#threadOf(process);
     if ((this.#patient.get(process) ?? opTimeoutSeconds) < this.timeoutSeconds) return true;
     const contact = this.#contactOf(process);
     // A node that does not answer at all has not recovered, whatever its role.
     const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;
-    if (!isAnswer || this.#servers.get(f)?.isOnlyLeader !== true || isPrimary(contact)) return false;
+    if (!isAnswer || !this.#serversOf(operation).isOnlyLeader || isPrimary(contact)) return false;
     const at = contacts.indexOf(contact);
     const others = [...contacts.slice(at + 1), ...contacts.slice(0, at)];
     this.#moved.set(thread, others.find(isPrimary) ?? others[0] ?? contact);
     return true;
+  }
+
+  #serversOf(operation: Invocation): Servers {
+    const kind = (this.#options.kindOf ?? functionOf)(operation);
+    const servers = this.#servers.get(kind) ?? new Servers();
+    this.#servers.set(kind, servers);
+    return servers;
   }
 
   #threadOf(process: number): number {
@@ -108,7 +116,7 @@ export class Recovery {
 const TURNS_OF_PEERS = 3;
 
 /**
- * Tells from the answers to one function whether only the leader serves it. It does not use the status of nodes, because
+ * Tells from the answers to one kind of operation whether only the leader serves it. It does not use the status of nodes, because
  * many targets have none, and a new leader serves before its status is polled.
  */
 class Servers {

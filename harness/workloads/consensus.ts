@@ -6,10 +6,11 @@ import { linearizable } from '../../checkers/linearizable/index.ts';
 import { consensus as model } from '../../checkers/models/consensus.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { ConsensusOps } from '../../histories/vocabularies.ts';
-import { unfold } from '../generators/basic.ts';
+import { repeat, unfold } from '../generators/basic.ts';
+import { sequence } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { finalValue, retryUntilOk } from './ending.ts';
+import { finalValue, hasWorked, retryIf, retryUntilOk } from './ending.ts';
 import { readOfKey, type Workload } from './workload.ts';
 
 /** After a decision, everybody gets the same answer for ever. So a key is interesting only for its first operations. */
@@ -43,9 +44,12 @@ export const consensus = ({ name = 'consensus' }: ConsensusOptions = {}): Worklo
       keyOf: (op) => op.value.key,
     });
   },
-  finalGenerator: () => clients(eachThread(retryUntilOk(finalProposals))),
+  finalGenerator: ({ history = [] }) =>
+    clients(eachThread(sequence(retryUntilOk(finalProposals), retryIf(hasWorked(history, 'learn'), finalLearning)))),
   checkers: ({ bounds }) => [linearizable(model, bounds)],
 });
+
+const finalLearning = repeat<Invocation<ConsensusOps>>({ f: 'learn', value: { key: 'final' } });
 
 /** All threads propose for the same key, so that they have to agree. */
 const finalProposals = unfold<number, Invocation<ConsensusOps>>(0, {

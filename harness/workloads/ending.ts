@@ -2,12 +2,13 @@
  * Helpers for the end of a workload, after all faults are healed: retries until an operation succeeds, new values, and
  * reads until nothing is left.
  */
+import { functionOf } from '../../checkers/each-kind.ts';
 import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
 import { msToNs, secondsToNs } from '../core/time.ts';
 import { react } from '../generators/basic.ts';
-import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
+import type { ClientEvent, Generator, GeneratorContext, Thread } from '../generators/generator.ts';
 import { eachThread } from '../generators/threads.ts';
-import { delay, untilOk } from '../generators/timing.ts';
+import { delay, nothing, untilOk } from '../generators/timing.ts';
 
 /** The pause between two attempts of a thread. A cluster that elects a leader needs time, not more load. */
 export const RETRY_DELAY_MS = 200;
@@ -19,6 +20,42 @@ export const RETRY_DELAY_MS = 200;
 export function retryUntilOk<O>(attempts: Generator<O>): Generator<O> {
   return untilOk(delay(msToNs(RETRY_DELAY_MS), attempts));
 }
+
+/** Whether an operation of this kind has succeeded. One that never did says nothing about the recovery. */
+export const hasWorked = (history: readonly Op[], kind: string, kindOf = functionOf): boolean =>
+  history.some((op) => op.type === 'ok' && kindOf(op) === kind);
+
+/** Like `retryUntilOk`, for a kind of operation that a system need not have. */
+export const retryIf = <O>(isNeeded: boolean, attempts: Generator<O>): Generator<O> =>
+  isNeeded ? retryUntilOk(attempts) : nothing;
+
+/** The operations of one attempt, each of which needs those before it. `attempt` counts from 1. */
+type Steps<V extends Vocabulary> = (
+  attempt: number,
+  context: GeneratorContext,
+  thread: Thread,
+) => readonly Invocation<V>[];
+
+/** Performs the steps in order, and begins a new attempt if one does not succeed. Use it inside `eachThread`. */
+export function retryAllSteps<V extends Vocabulary>(stepsOf: Steps<V>): Generator<Invocation<V>> {
+  return react<V, { readonly attempt: number; readonly step: number; readonly notBefore: number }>(
+    { attempt: 1, step: 0, notBefore: 0 },
+    {
+      next(state, context, thread) {
+        const op = stepsOf(state.attempt, context, thread)[state.step];
+        return op === undefined ? null : { op, state, at: state.notBefore };
+      },
+      update(state, { type, time }) {
+        if (type === 'invoke') return state;
+        if (type === 'ok') return { ...state, step: state.step + 1 };
+        return { attempt: state.attempt + 1, step: 0, notBefore: time + msToNs(RETRY_DELAY_MS) };
+      },
+    },
+  );
+}
+
+/** A read of much data is repeated less often after an incomplete answer than after an error. */
+export const REREAD_DELAY_MS = 1_000;
 
 /** Higher than all values that a workload writes before its end. */
 const FIRST_FINAL_VALUE = 1_000_000_000;

@@ -9,7 +9,7 @@ import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import { msToNs } from '../core/time.ts';
 import { react } from '../generators/basic.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { RETRY_DELAY_MS } from './ending.ts';
+import { retryAllSteps } from './ending.ts';
 import { ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
@@ -60,29 +60,12 @@ function holders(locks: number, ttlMs: number) {
   });
 }
 
-interface Attempt {
-  readonly number: number;
-  readonly isHeld: boolean;
-  readonly isDone: boolean;
-  readonly notBefore: number;
-}
-
 /** Takes a new lock and writes once. An earlier attempt with unknown outcome may still hold its lock. */
-function lastWrite(ttlMs: number) {
-  const first: Attempt = { number: 1, isHeld: false, isDone: false, notBefore: 0 };
-  return react<WriteOps, Attempt>(first, {
-    next(state, context, thread) {
-      if (state.isDone) return null;
-      const claimed = { resource: `final-${thread}-${state.number}`, owner: String(context.process(thread)) };
-      const op: Invocation<WriteOps> = state.isHeld
-        ? { f: 'store', value: claimed }
-        : { f: 'tryAcquire', value: { ...claimed, ttlMs } };
-      return { op, state, at: state.notBefore };
-    },
-    update(state, { type, f, time }) {
-      if (type === 'invoke') return state;
-      if (type === 'ok') return { ...state, isHeld: true, isDone: f === 'store' };
-      return { ...first, number: state.number + 1, notBefore: time + msToNs(RETRY_DELAY_MS) };
-    },
+const lastWrite = (ttlMs: number) =>
+  retryAllSteps<WriteOps>((attempt, context, thread) => {
+    const claimed = { resource: `final-${thread}-${attempt}`, owner: String(context.process(thread)) };
+    return [
+      { f: 'tryAcquire', value: { ...claimed, ttlMs } },
+      { f: 'store', value: claimed },
+    ];
   });
-}

@@ -15,11 +15,11 @@ import type { ExclusiveLockOps, LockingOps, LockServiceOps } from '../../histori
 import type { Settings } from '../../targets/settings.ts';
 import type { Random } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
-import { from, repeat, unfold } from '../generators/basic.ts';
+import { from, repeat } from '../generators/basic.ts';
 import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
 import { any, clients, eachThread } from '../generators/threads.ts';
-import { retryUntilOk } from './ending.ts';
+import { hasWorked, retryAllSteps, retryUntilOk } from './ending.ts';
 import type { Workload } from './workload.ts';
 
 type LockInvocation = Invocation<LockingOps>;
@@ -30,9 +30,9 @@ export const lockWorkload: Workload<LockingOps> = {
   generator({ keyCount, settings }) {
     return eachThread(lockHolder({ ...holderOptions(keyCount, settings), asks: true }));
   },
-  finalGenerator({ keyCount, settings }) {
+  finalGenerator({ keyCount, settings, history = [] }) {
     const ttlMs = ttlOf(settings);
-    const ownLock = sequence(retryUntilOk(ownLocks(ttlMs)), ...finalQueries.map((query) => retryUntilOk(query)));
+    const ownLock = sequence(ownLocks(ttlMs, history), ...finalQueries.map((query) => retryUntilOk(query)));
     return clients(sequence(eachThread(ownLock), everyLock(keyCount, ttlMs)));
   },
   checkers: ({ settings, bounds, reproduction }) => [
@@ -49,9 +49,9 @@ export const exclusiveLockWorkload: Workload<ExclusiveLockOps> = {
   summary: 'Clients acquire, renew and release locks, or crash: at most one at a time may believe to hold a lock.',
   generator: ({ keyCount, settings }) =>
     onlyExclusive(eachThread(lockHolder({ ...holderOptions(keyCount, settings), asks: false }))),
-  finalGenerator({ keyCount, settings }) {
+  finalGenerator({ keyCount, settings, history = [] }) {
     const ttlMs = ttlOf(settings);
-    return onlyExclusive(clients(sequence(eachThread(retryUntilOk(ownLocks(ttlMs))), everyLock(keyCount, ttlMs))));
+    return onlyExclusive(clients(sequence(eachThread(ownLocks(ttlMs, history)), everyLock(keyCount, ttlMs))));
   },
   checkers: ({ settings }) => [forLockingOps(belief({ areCareful: settings.holder !== 'trusting' }))],
 };
@@ -101,14 +101,23 @@ const finalQueries = [
   repeat<LockInvocation>({ f: 'list', value: { prefix: 'final' } }),
 ];
 
-/** Every attempt uses a new lock, because an earlier attempt with unknown outcome may hold its lock. */
-const ownLocks = (ttlMs: number) =>
-  unfold<number, LockInvocation>(1, {
-    next: (attempt, context, thread) => ({
-      op: tryAcquire(`final-${thread}-${attempt}`, ttlMs, context.process(thread)),
-      state: attempt + 1,
-    }),
-  });
+/**
+ * Takes a lock, and then uses one with each other kind of operation that has worked. Every attempt uses a new lock, because
+ * an earlier attempt with unknown outcome may hold its lock.
+ */
+function ownLocks(ttlMs: number, history: readonly Op[]): Generator<LockInvocation> {
+  const kinds = (['acquire', 'renew', 'release', 'crash'] as const).filter((f) => hasWorked(history, f));
+  const withLock = (f: (typeof kinds)[number] | 'tryAcquire') =>
+    retryAllSteps<LockingOps>((attempt, context, thread) => {
+      const claimed = { resource: `final-${thread}-${f}-${attempt}`, owner: String(context.process(thread)) };
+      const leased = { ...claimed, ttlMs };
+      if (f === 'acquire') return [{ f, value: { ...leased, timeoutMs: ttlMs } }];
+      const taking = { f: 'tryAcquire', value: leased } as const;
+      if (f === 'tryAcquire') return [taking];
+      return [taking, f === 'renew' ? { f, value: leased } : { f, value: claimed }];
+    });
+  return sequence(withLock('tryAcquire'), ...kinds.map(withLock));
+}
 
 interface HolderOptions {
   readonly resources: readonly string[];

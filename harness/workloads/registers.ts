@@ -1,6 +1,6 @@
 /**
  * The workloads `register` and `rw-register`: reads, writes and optional compare-and-sets on several registers, each of
- * which must be linearizable. At the end, every client thread must complete a write and a read.
+ * which must be linearizable. At the end, every client thread must complete an operation of each kind.
  */
 import type { Checker } from '../../checkers/checker.ts';
 import { consistency } from '../../checkers/consistency/index.ts';
@@ -13,7 +13,7 @@ import { sequence } from '../generators/composition.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { retryUntilOk } from './ending.ts';
+import { hasWorked, retryIf, retryUntilOk } from './ending.ts';
 import { withHintAtEmpty, withHintAtNull } from './register-hints.ts';
 import { readOfKey, type Workload, type WorkloadOptions } from './workload.ts';
 
@@ -47,7 +47,7 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   independent: { reads: ['read'] },
   readsOf: readOfKey('read'),
   generator: (options) => rotating<RegisterOps>(options, registerKey),
-  finalGenerator: finalRegisters,
+  finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(retryIf(hasWorked(history, 'cas'), finalSwaps)),
   checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
 });
 
@@ -58,10 +58,18 @@ const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWrite
   independent: { reads: ['read'] },
   readsOf: readOfKey('read'),
   generator: (options) => rotating<ReadWriteOps>(options, (key) => readWriteKey(key, removals)),
-  finalGenerator: finalRegisters,
+  kindOf: kindWithRemovals,
+  finalGenerator: ({ history = [] }) =>
+    finalRegisters<ReadWriteOps>(retryIf(hasWorked(history, REMOVAL, kindWithRemovals), finalRemovals)),
   // If the store is not linearizable, the second checker reports the strongest consistency level that held.
   checkers: ({ bounds }) => [linearizable(register, bounds), levelOfConsistency(bounds)].map(withHintAtEmpty),
 });
+
+const REMOVAL = 'write of null';
+
+function kindWithRemovals({ f, value }: Invocation): string {
+  return f === 'write' && Object(value).value === null ? REMOVAL : f;
+}
 
 type KeyedOps = Vocabulary & { [f: string]: { input: { key?: RegisterKey } } };
 
@@ -153,13 +161,26 @@ function readWriteKey({ key, firstValue }: RegisterKeyOptions, removals: boolean
 }
 
 /**
- * Every client thread must complete a write and then a read, on a key of its own. This shows that the cluster has
+ * Every client thread must complete a write, a read and then `last`, on a key of its own. This shows that the cluster has
  * recovered.
  */
-
-function finalRegisters(): Generator<Invocation<ReadWriteOps>> {
-  return clients(eachThread(sequence(retryUntilOk(finalWrites), retryUntilOk(finalReads))));
+function finalRegisters<V extends ReadWriteOps>(last: Generator<Invocation<V>>): Generator<Invocation<V>> {
+  const first = sequence(retryUntilOk(finalWrites), retryUntilOk(finalReads)) as Generator<Invocation<V>>;
+  return clients(eachThread(sequence(first, last)));
 }
+
+/** On a new key, so that the comparison holds and the value is written. */
+const finalSwaps = unfold<number, Invocation<RegisterOps>>(1, {
+  next: (to, _context, thread) => ({
+    op: { f: 'cas', value: { key: `${finalKey(thread)}-cas`, from: null, to } },
+    state: to + 1,
+  }),
+});
+
+const finalRemovals = from<Invocation<ReadWriteOps>>((_context, thread) => ({
+  f: 'write',
+  value: { key: finalKey(thread), value: null },
+}));
 
 /** Every attempt writes a new value, because the previous one may still take effect. */
 const finalWrites = unfold<number, Invocation<ReadWriteOps>>(1, {

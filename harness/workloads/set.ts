@@ -14,7 +14,7 @@ import { phases, sequence } from '../generators/composition.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { sleep } from '../generators/timing.ts';
-import { finalValue, follow, RETRY_DELAY_MS, retryUntilOk } from './ending.ts';
+import { finalValue, follow, REREAD_DELAY_MS, RETRY_DELAY_MS, retryUntilOk } from './ending.ts';
 import { seconds, share, type Workload } from './workload.ts';
 
 export interface SetOptions {
@@ -58,9 +58,6 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
     },
   };
 }
-
-/** A read returns the whole set, so incomplete ones are repeated less often than failed ones. */
-const REREAD_DELAY_MS = 1_000;
 
 /** Reads until an answer has all elements that were acknowledged or seen. The state is the time of the next read. */
 function readUntilComplete(history: readonly Op[]): Generator<Invocation<GrowOnlySetOps>> {

@@ -2,8 +2,9 @@
  * Workloads of transactions, whose isolation level is judged (`--level`). Clients of a target support the operation
  * `txn`: a list of micro-operations that take effect together.
  */
+import { durability } from '../../checkers/contents/durability.ts';
 import { isolation } from '../../checkers/isolation/index.ts';
-import type { LevelName } from '../../checkers/isolation/levels.ts';
+import { implies, type LevelName } from '../../checkers/isolation/levels.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type {
   ListAppendOps,
@@ -16,11 +17,9 @@ import type {
 import type { Random } from '../core/random.ts';
 import { unfold } from '../generators/basic.ts';
 import type { Generator } from '../generators/generator.ts';
-import { drain } from './ending.ts';
+import { kindOfTransaction, lastTransactions } from './last-transactions.ts';
 import { type JudgingOptions, type Workload, type WorkloadOptions, wholeNumber } from './workload.ts';
 
-/** Keys that are read together at the end. */
-const READ_TOGETHER = 10;
 /** Lists are read as a whole, so long ones would be slow. */
 const MOST_WRITES_PER_KEY = 100;
 
@@ -121,9 +120,12 @@ function transactions<V extends Vocabulary>({ name, summary, level, txn }: Trans
     readsOf: ({ value }) =>
       (value as TransactionOps['txn']['input']).map(([, key]) => ({ f: 'txn', value: [['r', key, null]] })),
     generator: (options) => onRotatingKeys(options, txn),
-    finalGenerator: () => readAllKeys(),
-    checkers: ({ level: chosen = level, bounds }: JudgingOptions) => [
+    kindOf: kindOfTransaction,
+    readsAllAtEnd: true,
+    finalGenerator: lastTransactions,
+    checkers: ({ level: chosen = level, bounds, recoverySeconds = 0 }: JudgingOptions) => [
       isolation(chosen, { timeLimitMs: bounds.timeLimitMs }),
+      durability({ recoverySeconds, findsInvented: chosen !== undefined && !implies(chosen, 'read-committed') }),
     ],
   };
   // Each one uses only some of the operations.
@@ -161,21 +163,6 @@ function onRotatingKeys(
         else if (writes.delete(Number(key))) writes.set(nextKey++, 0);
       }
       return { op: { f: 'txn', value }, state: { writes, nextKey, nextValue } };
-    },
-  });
-}
-
-/** Otherwise nobody would see the last writes. Keys are numbered, so the end is where nothing is found. */
-function readAllKeys(): Generator<Invocation<TransactionOps>> {
-  return drain<TransactionOps, number>({
-    start: 0,
-    quietSeconds: 0,
-    operation(position) {
-      return { f: 'txn', value: Array.from({ length: READ_TOGETHER }, (_, at) => ['r', position + at, null]) };
-    },
-    positionAfter(position, { output }) {
-      const isEmpty = output.every(([, , value]) => value === null || (Array.isArray(value) && value.length === 0));
-      return isEmpty ? 'empty' : position + READ_TOGETHER;
     },
   });
 }

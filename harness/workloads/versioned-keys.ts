@@ -13,15 +13,15 @@ import { phases, sequence } from '../generators/composition.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { sleep } from '../generators/timing.ts';
-import { retryUntilOk } from './ending.ts';
-import type { Workload } from './workload.ts';
+import { hasWorked, retryIf, retryUntilOk } from './ending.ts';
+import type { FinalOptions, Workload } from './workload.ts';
 
 /** All replicas of a key must be equal at the end, and must not have lost an acknowledged write or removal. */
 export const convergenceWorkload: Workload<VersionedOps> = {
   name: 'convergence',
   summary: 'Clients write and remove keys: at the end all replicas must agree, without a lost write.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.35, remove: 0.15, levels: 0.2 }),
-  finalGenerator: ({ keyCount }) => readReplicas(keyCount),
+  finalGenerator: readReplicas,
   checkers: ({ settings }) => [convergence, settings.versions === 'vector' ? siblings : acknowledgedWrites],
 };
 
@@ -34,7 +34,7 @@ export const lastWriteWorkload: Workload<VersionedOps> = {
   name: 'last-write',
   summary: 'Clients write keys: at the end each key must have the value of its last write in real time.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.3, remove: 0, levels: 0 }),
-  finalGenerator: ({ keyCount }) => readReplicas(keyCount),
+  finalGenerator: readReplicas,
   checkers: () => [lastWrite, convergence],
 };
 
@@ -47,7 +47,7 @@ export const siblingsWorkload: Workload<VersionedOps> = {
   name: 'siblings',
   summary: 'Clients write keys with version vectors: no write may be replaced by one that has not seen it.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.5, remove: 0.05, levels: 0 }),
-  finalGenerator: ({ keyCount }) => readReplicas(keyCount),
+  finalGenerator: readReplicas,
   checkers: () => [siblings, convergence],
 };
 
@@ -83,14 +83,20 @@ function levelOf(random: Random, share: number): { level?: Level } {
 }
 
 /**
- * Every client must complete a write and a read on a key of its own. Then, after the quiet time, one client reads all
+ * Every client must complete a write, a read and a removal on a key of its own. Then, after the quiet time, one client reads all
  * replicas of every key.
  */
-function readReplicas(keyCount: number): Generator<Invocation<VersionedOps>> {
+function readReplicas({ keyCount, history = [] }: FinalOptions): Generator<Invocation<VersionedOps>> {
   const keys = Array.from({ length: keyCount }, (_, key) => key);
   return clients(
     phases(
-      eachThread(sequence(retryUntilOk(finalPuts), retryUntilOk(finalGets))),
+      eachThread(
+        sequence(
+          retryUntilOk(finalPuts),
+          retryUntilOk(finalGets),
+          retryIf(hasWorked(history, 'remove'), finalRemovals),
+        ),
+      ),
       sequence<Invocation<VersionedOps>>(
         sleep(secondsToNs(QUIET_SECONDS)),
         ...keys.map((key) => retryUntilOk(repeat<Invocation<VersionedOps>>({ f: 'replicas', value: { key } }))),
@@ -104,5 +110,9 @@ const finalPuts = unfold<number, Invocation<VersionedOps>>(1, {
 });
 const finalGets = from<Invocation<VersionedOps>>((_context, thread) => ({
   f: 'get',
+  value: { key: `final-${thread}` },
+}));
+const finalRemovals = from<Invocation<VersionedOps>>((_context, thread) => ({
+  f: 'remove',
   value: { key: `final-${thread}` },
 }));

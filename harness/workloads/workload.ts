@@ -44,6 +44,8 @@ export interface FinalOptions extends LoadOptions {
 export interface JudgingOptions extends WorkloadOptions {
   /** The isolation level that transactions must have. Default: strict serializability. */
   readonly level?: LevelName;
+  /** The time in which the cluster must recover after all faults are healed. */
+  readonly recoverySeconds?: number;
   /** Limits of the search for a linearization. */
   readonly bounds: LinearizableOptions;
   /** Set if the run follows a reproduction, whose events for single messages are not in the history. */
@@ -124,6 +126,13 @@ export interface AnyWorkload {
    * are changed again (`TestPlan.readBack`).
    */
   readsOf?(operation: Invocation): readonly Invocation[];
+  /**
+   * Set if one function has kinds of operation that can break separately, such as transactions that write and those that
+   * only read. Health and recovery are judged for each kind. It gets invocations and completions. Default: the function.
+   */
+  kindOf?(operation: Invocation): string;
+  /** Set if `finalGenerator` reads every key itself. Otherwise the runner adds the reads of `readsOf` after it. */
+  readonly readsAllAtEnd?: true;
   /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */
   readonly quietSeconds?: number;
   /** Set if the operations are transactions, whose isolation level is judged (`--level`). */
@@ -139,8 +148,8 @@ export interface AnyWorkload {
    */
   generator(options: LoadOptions): Generator<Invocation>;
   /**
-   * The end of the run, after all faults are healed: every client thread retries until its operations succeed. The
-   * runner adds a time limit. If that ends the generator, the cluster did not recover.
+   * The end of the run, after all faults are healed: every client thread retries until its operations succeed. It
+   * should try each kind of operation, on new objects. The runner adds a time limit. If that ends the generator, the cluster did not recover.
    */
   finalGenerator(options: FinalOptions): Generator<Invocation>;
   /** The checkers for this workload. The runner adds the ones for every workload, such as stats and availability. */

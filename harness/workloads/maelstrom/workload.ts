@@ -4,6 +4,7 @@
  */
 import type { AnyChecker, Checker, Verdict } from '../../../checkers/checker.ts';
 import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
+import { withEveryKind } from '../../../checkers/each-kind.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
@@ -102,7 +103,7 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
-      if (isServed && !(needsEveryNode && isSilent)) return { valid: true, evidence };
+      if (isServed && !(needsEveryNode && isSilent)) return withEveryKind({ valid: true, evidence }, history, {});
       if (verdict.valid !== false) return verdict;
       if (isServed || (isSilent && Number(evidence.clients) >= nodes))
         return stricter(verdict, 'demands no success after healing');
