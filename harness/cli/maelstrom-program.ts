@@ -1,4 +1,7 @@
-/** Checks the program of `harness maelstrom test`, and writes the target file through which other commands find it. */
+/**
+ * Checks the program and the node names of `harness maelstrom test`, and writes the target file through which other
+ * commands find them.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { basename, extname, join, relative, resolve } from 'node:path';
@@ -8,6 +11,7 @@ import { shellWord } from '../core/wording.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { type MaelstromFile, nodeNamesProblem, withFullPath } from '../definitions/maelstrom-file.ts';
 import { isExecutable } from '../environments/executables.ts';
+import type { Values } from './config.ts';
 
 interface ProgramRequest {
   readonly bin: string;
@@ -19,8 +23,6 @@ interface ProgramRequest {
 /** The name of the file depends on its content, so it never changes under a stored run. */
 export async function storedTarget(request: ProgramRequest, store: string, cwd: string): Promise<Target> {
   const { bin, parameters, workload, nodeNames } = request;
-  const problem = nodeNamesProblem(nodeNames ?? []);
-  if (problem !== undefined) throw new UserError(`--nodes: ${problem}`);
   const [program, folder] = [resolve(cwd, bin), resolve(cwd, store)];
   const definition: MaelstromFile = {
     name: nameOf(bin),
@@ -47,6 +49,39 @@ export async function storedTarget(request: ProgramRequest, store: string, cwd: 
   }
   const path = relative(cwd, file);
   return loadTargetFile(path.startsWith('..') ? file : `./${path}`, cwd);
+}
+
+/** As in Jepsen, the names of three flags add up in this order. Undefined if none of them is given. */
+export function namedNodes(values: Values, cwd: string): readonly string[] | undefined {
+  const file = values.text('nodes-file');
+  const given = Object.entries({
+    '--nodes-file': file === undefined ? [] : namesIn(file, cwd),
+    '--nodes': values.commaList('nodes'),
+    '--node': [...values.list('node'), ...values.list('n')],
+  }).filter(([, some]) => some.length > 0);
+  if (given.length === 0) return undefined;
+  const [flags, names] = [given.map(([flag]) => flag), given.flatMap(([, some]) => some)];
+  if (values.has('node-count')) throw new UserError(`--node-count and ${flags[0]} both name the nodes: give only one`);
+  if (/^\d+$/.test(names.join()))
+    throw new UserError(`${flags[0]} takes names here, as in Maelstrom: write --node-count ${names}`);
+  const problem = nodeNamesProblem(names);
+  if (problem !== undefined) throw new UserError(`${flags.join(' and ')}: ${problem}`);
+  return names;
+}
+
+function namesIn(file: string, cwd: string): readonly string[] {
+  let text: string;
+  try {
+    text = readFileSync(resolve(cwd, file), 'utf8').trim();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new UserError(`--nodes-file ${file} cannot be read (${code}): give a file with one name on each line`);
+  }
+  if (text === '') throw new UserError(`--nodes-file ${file} names no node: write one name on each line`);
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
 }
 
 /** A JavaScript file needs neither a first line that names Node.js, nor the permission to execute it. */

@@ -39,9 +39,14 @@ export const settingFlags = (target: Pick<Target, 'name' | 'settings'>): Flags =
  * Reads each value as the chosen target declares it. Settings of other targets are passed on as text, so that the plan
  * can refuse them and name the target that has them.
  */
-export function settingsFrom({ ofSettings: values }: Values, target: Target): Settings {
+export function settingsFrom(
+  { ofSettings: values }: Values,
+  target: Target,
+  otherFlags: readonly string[] = [],
+): Settings {
   const settings: { [name: string]: string | number } = {};
   for (const name of new Set([...Object.keys(target.settings), ...knownSettings().keys()])) {
+    if (otherFlags.includes(name)) continue;
     const value = target.settings[name]?.kind === 'whole' ? values.number(name) : values.text(name);
     if (value !== undefined) settings[name] = value;
   }

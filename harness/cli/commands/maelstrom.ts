@@ -52,6 +52,10 @@ const RUN_FLAGS: Flags = {
   w: { group: WHAT, describe: 'Short for --workload', isHidden: true },
   'node-count': { group: WHAT, describe: 'Number of nodes, named n0, n1 and so on', fallback: 'five, n1 to n5' },
   nodes: { group: WHAT, describe: 'Names of the nodes, with commas' },
+  // In a configuration, these two belong to `harness debug` and to the target quorum.
+  node: { group: WHAT, describe: 'Also -n; name of one node; repeat it for more', isConfigurable: false },
+  n: { group: WHAT, describe: 'Short for --node', isHidden: true, isConfigurable: false },
+  'nodes-file': { group: WHAT, describe: 'File with the name of one node on each line' },
   env: {
     group: WHAT,
     describe: 'sim is the simulation, local starts real processes',
@@ -164,13 +168,9 @@ const nodeCountOf = (values: Values): number | undefined => values.wholeNumber('
 async function targetFrom({ values, positionals }: Input, store: string, cwd: string): Promise<Target> {
   const bin = values.text('bin');
   if (bin === undefined) throw new UserError('--bin is missing: name the program that each node runs');
-  const named = values.commaList('nodes');
+  const { namedNodes, storedTarget } = await import('../maelstrom-program.ts');
   const hasCount = nodeCountOf(values) !== undefined;
-  if (hasCount && named.length > 0) throw new UserError('--node-count and --nodes both name the nodes: give only one');
-  if (named.length === 1 && /^\d+$/.test(named.join()))
-    throw new UserError(`--nodes takes names here, as in Maelstrom: write --node-count ${named}`);
-  const nodeNames = hasCount ? undefined : named.length > 0 ? named : MAELSTROM_DEFAULTS.nodeNames;
-  const { storedTarget } = await import('../maelstrom-program.ts');
+  const nodeNames = namedNodes(values, cwd) ?? (hasCount ? undefined : MAELSTROM_DEFAULTS.nodeNames);
   return storedTarget({ bin, parameters: positionals, workload: workloadFrom(values).name, nodeNames }, store, cwd);
 }
 
@@ -178,8 +178,8 @@ function planFrom(values: Values, target: Target): TestPlan {
   const workload = workloadFrom(values);
   const latencyMs = values.number('latency');
   const models = values.commaList('consistency-models');
-  // The target quorum has a setting of this name.
-  const { w: _workload, ...settings } = settingsFrom(values, target);
+  // The target quorum has settings of these names.
+  const settings = settingsFrom(values, target, ['w', 'n']);
   return planOf({
     ...DEFAULTS,
     target,
