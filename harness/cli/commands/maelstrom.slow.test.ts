@@ -125,6 +125,13 @@ describe('the simulation', () => {
     expect(out).not.toMatch(/a timer of (?!500 ms|100 ms)/);
   });
 
+  test("Jepsen's flags for the names of nodes add up in Jepsen's order", async () => {
+    const file = sandbox.write('names', '\uFEFFa \r\n\r\n  b\n');
+    const words = `-w echo --time-limit 1 -n f --node e --nodes c,d --nodes-file ${file} -n g`;
+    const { result } = await sandbox.json(command(words));
+    expect(logOf(result.run, 'a')).toContain('a of a,b,c,d,e,f,g has');
+  });
+
   test('a killed node gets init and topology again', async () => {
     const words = '-w broadcast --node-count 3 --time-limit 10 --rate 20 --nemesis kill:n0@1 --no-shrink';
     const { result } = await sandbox.json(command(words));
@@ -187,6 +194,15 @@ describe('real processes', () => {
     expect(code).toBe(1);
     expect(out.replaceAll(/\s+/g, ' ')).toMatch(/Meanwhile n\d sends gossip to n\d \(lost\)/);
     expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
+  });
+
+  test('the output and the log of a node keep their order through many pauses', async () => {
+    const load = '-w echo --node-count 2 --rate 1000 --concurrency 4n --op-timeout 600 --time-limit 4';
+    const { result } = await sandbox.json(command(`--env local ${load} --nemesis pause@0.02 pieces`));
+    expect(result.checkers.nodes?.valid).toBe(true);
+    const numbers = [...logOf(result.run, 'n0').matchAll(/piece (\d+)/g)].map(([, number]) => Number(number));
+    expect(numbers.length).toBeGreaterThan(0);
+    expect(numbers).toEqual(numbers.map((_, i) => i + 1));
   });
 
   test('a node that does not read cannot fill the memory', async () => {

@@ -10,8 +10,18 @@ let lines = '';
 
 function write(line) {
   if (mode === 'write-sync') return writeSync(1, `${line}\n`);
+  if (mode === 'pieces') return writePieces(line);
   if (lines === '') queueMicrotask(() => process.stdout.write(takeLines()));
   lines += `${line}\n`;
+}
+
+/** Slowly and in pieces of 8 bytes, so that a pause begins in the middle of a line. Standard error counts them. */
+function writePieces(line) {
+  for (const piece of `${line}\n`.match(/.{1,8}/gs)) {
+    writeSync(1, piece);
+    writeSync(2, `piece ${++lastId}\n`);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 0.1);
+  }
 }
 
 function takeLines() {

@@ -31,7 +31,9 @@ export abstract class Host implements NetworkHost {
   paused = false;
   /** Passes messages to TCP and UDP, if the processes are services or their clients. It works without a process. */
   networkCard: { receive(from: NodeId, message: Uint8Array): void } | undefined;
+  /** Events that a pause has held back, and those that came before they had run. The oldest is at `#next`. */
   #waiting: HostEvent[] = [];
+  #next = 0;
   /** Number of events held back since the pause began, including those that were dropped later. */
   #heldBack = 0;
 
@@ -63,16 +65,36 @@ export abstract class Host implements NetworkHost {
   }
 
   /**
-   * Executes the event now, or holds it back until the host is resumed. Returns true if code that uses promises ran.
+   * Executes the event now, or holds it back until the host is resumed and has run the events that it held before.
+   * Returns true if code that uses promises ran.
    */
   handle(event: HostEvent): boolean {
-    if (event.isStale()) {
-      event.onDropped();
+    const mustWait = this.paused || (this.#waiting.length > 0 && event.keepsOrder());
+    if (!mustWait || event.isStale()) return this.#run(event);
+    this.#waiting.push(event);
+    if (this.paused) this.#heldBack++;
+    else this.#scheduleHeld(1);
+    return false;
+  }
+
+  /**
+   * Runs the oldest held event. It does not call `fire` again, because the effects outside the process (a write to
+   * disk, a cut message) have already happened.
+   */
+  runHeld(): boolean {
+    const event = this.#waiting[this.#next];
+    if (event === undefined) return false;
+    if (this.paused) {
+      this.#heldBack++;
       return false;
     }
-    if (this.paused) {
-      this.#waiting.push(event);
-      this.#heldBack++;
+    if (++this.#next === this.#waiting.length) this.#takeWaiting();
+    return this.#run(event);
+  }
+
+  #run(event: HostEvent): boolean {
+    if (event.isStale()) {
+      event.onDropped();
       return false;
     }
     this.context.causes?.handles(this, event);
@@ -103,15 +125,23 @@ export abstract class Host implements NetworkHost {
   /** Schedules all held events for the current instant, in their original order. */
   protected unpause(): void {
     this.paused = false;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const event of waiting) this.context.scheduler.push(this.context.scheduler.now, new ResumedEvent(event));
+    this.#scheduleHeld(this.#waiting.length - this.#next);
   }
 
   protected dropWaiting(): void {
-    const waiting = this.#waiting;
+    for (const event of this.#takeWaiting()) event.onDropped();
+  }
+
+  #scheduleHeld(count: number): void {
+    const { scheduler } = this.context;
+    for (let i = 0; i < count; i++) scheduler.push(scheduler.now, new HeldEventTurn(this));
+  }
+
+  #takeWaiting(): readonly HostEvent[] {
+    const waiting = this.#waiting.slice(this.#next);
     this.#waiting = [];
-    for (const event of waiting) event.onDropped();
+    this.#next = 0;
+    return waiting;
   }
 }
 
@@ -287,6 +317,14 @@ export abstract class HostEvent extends SimEvent {
     return this.host.handle(this);
   }
 
+  /**
+   * Whether the event waits for those that a pause has held back. In virtual time, a datagram or timer that is due at
+   * the very instant of the resume may come first. In real time, that instant lasts as long as the machine needs.
+   */
+  keepsOrder(): boolean {
+    return this.host.context.scheduler.slackNs > 0;
+  }
+
   /** Whether the receiver of the event no longer exists. */
   abstract isStale(): boolean;
   /** Runs the callback of the host's program. */
@@ -295,20 +333,17 @@ export abstract class HostEvent extends SimEvent {
   onDropped(): void {}
 }
 
-/**
- * Runs an event that was held back by a pause. It calls `handle` and not `fire`, because the effects of `fire` outside
- * the process (a write to disk, a cut message) have already happened.
- */
-class ResumedEvent extends SimEvent {
-  readonly #event: HostEvent;
+/** Runs one held event of a resumed host. The host chooses which, so that a new pause cannot change their order. */
+class HeldEventTurn extends SimEvent {
+  readonly #host: Host;
 
-  constructor(event: HostEvent) {
+  constructor(host: Host) {
     super();
-    this.#event = event;
+    this.#host = host;
   }
 
   fire(): boolean {
-    return this.#event.host.handle(this.#event);
+    return this.#host.runHeld();
   }
 }
 
@@ -321,6 +356,11 @@ class IncarnationEvent extends HostEvent {
     super(incarnation.host);
     this.#incarnation = incarnation;
     this.#callback = callback;
+  }
+
+  /** Callbacks carry streams, such as the bytes of a socket, or the output of a process and then its exit. */
+  override keepsOrder(): boolean {
+    return true;
   }
 
   isStale(): boolean {

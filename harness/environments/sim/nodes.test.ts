@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { NoSpace, type Runtime } from '../../../targets/runtime.ts';
 import type { Monitor } from '../../../targets/target.ts';
+import { randomOf } from '../../core/random.ts';
 import { faultsOf, withCluster } from '../environments.support.ts';
+import { SimCluster } from './cluster.ts';
+import type { Host } from './host.ts';
 import { sim } from './index.ts';
 import { deploy, idle, programOf, sleepOf } from './sim.support.ts';
 
@@ -118,6 +121,28 @@ describe('nodes', () => {
     expect(await resume('n1')).toBe(4);
     await cluster.drive(sleep(1));
     expect(happened).toEqual(['first', 'second', 'fourth']);
+  });
+
+  it.each([0, 1, 2])('no callback overtakes one that was held back, with %d more pauses at once', async (pauses) => {
+    const happened: string[] = [];
+    let host: Host | undefined;
+    const cluster = new SimCluster({ program: idle, nodes: ['n1'], random: randomOf(1), log() {} }, (incarnation) => {
+      host = incarnation.host;
+      return { status: () => ({ role: 'node', primary: false }) };
+    });
+    const add = (name: string) => host?.incarnation?.handle(() => happened.push(name));
+    host?.pause();
+    for (const name of 'ab') add(name);
+    host?.incarnation?.handleAfter(0, () => happened.push('d'));
+    host?.resume();
+    add('c');
+    for (let i = 0; i < pauses; i++) {
+      host?.pause();
+      host?.resume();
+    }
+    await cluster.drive(sleepOf(cluster)(1));
+    add('e');
+    expect(happened.join('')).toBe('abcde');
   });
 
   it('events held back before a kill are counted but never run', async () => {
