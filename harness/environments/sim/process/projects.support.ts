@@ -57,6 +57,27 @@ export const withTsNode: Project = {
   ],
 };
 
+const MAIN_MODULE = `import './serve.cjs';
+import { fileURLToPath } from 'node:url';
+import isCommonMain from './other.cjs';
+import isMain from './other.mjs';
+see(import.meta.main, isMain, isCommonMain, fileURLToPath(import.meta.url).startsWith(process.argv[1]));`;
+
+/** Node.js has `import.meta.main` from versions 22.18 and 24.2 on. */
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const hasMain = major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 18);
+
+const mainModule = (command: string, type: string | undefined): Project => ({
+  local: { command, workingDirectory: '.' },
+  files: {
+    'package.json': { type, main: 'main.mjs' },
+    'other.cjs': 'module.exports = require.main !== undefined;',
+    'other.mjs': 'export default import.meta.main;',
+    ...Object.fromEntries(['mjs', 'mts', 'ts'].map((ending) => [`main.${ending}`, MAIN_MODULE])),
+  },
+  seen: [`${hasMain ? 'true false' : 'undefined undefined'} false true`],
+});
+
 export const projects: { readonly [name: string]: Project } = {
   'legacy decorators, for which tsx writes no metadata': {
     local: { command: 'tsx --tsconfig {{folder}}/tsconfig.json "{{folder}}/src/main.ts"' },
@@ -125,6 +146,31 @@ export const projects: { readonly [name: string]: Project } = {
         await import('../serve.cjs');`,
     },
     seen: ['development hello', 'pino/file'],
+  },
+  ...Object.fromEntries(
+    [
+      { command: 'node main.mjs', type: undefined },
+      { command: 'node -r ./other.cjs --import ./other.mjs .', type: 'module' },
+      { command: 'tsx main.mts', type: undefined },
+      { command: 'node --import tsx main.ts', type: 'module' },
+      ...(Reflect.get(process.features, 'typescript') ? ['module', undefined] : []).map((type) => ({
+        command: 'node main.ts',
+        type,
+      })),
+    ].map(({ command, type }) => [
+      `the main ES module of \`${command}\` in a package of the type ${type}`,
+      mainModule(command, type),
+    ]),
+  ),
+  'the main module in CommonJS and TypeScript': {
+    local: { command: 'tsx main.ts', workingDirectory: '.' },
+    files: {
+      'other.ts': 'export const isMain = require.main === module;',
+      'main.ts': `import './serve.cjs';
+        import { isMain } from './other';
+        see(require.main === module, isMain, process.argv[1] === __filename);`,
+    },
+    seen: ['true false true'],
   },
   'modules that the service has written': {
     local: { command: 'node {{folder}}/main.mjs' },

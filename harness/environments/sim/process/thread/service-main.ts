@@ -8,6 +8,7 @@ import type { StartOptions } from '../protocol.ts';
 import { boot } from './boot.ts';
 import { runLogTransportsInThread } from './log-transports.ts';
 import { isPath, ModuleHooks } from './module-hooks.ts';
+import { internalModule } from './replace.ts';
 import { declaredFormat, fileAt, isTypeScript, TypeScriptModules } from './typescript-modules.ts';
 
 const hooks = new ModuleHooks();
@@ -48,6 +49,14 @@ async function runMain(program: string, typescript: TypeScriptModules | undefine
   if (found === undefined) return Module.runMain(program);
   const file = realpathSync(found);
   const format = isTypeScript(file) ? typescript?.compiled(file).format : declaredFormat(file);
-  if (format === 'module') await import(pathToFileURL(file).href);
+  if (format === 'module') await importAsMain(pathToFileURL(file).href);
   else loader._load(file, null, true);
+}
+
+/** A module without a parent is the main one, which `import.meta.main` tells. `import()` would name this file. */
+function importAsMain(url: string): Promise<unknown> {
+  const { getOrInitializeCascadedLoader } = internalModule<{
+    getOrInitializeCascadedLoader(): { import(url: string, parent: undefined, attributes: object): Promise<unknown> };
+  }>('modules/esm/loader');
+  return getOrInitializeCascadedLoader().import(url, undefined, Object.create(null));
 }
