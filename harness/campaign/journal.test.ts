@@ -11,7 +11,7 @@ import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import type { Campaign } from './campaign.ts';
 import { driveCampaign } from './drive.ts';
 import { entriesOf } from './entries.ts';
-import { JOURNAL, Journal } from './journal.ts';
+import { JOURNAL, Journal, readJournal } from './journal.ts';
 import { totalsOf } from './totals.ts';
 
 let folder = '';
@@ -62,6 +62,7 @@ class FakePool implements RunPool {
       faults: 3,
       virtualMs: 1_000,
       wallMs: 10,
+      cpuMs: 3,
     };
     return { valid, problems, ...summary };
   }
@@ -78,6 +79,14 @@ async function whole(): Promise<Journal> {
   journal.close();
   return journal;
 }
+
+test('the totals add up processor time, and real time for the records of earlier versions', async () => {
+  await whole();
+  const { records } = readJournal(folder);
+  expect(totalsOf(campaign(), records).cpuMs).toBe(40 * 3);
+  const earlier = records.map(({ cpuMs: _cpuMs, ...record }) => record);
+  expect(totalsOf(campaign(), earlier).cpuMs).toBe(40 * 10);
+});
 
 test('a resumed campaign has the same totals', async () => {
   const { records } = await whole();

@@ -299,6 +299,7 @@ const isRecordShape = object({
   operations: from0,
   virtualMs: number,
   wallMs: number,
+  cpuMs: optional(number),
   faults: from0,
   bit: listOf(text),
   cause: orNull(cause),

@@ -28,6 +28,8 @@ export interface RunRecord extends RunNumber {
   readonly operations: number;
   readonly virtualMs: number;
   readonly wallMs: number;
+  /** Processor time of a simulated run. Left out in campaigns of 0.2.0 and earlier. */
+  readonly cpuMs?: number;
   /** Number of faults that were started or changed. */
   readonly faults: number;
   /** Families of nemeses whose faults had an effect. */
@@ -72,6 +74,7 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     operations: outcome.operations,
     virtualMs: Math.round(outcome.virtualMs),
     wallMs: Math.round(outcome.wallMs),
+    ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
     bit: effectiveFamilies(outcome),
     cause: causeOf(outcome, doubtsIn(outcome, way)),

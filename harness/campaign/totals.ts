@@ -15,7 +15,10 @@ export interface Totals {
   readonly runs: number;
   readonly outcomes: { readonly [outcome in Outcome]: number };
   readonly virtualMs: number;
-  /** Time that simulated runs took on all cores together. */
+  /**
+   * Processor time of the simulated runs, with their threads, and on Linux with their database servers. Runs that 0.2.0
+   * or an earlier version recorded count with their real time.
+   */
   readonly cpuMs: number;
   readonly elapsedMs: number;
   readonly operations: number;
@@ -84,7 +87,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     runs: records.length,
     outcomes,
     virtualMs: sum(({ virtualMs }) => virtualMs),
-    cpuMs: sum(({ wallMs }) => wallMs, simulated),
+    cpuMs: sum(({ cpuMs, wallMs }) => cpuMs ?? wallMs, simulated),
     elapsedMs: Math.max(0, ...latest(all).map(({ atMs }) => atMs)),
     operations: sum(({ operations }) => operations),
     faults: sum(({ faults }) => faults),

@@ -9,6 +9,7 @@ import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import type { Situations } from '../coverage.ts';
+import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import type { TestPlan } from '../plan.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { measuresOf } from '../runner/limits.ts';
@@ -35,7 +36,7 @@ export interface RunOutcome {
   readonly faults: number;
   readonly virtualMs: number;
   readonly wallMs: number;
-  /** Processor time of the process that made the run, with all its threads. Real nodes are not included. */
+  /** Processor time of the process that made the run, with its threads, and on Linux with the servers that it started. */
   readonly cpuMs?: number;
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
   readonly result?: TestResult;
@@ -85,12 +86,12 @@ async function measuredRun(
   { keepsResult, ...options }: MeasuredOptions,
 ): Promise<RunOutcome | undefined> {
   if (isAborted(options.signal)) return undefined;
-  const before = process.cpuUsage();
+  const beforeMs = totalProcessorMs();
   const result = await runTest(plan, { store: null, ...options });
-  const { user, system } = process.cpuUsage(before);
+  const cpuMs = totalProcessorMs() - beforeMs;
   // A violation that was found before the interruption is still a violation.
   if (isAborted(options.signal) && result.valid !== false) return undefined;
-  return { ...outcomeOf(result), cpuMs: (user + system) / 1_000, ...(keepsResult && { result }) };
+  return { ...outcomeOf(result), cpuMs, ...(keepsResult && { result }) };
 }
 
 /** A worker holds runs for about this time. More would delay the end, and less would leave it waiting for plans. */

@@ -32,6 +32,18 @@ export function usageOf(threadId: number): ThreadUsage {
   }
 }
 
+/** The processor time of this process with all its threads. Linux adds that of its child processes that have ended. */
+export function totalProcessorMs(): number {
+  const { user, system } = process.cpuUsage();
+  const ownMs = (user + system) / 1000;
+  try {
+    const fields = statusOf(process.pid);
+    return ownMs + (Number(fields[13]) + Number(fields[14])) * TICK_MS;
+  } catch {
+    return ownMs;
+  }
+}
+
 function statusOf(threadId: number): readonly string[] {
   const stat = readFileSync(`/proc/self/task/${threadId}/stat`, 'latin1');
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
