@@ -25,6 +25,8 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
+      # For services that use postgres or redis. The harness starts its own servers.
+      - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server
       # The exit codes 1 and 2 are results, which the job `result` judges.
       - run: npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$SEED" --shard "$SHARD" || [ $? -le 2 ]
         env:
@@ -53,6 +55,8 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
+      # The merge may repeat a failing run.
+      - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server
       - uses: actions/download-artifact@v8
         with:
           pattern: shard-*

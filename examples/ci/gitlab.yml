@@ -17,6 +17,8 @@ hunt:
     max: 1
     when: runner_system_failure
   script:
+    # For services that use postgres or redis. The harness starts its own servers.
+    - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
     - npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$CI_PIPELINE_ID" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --store "shards/$CI_NODE_INDEX"
   artifacts:
@@ -38,6 +40,8 @@ result:
     when: always
     paths: [store/campaigns.sqlite]
   script:
+    # The merge may repeat a failing run.
+    - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
     - npx --no-install consistency-harness campaign merge shards --junit junit.xml
   artifacts:

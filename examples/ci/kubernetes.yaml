@@ -1,5 +1,8 @@
 # A campaign in four pods, every night, for Kubernetes 1.28 or newer. Set `image`, and run kubectl apply -f on this file.
-# The image has your project in its working directory, with campaign.yaml and after npm ci.
+# The image has your project in its working directory, with campaign.yaml and after npm ci. For services that use postgres
+# or redis, its Dockerfile also needs:
+#
+#   RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
 #
 #   kubectl create job now --from=cronjob/harness        starts a campaign at once
 #   kubectl get jobs                                     Complete is valid, Failed is not

@@ -94,6 +94,17 @@ test('each shard has time to shrink its failures before its job is ended', () =>
   expect(Math.min(...spare)).toBeGreaterThanOrEqual(30);
 });
 
+test('each job installs the servers and the compiler of a simulated backend before it runs the harness', () => {
+  const install = 'apt-get install --yes gcc libc6-dev postgresql redis-server';
+  const scripts = [
+    ...Object.values(workflow.jobs).map(({ steps }) => steps.map(({ run }) => run).join()),
+    ...[pipeline.hunt, pipeline.result].map(({ script }) => script.join()),
+    // These two can only advise it.
+    ...['kubernetes.yaml', 'action/action.yml'].map(manifest),
+  ];
+  for (const script of scripts) expect(script).toMatch(new RegExp(`${install}.*consistency-harness`, 's'));
+});
+
 test('Kubernetes has a pod for each shard, and one for the merge', () => {
   const shards = Number(podVariables.SHARDS);
   expect(job).toMatchObject({ parallelism: shards, completions: shards + 1 });

@@ -1,5 +1,6 @@
-# Use it after npm ci:
+# Use it after npm ci. The first step is for services that use postgres or redis:
 #
+#   - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server
 #   - uses: ./node_modules/consistency-harness/examples/ci/action
 #     with:
 #       target: ./target.yaml
