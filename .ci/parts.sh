@@ -10,7 +10,7 @@ packages_of() {
   local databases='postgresql redis-server gcc libc6-dev'
   case $1$all in
     readme* | package* | processes | soak*) echo "$faults" ;;
-    suites) echo "$faults $databases" ;;
+    suites | versions*) echo "$faults $databases" ;;
     suites--all) echo "$faults $servers $databases openssh-server openssl sudo chromium" ;;
     processes--all) echo "$faults $servers" ;;
     containers*) echo "$faults docker.io curl" ;;
@@ -131,7 +131,11 @@ part_simulation() {
   step 'campaign' harness campaign --runs 100 --store "$work/store"
 }
 
-part_versions() { step 'the same runs on four versions of Node.js' npm run same-versions -- --seeds 1; }
+# The version of this machine stops its searches in the part `suites`.
+part_versions() {
+  HARNESS_REQUIRE+=,servers step 'the same runs, and stopped searches, on other versions of Node.js' \
+    npm run same-versions -- --seeds 1
+}
 
 part_soak() {
   step 'soak: 12 kills' npm run soak kills -- --count 12 --seed "$seed"

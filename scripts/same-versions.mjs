@@ -2,7 +2,7 @@
  * `npm run same-versions -- [--seeds N] [VERSION ...]`: simulates services with this version of Node.js and with others
  * (22, 24 and 26, if none is given), all at the same time, and compares the runs byte by byte. The runs to compare with
  * have new threads, and all others have used ones. Then it runs the tests that depend on internal parts of Node.js with
- * each version. Exit code 1 if a run differs or a test fails.
+ * each version, and stops searches at moments that HARNESS_SEED chooses. Exit code 1 if a run differs or a test fails.
  *
  * The services do not use `fetch`: it is a part of Node.js, and its versions close connections at different moments.
  */
@@ -17,7 +17,11 @@ import { parseArgs } from 'node:util';
 const BAD_ARGUMENTS = 254;
 const CHILD = fileURLToPath(new URL('same-versions-child.mjs', import.meta.url));
 const VITEST = fileURLToPath(new URL('../node_modules/vitest/vitest.mjs', import.meta.url));
-const TESTS = ['process/services.test', 'process/thread-pool.test', '-t', 'as in a real process|lasting change none'];
+const TESTS = [
+  ['process/services.test', 'process/thread-pool.test', '-t', 'as in a real process|lasting change none'],
+  ['process/projects', '-t', 'the main'],
+  ['cli/stopped-searches'],
+];
 const SERVICES = ['express', 'hono-ws', 'ioredis'];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -47,7 +51,11 @@ try {
     }
   }
   for (const program of programs.slice(1)) {
-    if (spawnSync(program, [VITEST, 'run', ...TESTS], { stdio: 'inherit' }).status !== 0) differing++;
+    // Real services find their `node` on the PATH.
+    const env = { ...process.env, PATH: [path.dirname(program), process.env.PATH].join(path.delimiter) };
+    for (const words of TESTS) {
+      if (spawnSync(program, [VITEST, 'run', ...words], { stdio: 'inherit', env }).status !== 0) differing++;
+    }
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

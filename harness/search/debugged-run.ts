@@ -4,11 +4,11 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { codeOf } from '../../histories/runs/json-file.ts';
 import { UserError } from '../core/errors.ts';
+import { terminate } from '../core/terminate.ts';
 import type { Breakpoint } from '../environments/environment.ts';
 import { STOPS, type StopMessage } from '../environments/sim/stop-in-code.ts';
 import type { TestPlan } from '../plan.ts';
@@ -42,23 +42,15 @@ export async function debugRun(run: DebuggedRun, { signal, onStop }: DebugOption
     return message && outcomeIn(message);
   } finally {
     stops.close();
-    await end(worker);
+    await terminate(worker, END_ATTEMPTS);
   }
 }
-
-const END_ATTEMPTS = 100;
-const END_ATTEMPT_MS = 20;
 
 /**
  * A stopped thread waits for its debugger in two places, and each `terminate` ends only the wait that has begun. The
  * process must not exit earlier: Node.js would wait for the thread for ever, or crash.
  */
-async function end(worker: Worker): Promise<void> {
-  worker.setMaxListeners(0);
-  for (let i = 0; i < END_ATTEMPTS; i++) {
-    if (await Promise.race([worker.terminate().then(() => true), delay(END_ATTEMPT_MS, false)])) return;
-  }
-}
+const END_ATTEMPTS = 100;
 
 /** The inspector itself would only print that it has not started. */
 async function assertFree(port: number): Promise<void> {

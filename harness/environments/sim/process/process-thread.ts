@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { terminate } from '../../../core/terminate.ts';
 import { SLICE_MS } from '../../../core/time-limit.ts';
 import { answerCompiler, type CompilerChannel } from './compiler-channel.ts';
 import type { HostState, ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
@@ -14,7 +15,7 @@ export type ThreadKind = 'service' | 'clients';
 
 /** The data that a new thread gets. */
 export interface ThreadData {
-  /** Counts the turns that were given to the thread, and those that it has finished. Then comes its id. */
+  /** Counts the turns that were given to the thread, and those that it has finished. Then come its id, and `ENDED`. */
   readonly turns: Int32Array;
   readonly port: MessagePort;
   readonly compiler: CompilerChannel;
@@ -25,6 +26,8 @@ export interface ThreadData {
 export const GIVEN = 0;
 export const FINISHED = 1;
 export const THREAD_ID = 2;
+/** 1 as soon as the thread is to end. */
+export const ENDED = 3;
 
 /** Processor time after which a turn counts as endless. */
 const TURN_TIMEOUT_MS = 20_000;
@@ -46,15 +49,21 @@ interface ThreadOptions extends Pick<ThreadData, 'isReusable'> {
 }
 
 export class ProcessThread {
+  static readonly #running = new Set<ProcessThread>();
+
+  /** When the process exits, Node.js terminates each thread only once, and waits for it. */
+  static #markAllEnded(): void {
+    for (const thread of ProcessThread.#running) Atomics.store(thread.#turns, ENDED, 1);
+  }
+
   /** The virtual time at which the simulation needs the result of the present turn. */
   dueNs = Number.POSITIVE_INFINITY;
   readonly #worker: Worker;
   readonly #port: MessagePort;
-  readonly #turns = new Int32Array(new SharedArrayBuffer(12));
+  readonly #turns = new Int32Array(new SharedArrayBuffer(16));
   readonly #compiler: CompilerChannel;
   /** The number of turns that were given. */
   #given = 0;
-  #isEnded = false;
   /** `stuck`: the thread is in the middle of the code of its process, such as `fsyncSync` or `process.exit`. */
   #state: 'idle' | 'working' | 'stuck' = 'idle';
   #now: HostState | undefined;
@@ -84,6 +93,13 @@ export class ProcessThread {
     // The thread reports errors of its program itself. This is an error of the thread's own code.
     this.#worker.on('error', (error) => process.stderr.write(`simulated process: ${error.stack ?? error.message}\n`));
     this.#worker.unref();
+    const running = ProcessThread.#running;
+    if (running.size === 0) process.on('exit', ProcessThread.#markAllEnded);
+    running.add(this);
+    this.#worker.once('exit', () => {
+      running.delete(this);
+      if (running.size === 0) process.off('exit', ProcessThread.#markAllEnded);
+    });
   }
 
   /** Gives the turn to the thread. `finish` must be called before the next turn. */
@@ -153,12 +169,15 @@ export class ProcessThread {
     return Atomics.load(this.#turns, FINISHED);
   }
 
+  /**
+   * From version 22 on, Node.js loses a termination that arrives while `import` runs a CommonJS module, and the program
+   * goes on. Then the thread ends itself before it next sleeps. A program that never gets there is terminated again.
+   */
   async end(): Promise<void> {
-    if (this.#isEnded) return;
-    this.#isEnded = true;
+    if (Atomics.exchange(this.#turns, ENDED, 1) === 1) return;
     this.#port.close();
     this.#compiler.port.close();
-    await this.#worker.terminate();
+    await terminate(this.#worker);
   }
 }
 

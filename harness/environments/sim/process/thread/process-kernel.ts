@@ -5,7 +5,7 @@
 import { MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
 import { stopInCode } from '../../stop-in-code.ts';
-import { FINISHED, GIVEN, type ThreadData } from '../process-thread.ts';
+import { ENDED, FINISHED, GIVEN, type ThreadData } from '../process-thread.ts';
 import type {
   BlockingRequest,
   HostState,
@@ -26,6 +26,12 @@ const SOON = /^Immediate$|^Worker$|Req/;
 
 const realSetImmediate = globalThis.setImmediate;
 const { postMessage } = MessagePort.prototype;
+const endThread = Reflect.get(process, 'reallyExit') as (code: number) => void;
+
+/** Must be called before the thread sleeps, because nothing wakes a thread that has survived its termination. */
+export function endIfTold(turns: ThreadData['turns']): void {
+  if (Atomics.load(turns, ENDED) === 1) endThread(1);
+}
 
 export class ProcessKernel implements Kernel {
   now: HostState = { wallMs: 0, monotonicNs: 0, isDiskFull: false };
@@ -141,7 +147,7 @@ export class ProcessKernel implements Kernel {
   exit(code: number, error?: string): never {
     this.emit('exit', code, error);
     this.#answer({ effects: this.#takeEffects(), next: 'nothing', turns: this.#turns });
-    for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    for (;;) this.#sleepWhile(ENDED, 0);
   }
 
   #bound(event: ProcessEvent): () => void {
@@ -206,9 +212,14 @@ export class ProcessKernel implements Kernel {
     Atomics.notify(turns, FINISHED);
   }
 
+  #sleepWhile(index: number, value: number): void {
+    endIfTold(this.#data.turns);
+    Atomics.wait(this.#data.turns, index, value);
+  }
+
   #receive(): Omit<Turn, 'now'> {
     const { port, turns } = this.#data;
-    while (Atomics.load(turns, GIVEN) === this.#received) Atomics.wait(turns, GIVEN, this.#received);
+    while (Atomics.load(turns, GIVEN) === this.#received) this.#sleepWhile(GIVEN, this.#received);
     this.#received++;
     const received = receiveMessageOnPort(port) as { readonly message: TurnMessage } | undefined;
     if (received === undefined) throw new Error('a turn began without a message');

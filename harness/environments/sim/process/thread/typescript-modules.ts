@@ -11,6 +11,7 @@ import { callCompiler } from '../compiler-channel.ts';
 import { FINISHED, type ThreadData } from '../process-thread.ts';
 import type { Compiled, CompilerAnswer, CompilerCall, ModuleFormat, Project } from '../typescript-compiler.ts';
 import { isFile, isPath, type Language, type Source } from './module-hooks.ts';
+import { endIfTold } from './process-kernel.ts';
 
 export const isTypeScript = (file: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(file);
 
@@ -86,7 +87,11 @@ export class TypeScriptModules implements Language {
 const { compiler, turns } = workerData as ThreadData;
 
 function ask<T>(call: CompilerCall): T {
-  const answer: CompilerAnswer<T> = JSON.parse(callCompiler(compiler, call, () => Atomics.notify(turns, FINISHED)));
+  const wake = (): void => {
+    endIfTold(turns);
+    Atomics.notify(turns, FINISHED);
+  };
+  const answer: CompilerAnswer<T> = JSON.parse(callCompiler(compiler, call, wake));
   if ('error' in answer) throw new SyntaxError(answer.error);
   return answer.value;
 }
