@@ -53,7 +53,10 @@ async function exportedBy(path: string, harness: object): Promise<Pick<CodeFile,
   });
   const exported = await jiti.import<{ readonly default?: unknown }>(path);
   // The option `default` of jiti returns all exports if there is no default export, so it cannot be used here.
-  return { value: Object.hasOwn(exported, 'default') ? await exported.default : undefined, exported };
+  if (Object.hasOwn(exported, 'default')) return { value: await exported.default, exported };
+  // `module.exports = ...` is the default export of CommonJS.
+  const isModule = Object.hasOwn(exported, '__esModule') || Symbol.toStringTag in exported;
+  return { value: isModule || Object.keys(exported).length === 0 ? undefined : { ...exported }, exported };
 }
 
 /** `my.ts:3`: the line that threw or could not be parsed. Only the file if the line is unknown. */
