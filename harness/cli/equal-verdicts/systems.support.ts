@@ -1,0 +1,187 @@
+/** The rows of the table of equal verdicts: small correct and faulty systems. To add one, add an entry to `SYSTEMS`. */
+import type { Json } from '../../core/json.ts';
+
+export interface System {
+  readonly name: string;
+  /** The checker that refuses it. Undefined: the system is correct. */
+  readonly fails?: string;
+  /** The fields of its definition that are data. */
+  readonly data: { readonly [field: string]: Json };
+  /** The other fields, in JavaScript. They can use `DidNotHappen` and `workloads`. */
+  readonly code?: string;
+  /** Set if only the target file knows the checkers. */
+  readonly hasOwnCheckers?: true;
+  /** The options of its PostgreSQL server, if it has one. */
+  readonly postgres?: { readonly [option: string]: string };
+  readonly seconds: number;
+}
+
+/** The files that all systems share. */
+export const FILES = {
+  'registers.mjs': `import { createServer } from 'node:http';
+const { FLAW, HOST, PORT } = process.env;
+const values = new Map();
+let count = 0;
+createServer(async (request, response) => {
+  let body = '';
+  for await (const chunk of request) body += chunk;
+  if (++count === 30 && FLAW === 'dies') throw new Error('out of order');
+  if (request.method === 'PUT' && (FLAW !== 'forgets' || count % 3 > 0)) values.set(request.url, body);
+  if (request.method === 'PUT' && FLAW === 'refuses' && count % 2 === 0) response.statusCode = 409;
+  if (!values.has(request.url) && request.method === 'GET') response.statusCode = 404;
+  response.end(request.method === 'GET' ? values.get(request.url) : '');
+}).listen(Number(PORT), HOST);
+`,
+  'api.mjs': `import { createServer } from 'node:http';
+import pg from 'pg';
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
+const INSERT = "insert into users select $1::text, 'admin' where not exists (select from users where name = $1)";
+createServer(async ({ headers }, response) => {
+  await db.query(INSERT, [headers['idempotency-key']]).catch(() => { response.statusCode = 500; });
+  response.setHeader('content-type', 'application/json').end('{"role":"admin"}');
+}).listen(Number(process.env.PORT));
+`,
+  'schema.sql': 'create table users (name text not null, role text not null);\n',
+};
+
+/** A text of the API's answers. One way gives the secret this value. */
+export const COMMON_WORD = 'admin';
+
+const server = (flaw: string) => ({
+  nodes: 1,
+  ports: 8080,
+  local: { command: 'node {{folder}}/registers.mjs' },
+  environment: { FLAW: flaw, HOST: '{{host}}', PORT: '{{port}}' },
+});
+
+const registers = (flaw: string) => ({
+  seconds: 1,
+  data: {
+    ...server(flaw),
+    operations: {
+      read: { request: 'GET /{{key}}', absent: 404 },
+      write: { request: 'PUT /{{key}}', body: '{{value}}' },
+    },
+  },
+});
+
+/** A system whose data is in its clients. `answer` is the body of a function of `f`, `value`, `state` and `seconds`. */
+const inMemory = (workload: string, answer: string, data: System['data'] = {}) => ({
+  seconds: 3,
+  data: { nodes: [1, 1], ...data },
+  code: `workloads: [${workload}],
+  start() { state = { all: [], lists: new Map() }; },
+  open: ({ runtime: { clock, timers } }) => ({
+    async invoke({ f, value }) {
+      await new Promise((done) => timers.after(1, done));
+      const seconds = (clock.wall() - (state.startMs ??= clock.wall())) / 1000;
+      ${answer}
+    },
+  }),`,
+});
+
+const setWithOutage = (isKept: string) =>
+  inMemory(
+    'workloads.set({ reads: 0.2 })',
+    `const isOut = seconds > 0.5 && seconds < 2.5;
+      if (f === 'read') return { elements: isOut ? [] : [...state.all] };
+      if (isOut) throw new DidNotHappen('no leader');
+      if (${isKept}) state.all.push(value.element);
+      return value;`,
+  );
+
+/** In the first second, transactions that only read see the empty database. */
+const listsWithOldSnapshot = (isolation: string) =>
+  inMemory(
+    'workloads.listAppend()',
+    `const lists = seconds < 1 && value.every(([step]) => step === 'r') ? new Map() : state.lists;
+      return value.map(([step, key, element]) => {
+        if (step === 'append') lists.set(key, [...(lists.get(key) ?? []), element]);
+        return [step, key, step === 'append' ? element : (lists.get(key) ?? [])];
+      });`,
+    { isolation },
+  );
+
+const queueThatRepeats = (redelivers: boolean) =>
+  inMemory(
+    `workloads.queue({ redelivers: ${redelivers} })`,
+    `if (f === 'dequeue') return { value: state.all.shift() ?? null };
+      state.all.push(...(value.value === 5 ? [5, 5] : [value.value]));
+      return value;`,
+  );
+
+const api = (never: string, twice = false) => ({
+  seconds: twice ? 1 : 0.3,
+  postgres: {},
+  hasOwnCheckers: true as const,
+  data: {
+    services: { api: { command: 'node api.mjs', replicas: twice ? 2 : 1, port: 8080 } },
+    environment: { DATABASE_URL: '{{db.url}}', PORT: '{{port}}', PASSWORD: '{{secret.PASSWORD}}' },
+    requests: { signup: { request: 'POST /users', headers: { 'idempotency-key': '{{key}}' }, twice } },
+    rules: { rule: { never } },
+  },
+});
+
+export const SYSTEMS: readonly System[] = [
+  { name: 'register', ...registers('none') },
+  { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
+  { name: 'node-that-dies', fails: 'nodes', ...registers('dies') },
+  {
+    name: 'refused-but-stored',
+    fails: 'linearizable',
+    seconds: 1,
+    data: server('refuses'),
+    code: `workloads: [workloads.registers({ cas: false, removals: false })],
+  open: ({ node, urlOf }) => ({
+    async invoke({ f, value }) {
+      const url = urlOf(node) + '/' + value.key;
+      const answer = await fetch(url, f === 'read' ? {} : { method: 'PUT', body: String(value.value) });
+      const text = await answer.text();
+      if (answer.status === 409) throw new DidNotHappen('refused');
+      return f === 'read' ? { ...value, value: answer.ok ? Number(text) : null } : value;
+    },
+  }),`,
+  },
+  {
+    name: 'set-that-keeps-refused-adds',
+    fails: 'set',
+    ...inMemory(
+      'workloads.set()',
+      `if (f === 'read') return { elements: [...state.all] };
+      if (state.all.push(value.element) % 2 === 0) throw new DidNotHappen('refused');
+      return value;`,
+    ),
+  },
+  { name: 'set-with-outage', ...setWithOutage('true') },
+  { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
+  { name: 'serializable-lists', ...listsWithOldSnapshot('serializable') },
+  { name: 'lists-that-promise-too-much', fails: 'isolation', ...listsWithOldSnapshot('strict-serializable') },
+  { name: 'queue-that-may-repeat', ...queueThatRepeats(true) },
+  { name: 'queue-that-must-not-repeat', fails: 'total-queue', ...queueThatRepeats(false) },
+  {
+    name: 'own-workload-named-register',
+    hasOwnCheckers: true,
+    ...inMemory(
+      `{
+    ...workloads.registers({ name: 'register', cas: false, removals: false }),
+    checkers: () => [{
+      name: 'never-invents',
+      summary: 'Reads may be stale.',
+      async check(history) {
+        const written = new Set([null, ...history.filter(({ f }) => f === 'write').map(({ value }) => value.value)]);
+        const isValid = history.every(({ type, f, value }) => type !== 'ok' || f !== 'read' || written.has(value.value));
+        return isValid ? { valid: true } : { valid: false, because: 'A value was invented.' };
+      },
+    }],
+  }`,
+      "return f === 'read' ? { ...value, value: null } : value;",
+    ),
+  },
+  { name: 'api', ...api("select body->>'role' from {{signup}} except select role from users") },
+  {
+    name: 'api-that-grants-rights',
+    fails: 'rule',
+    ...api("select request from {{signup}} where body->>'role' = 'admin'"),
+  },
+  { name: 'api-with-race', fails: 'rule', ...api('select name from users group by name having count(*) > 1', true) },
+];
