@@ -171,7 +171,8 @@ export const PLAN_FLAGS: Flags = {
   ),
   'fail-fast': {
     group: 'Time:',
-    describe: 'Stop at the first violation, also a series (--test-count); recovery and --at-most are judged at the end',
+    describe:
+      'Stop at the first violation, also a series (--test-count); losses, recovery and --at-most are judged at the end',
     isSwitch: true,
   },
   latency: {

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { withTarget } from '../names.ts';
+import { defaultsFor, planOf, replayLine } from '../plan.ts';
 import { loadTarget } from './load.ts';
 
 let folder = '';
@@ -313,4 +315,33 @@ describe('refuses an environment that the file does not support', () => {
     expect(target.refuse({}, { ...plan, env })).toMatch(sentence);
     expect(target.refuse({}, plan)).toBeUndefined();
   });
+});
+
+describe('the number of nodes', () => {
+  const SERVER = `name: one
+ports: 8080
+local: { command: "node server.js {{address}}" }
+operations: { read: { request: "GET /{{key}}" }, write: { request: "PUT /{{key}}", body: "{{value}}" } }
+`;
+  test.each([
+    ['nodes: 1', 1],
+    ['nodes: 1\nenvironment: { PEERS: "{{peers}}" }', 5],
+    ['nodes: 1\nfiles: { a.conf: "{{first}}" }', 5],
+    ['nodes: [1, 3]', 3],
+    ['nodes: 2', 5],
+    ['', 5],
+  ])('with %j is %i by default', async (lines, nodes) => {
+    expect(defaultsFor(await load('my.yaml', `${SERVER}${lines}`)).nodes).toBe(nodes);
+  });
+
+  test('can be chosen for a single server, and is then in the line that repeats the run', async () => {
+    const target = await load('my.yaml', `${SERVER}nodes: 1`);
+    const plan = planOf({ ...defaultsFor(target), target, nodes: 5, env: 'local', seed: 1 });
+    expect(withTarget(target, () => replayLine(plan))).toContain('--nodes 5');
+  });
+});
+
+test.each(['my.cjs', 'my.cts'])('%s can give its target as module.exports', async (file) => {
+  const text = "module.exports = { name: 'common', workloads: ['register'], start() {}, open() {} };";
+  expect((await load(file, text)).name).toBe('common');
 });

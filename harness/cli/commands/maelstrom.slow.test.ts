@@ -65,6 +65,13 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
     expect(result.virtualMs).toBeLessThan(500_000);
   });
 
+  test('the history before the end of a node is judged too, also by check', async () => {
+    const { result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} --concurrency 1 lie-and-exit`));
+    const checked = await sandbox.json(`check ${result.run}`);
+    for (const { checkers } of [result, checked.result])
+      expect(checkers).toMatchObject({ nodes: { valid: false }, echo: { valid: false } });
+  });
+
   test('a wrong line after init_ok is invalid, also during topology', async () => {
     const { code, result } = await run('-w broadcast --node-count 2 print Hello');
     expect(code).toBe(1);

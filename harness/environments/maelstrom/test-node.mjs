@@ -64,6 +64,7 @@ const mistakes = {
     console.error('giving up');
     process.exit(3);
   },
+  'lie-and-exit': (request) => (++lastId < 3 ? reply(request, { echo: 'something else' }) : process.exit(3)),
   throw() {
     throw new TypeError('no such thing');
   },
