@@ -410,7 +410,7 @@ export interface OwnService extends Pick<Deployment, 'environment' | 'files' | '
   readonly restart?: RestartRule | undefined;
   /** Where the command runs, from the folder of the target file. The default is that folder. */
   readonly workingDirectory?: string | undefined;
-  /** For programs that refuse to run as root: the user that they see. */
+  /** For programs that refuse to run as root: the user that they see. With `--env ssh` they really run as this user. */
   readonly user?: string | undefined;
 }
 
@@ -447,7 +447,7 @@ export interface LocalStart {
    * pnpm and Yarn that folder itself. All nodes share it, so their data belongs into `{{directory}}`.
    */
   readonly workingDirectory?: string | undefined;
-  /** For systems that refuse to run as root: the user that they see. It has no effect if you are not root. */
+  /** For systems that refuse to run as root: the user that they see. With `--env ssh` they really run as this user. It has no effect if you are not root. */
   readonly user?: string | undefined;
   /** Programs that must be installed, with their minimum versions. The harness checks them before it starts a node. */
   readonly requires?: readonly Binary[] | undefined;

@@ -536,6 +536,8 @@ export interface ServiceContext extends Addresses {
   readonly members?: readonly NodeId[];
   /** Whether the processes of the node are started by root. The default is whether the runner is root. */
   readonly isRoot?: boolean | undefined;
+  /** With `--env ssh`: the IPv4 addresses of the hosts and the runner, for a server that can refuse all others. */
+  readonly admitted?: readonly string[] | undefined;
   /**
    * Returns the absolute path of the node's directory. The directory exists, belongs to this node alone and survives a
    * restart. Outside of containers it is also the working directory.

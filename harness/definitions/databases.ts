@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import type { DatabaseService, Deployment } from '../../targets/definition.ts';
 import type { DatabaseName } from '../../targets/named-service.ts';
-import { POSTGRES } from '../../targets/postgres/cluster.ts';
+import { POSTGRES, trustedAddresses } from '../../targets/postgres/cluster.ts';
 import { REDIS } from '../../targets/redis/cluster.ts';
 import type { Binary, Endpoint } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -46,7 +46,12 @@ function postgres({ options = {}, image = 'postgres:17-bookworm' }: DatabaseServ
   const settings = Object.entries(options).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   const inContainer = SERVER.replace('data', 'pgdata').split(' ');
   return {
-    files: { 'pg_hba.conf': 'host all all all trust\n' },
+    files: {
+      'pg_hba.conf': (context) =>
+        trustedAddresses(context)
+          .map((from) => `host all all ${from} trust\n`)
+          .join(''),
+    },
     local: {
       user: NOT_ROOT,
       prepare: ['initdb', ...INITDB.split(' ')],

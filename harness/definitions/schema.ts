@@ -387,7 +387,11 @@ const ownService = strictFields({
   workingDirectory: nonEmptyText.optional().describe('Where it runs. Default: the folder of the target file.'),
   files: files.optional().describe('Files that are written into the {{directory}} of each replica.'),
   lists: lists.optional().describe('Own placeholders, which join a text for each replica.'),
-  user: nonEmptyText.optional().describe('For programs that refuse to run as root: the user that they see.'),
+  user: nonEmptyText
+    .optional()
+    .describe(
+      'For programs that refuse to run as root: the user that they see. With --env ssh they really run as this user.',
+    ),
 });
 
 const services = byName(

@@ -29,6 +29,7 @@ import type {
 } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { canExecute } from '../environments/executables.ts';
+import { asUser } from '../environments/launch/as-user.ts';
 import { clusterContext, nodeContext } from '../environments/launch/contexts.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
 import {
@@ -250,15 +251,6 @@ export function writtenLaunch(
     workingDirectory: directory === undefined ? undefined : resolve(folder, withFolder(directory, folder)),
   };
   return inProject(launch, folder);
-}
-
-/**
- * Some systems refuse to run as root. They run in a user namespace, in which root has another name. So they can still
- * use the directory of the node, which only root may enter.
- */
-function asUser(user: string | undefined, command: Launch['command']): Launch['command'] {
-  if (user === undefined) return command;
-  return ['unshare', '--user', `--map-user=${user}`, `--map-group=${user}`, '--', ...command];
 }
 
 interface NodeSpec {

@@ -58,6 +58,10 @@ export interface DeployRequest extends GivenOptions {
   readonly origin?: ProgramOrigin;
   readonly nodes: readonly NodeId[];
   readonly random: Random;
+  /** Whether the target is one of the harness, whose servers need no root. */
+  readonly isBuiltIn?: boolean | undefined;
+  /** Tells the user of a risk, such as an open port. The line is also in the node's log, but log rules do not read it. */
+  readonly warn?: ((node: NodeId, text: string) => void) | undefined;
   /** The name of the workload. Nodes that speak Maelstrom's protocol are set up for it. */
   readonly workload?: string | undefined;
   readonly console?: ConsoleLog | undefined;

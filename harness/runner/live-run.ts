@@ -120,6 +120,8 @@ export class LiveRun {
       origin: programOrigin(target, { bug, settings, ...(zones && { zones }) }),
       nodes: nodeNames(plan),
       random: randomOf(plan.seed).fork('cluster'),
+      isBuiltIn: target.file === undefined && isBuiltIn(target.name),
+      warn: (node, text) => writer.warnOf(node, text),
       workload: plan.workload,
       console: options.console,
       fabric,

@@ -148,6 +148,10 @@ export class RunWriter {
     if (!this.#clusterHasStarted && !line.endsWith(', as requested')) {
       this.#lastLines.set(node, [...(this.#lastLines.get(node) ?? []), hideSecrets(line)].slice(-MAX_QUOTED_LINES));
     }
+    this.#store(node, line);
+  }
+
+  #store(node: string, line: string): void {
     const directory = this.#directory;
     if (directory === undefined || this.#closed) return;
     this.#tryToRecord(() => {
@@ -155,6 +159,12 @@ export class RunWriter {
       this.#logs.set(node, log);
       log.write(hideSecrets(line));
     });
+  }
+
+  /** A warning that stays in the log of the node. */
+  warnOf(node: NodeId, text: string): void {
+    this.#warn(text);
+    this.#store(node, text);
   }
 
   /** Returns an observer that stores node states and messages; undefined without a store. */

@@ -2,7 +2,7 @@
 import type { Client } from 'pg';
 import type { ClusterContext, Deployment, NodeContext } from '../definition.ts';
 import type { NodeId } from '../runtime.ts';
-import type { Binary, NodeStatus } from '../target.ts';
+import type { Binary, NodeStatus, ServiceContext } from '../target.ts';
 import { isPrimary, withConnection } from './connection.ts';
 import { SERVER_CONFIGURATION, SUPERVISOR } from './supervisor.ts';
 
@@ -17,6 +17,10 @@ export const POSTGRES: Binary = {
   install: { debian: 'postgresql', brew: 'postgresql@17' },
 };
 
+/** The addresses for pg_hba.conf. In all environments but `ssh`, strangers cannot reach the server. */
+export const trustedAddresses = ({ admitted }: ServiceContext): readonly string[] =>
+  admitted?.map((address) => `${address}/32`) ?? ['all'];
+
 const COMMAND = 'bash {{directory}}/supervisor.sh postgres';
 
 export const postgresDeployment: Deployment = {
@@ -25,7 +29,11 @@ export const postgresDeployment: Deployment = {
     others: { each: 'postgresql://postgres@{{address}}/postgres', of: 'peers', join: ' ' },
     names: { each: '{{node}}' },
   },
-  files: { 'supervisor.sh': SUPERVISOR, 'server.conf': SERVER_CONFIGURATION },
+  files: {
+    'supervisor.sh': SUPERVISOR,
+    'server.conf': SERVER_CONFIGURATION,
+    'trusted.txt': (context) => `${trustedAddresses(context).join('\n')}\n`,
+  },
   local: { user: 'postgres', command: COMMAND, requires: [POSTGRES] },
   docker: {
     image: 'postgres:17-bookworm',

@@ -75,7 +75,7 @@ follow() {
 admit() {
   databases=all
   [ "$1" = replica ] || databases=all,replication
-  echo "host $databases all all trust" >pgdata/pg_hba.conf
+  sed "s|.*|host $databases all & trust|" trusted.txt >pgdata/pg_hba.conf
 }
 
 # Starts the server as a $1.

@@ -51,7 +51,11 @@ export const zookeeperDeployment: Deployment = {
   sharesAddresses: true,
   lists: { servers: { each: 'server.{{index}}={{address.quorum}}:{{port.election}}', join: '\n' } },
   files: { 'data/myid': '{{index}}\n', 'zoo.cfg': configuration },
-  environment: { JVMFLAGS: '-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dzookeeper.root.logger=INFO,CONSOLE' },
+  // JMX would listen on a random port.
+  environment: {
+    JMXDISABLE: 'true',
+    JVMFLAGS: '-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dzookeeper.root.logger=INFO,CONSOLE',
+  },
   local: { command: `${SCRIPT} start-foreground {{directory}}/zoo.cfg`, requires: [ZOOKEEPER] },
   docker: { image: 'zookeeper:3.9', entrypoint: 'zkServer.sh start-foreground {{directory}}/zoo.cfg' },
   ready: { tcp: 'srvr', answer: 'Mode: ' },

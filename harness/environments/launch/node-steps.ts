@@ -2,9 +2,11 @@
  * Finds the Node.js programs and database servers that a command runs one after the other. It follows `npm start` and its
  * relatives into the scripts of package.json, because the simulation has neither a shell nor child processes.
  */
+
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { machineObstacle } from '../sim/server/programs.ts';
+import { userOf } from './as-user.ts';
 import { isRuntime, type NodeCommand, nodeCommandOf, TSCONFIG_VARIABLES } from './node-command.ts';
 import { wordsOf } from './placeholders.ts';
 import { findTool, findUp, type Launch, PACKAGE_MANAGERS, withoutNpxOptions } from './project.ts';
@@ -56,7 +58,8 @@ function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
   if (name === 'env' || name === 'cross-env') return assignedSteps(rest, shell);
   if (SUPERVISORS.has(name)) throw obstacle(shell, name, 'starts child processes');
   // The field `user` has added this, and the simulation does not need it.
-  if (name === 'unshare' && rest[0] === '--user' && rest[3] === '--') return stepsOf(rest.slice(4), shell);
+  const { user, command: unwrapped } = userOf(words);
+  if (user !== undefined) return stepsOf(unwrapped, shell);
   const { environment, workingDirectory } = shell;
   const server = serverOf(first);
   if (server !== undefined) {

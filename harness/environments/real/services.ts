@@ -62,7 +62,8 @@ export function serviceSoftware(service: Service): NodeSoftware {
       const founders = foundersOf(service, deployment);
       const installation = ({ processes, prepare }: NodeStart, members: readonly NodeId[]): Installation => {
         const directory = (node: NodeId): string => deployment.directory(node);
-        const context = { ...inquiry, node: id, members, directory, isRoot: deployment.isRoot?.(id) };
+        const [isRoot, admitted] = [deployment.isRoot?.(id), deployment.admitted?.(id)];
+        const context = { ...inquiry, node: id, members, directory, isRoot, admitted };
         return {
           processes: processes(context),
           // The files already exist, and the previous version may have changed them.

@@ -25,6 +25,8 @@ export interface DeploymentBase {
   directory(node: NodeId): string;
   /** Whether root starts the processes of the node. Left out if the user of the runner does. */
   isRoot?(node: NodeId): boolean;
+  /** See `ServiceContext`. */
+  admitted?(node: NodeId): readonly string[] | undefined;
 }
 
 /** What runs on the nodes of a cluster: a program or a service. */

@@ -17,6 +17,9 @@ export const AGENT = 'harness-agent';
 /** The exit code of an agent that has left something behind. */
 export const NOT_HEALED = 71;
 
+/** The script in the folder of the run that removes what must outlast the processes of the node. */
+export const LAST_UNDO = 'undo.last';
+
 /** Makes any text one word for `sh`. */
 export function quoted(text: string): string {
   if (!text.includes('\0')) return `'${text.replaceAll("'", "'\\''")}'`;
@@ -110,7 +113,7 @@ heal() {
   if [ "$(cat "$folder/boot" 2>/dev/null)" = "$boot" ]; then
     for undo in "$folder"/undo-*; do [ ! -e "$undo" ] || . "$undo" || failed=1; done
     mark=$(cat "$folder/mark")
-    kill_node || failed=1
+    kill_node && { [ ! -e "$folder/${LAST_UNDO}" ] || . "$folder/${LAST_UNDO}"; } || failed=1
   fi
   [ -z "$failed" ] && { rm -rf "$folder" || { chmod -R u+rwx "$folder" && rm -rf "$folder"; }; }
 } >/dev/null 2>&1
@@ -148,7 +151,7 @@ for old in /var/tmp/harness-ssh-*-"$(id -u)"; do
   [ -O "$old" ] && [ ! -L "$old" ] && [ "$(cat "$old/machine")" = "$machine" ] && [ "$(cat "$old/boot")" != "$boot" ] &&
     rm -rf "$old" "\${old%-*}.lock"
 done 2>/dev/null
-heal || refuse "what an earlier run left in $folder cannot be undone: look at its files undo-*, and remove it"
+heal || refuse "what an earlier run left in $folder cannot be undone: look at its files undo*, and remove it"
 export mark=$new_mark
 (set_mark && grep -q "^Max file locks .* $mark " /proc/self/limits) || refuse 'ulimit cannot set the limit of file locks'
 mkdir -m 700 "$folder" || refuse "$folder belongs to another user: remove it"

@@ -13,11 +13,13 @@ import { RunEntry } from '../real/leftovers.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { serviceSoftware } from '../real/services.ts';
 import type { DeploymentBase } from '../real/site.ts';
+import { addressesOf, admit } from './admission.ts';
 import { MachineLost } from './channel.ts';
 import { clockObstacle, takeOverClock } from './clock.ts';
+import { Exposure } from './exposure.ts';
 import { parseHosts } from './hosts.ts';
 import { closeAll, connectAll, type RemoteMachine } from './machines.ts';
-import { checkPorts, HostNetwork } from './network.ts';
+import { checkPorts, HostNetwork, listeningPorts } from './network.ts';
 import { requirePrograms } from './programs.ts';
 import { machineSetupOf, type RemoteNode } from './site.ts';
 import { download, ProjectCopy } from './transfer.ts';
@@ -56,6 +58,7 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     const versions = new Set(nodes.flatMap(({ programs }) => programs.versions.get(name) ?? []));
     request.onServer?.(name, [...versions].join(', '));
   }
+  const admitted = await admitOnlyRun(nodes);
   const remoteOf = (node: NodeId): RemoteMachine => remotes.get(node) as RemoteMachine;
   const deployment: DeploymentBase = {
     request,
@@ -65,6 +68,7 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     ineffectiveFaults: [],
     directory: (node) => `${remoteOf(node).channel.folder}/nodes/${node}`,
     isRoot: (node) => remoteOf(node).isRoot,
+    admitted: (node) => admitted.get(node),
   };
   const software = serviceSoftware(service);
   const machines = nodes.map((node) =>
@@ -96,7 +100,27 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
       release();
     },
   });
-  return { cluster, start: () => software.startAll(machines, deployment).catch((error) => explain(error, nodes)) };
+  const start = async (): Promise<void> => {
+    await software.startAll(machines, deployment).catch((error) => explain(error, nodes));
+    await Promise.all(nodes.map(tellOtherPorts));
+  };
+  return { cluster, start };
+}
+
+/** Resolves with the addresses that each node admits. */
+async function admitOnlyRun(nodes: readonly CheckedNode[]): Promise<ReadonlyMap<NodeId, readonly string[]>> {
+  const hosts = await addressesOf(nodes.map(({ machine }) => machine));
+  const entries = nodes.map(async ({ id, machine, ports, restrictsItself, exposure }) => {
+    const { addresses, obstacle } = await admit(machine, ports, hosts);
+    if (obstacle !== undefined && !restrictsItself) exposure.open(ports, obstacle);
+    return [id, addresses] as const;
+  });
+  return new Map(await Promise.all(entries));
+}
+
+async function tellOtherPorts({ machine, ports, exposure }: CheckedNode): Promise<void> {
+  const others = (await listeningPorts(machine)).filter((port) => !ports.includes(port));
+  if (others.length > 0) exposure.open(others, 'only the ports in the target file are restricted');
 }
 
 /** Adds the most frequent reason why a node that works on one machine is not reached on another. */
@@ -119,23 +143,32 @@ async function whyNoClocks(
 }
 
 interface CheckedNode extends RemoteNode {
+  readonly ports: readonly number[];
+  /** The built-in PostgreSQL has the admitted addresses in pg_hba.conf. */
+  readonly restrictsItself: boolean;
   loopbackComplaint(): Promise<string | undefined>;
 }
 
 async function checkedNode(
   { id, machine }: Pick<RemoteNode, 'id' | 'machine'>,
-  { folder, ports, binaries, services }: Service,
-  { sshCopy }: DeployRequest,
+  { folder, ports: portsOfAll, binaries, services }: Service,
+  request: DeployRequest,
 ): Promise<CheckedNode> {
   const named = services?.find(({ nodes }) => nodes.includes(id));
-  const loopbackComplaint = await checkPorts(id, machine, named?.ports ?? ports);
+  const ports = named?.ports ?? portsOfAll;
+  const loopbackComplaint = await checkPorts(id, machine, ports);
   // Of named services only the built-in ones require programs, such as redis-server for `redis`.
   const needed = binaries.filter(({ name }) => named === undefined || name.split('-')[0] === named.use);
+  const exposure = new Exposure(id, machine.channel.name, request.warn);
   const copy = new ProjectCopy(machine.channel, {
     folder,
-    listed: sshCopy?.map((path) => resolve(folder ?? '', path)),
+    listed: request.sshCopy?.map((path) => resolve(folder ?? '', path)),
+    onCopy: (paths) => exposure.copied(paths),
   });
-  return { id, machine, copy, loopbackComplaint, programs: await requirePrograms(machine, needed, copy) };
+  const programs = await requirePrograms(machine, needed, copy);
+  const isBuiltIn = request.isBuiltIn === true || named?.use !== undefined;
+  const restrictsItself = isBuiltIn && programs.versions.has('postgres');
+  return { id, machine, copy, loopbackComplaint, programs, ports, isBuiltIn, restrictsItself, exposure };
 }
 
 async function keepLogs(

@@ -63,6 +63,11 @@ for name in a b c; do
     wait' $name &
   echo $! >"$LAB/$name.pid"
 done
+# A machine that belongs to no run.
+ip netns add other
+ip link add to-other type veth peer name eth0 netns other
+ip link set to-other master lab up
+printf '%s\n' 'address add 192.0.2.66/24 dev eth0' 'link set eth0 up' | ip -n other -batch -
 for name in a b c; do
   attempts=600
   until grep -qs 'Server listening' "$LAB/$name.log"; do

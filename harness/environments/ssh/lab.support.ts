@@ -70,6 +70,13 @@ export class Lab {
     return (await execa('nsenter', words, { stdin: 'ignore' })).stdout;
   }
 
+  /** Runs a script in the lab's own network, or on the machine `other`, which belongs to no run. */
+  async from(place: 'runner' | 'other', script: string): Promise<string> {
+    const network = `/proc/${this.#holder?.pid}/${place === 'other' ? 'root/run/netns/other' : 'ns/net'}`;
+    const words = [`--net=${network}`, 'sh', '-c', script];
+    return (await execa('nsenter', words, { stdin: 'ignore' })).stdout;
+  }
+
   /** Pulls the cable of a machine, or puts it back. */
   async setLink(host: string, state: 'up' | 'down'): Promise<void> {
     const [, ...words] = [...this.#inNetwork, 'ip', 'link', 'set', `to-${host}`, state];

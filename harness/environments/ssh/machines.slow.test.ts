@@ -239,7 +239,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     const first = await deploy(IDLE);
     await faultsOf(first, 'network').setLinks('cut', [{ from: 'client', to: 'n1', cut: true }]);
     await expect(deploy(IDLE, { hosts: ['b', 'tester@a'] })).rejects.toThrow('tester@a: another run uses it');
-    expect(await lab.on('a', 'nft list tables')).toBe('table inet harness_ssh');
+    expect(await lab.on('a', 'nft list tables')).toContain('table inet harness_ssh');
     expect([first.lostMachines, await faultsOf(first, 'process').kill('n1')]).toEqual([[], true]);
   });
 

@@ -27,18 +27,25 @@ export interface NetworkAbilities {
   readonly device?: string;
 }
 
+/** Why the machine can have no nft tables. */
+export async function nftObstacle(machine: RemoteMachine): Promise<string | undefined> {
+  const { channel } = machine;
+  if (!machine.isRoot) return notRoot(machine);
+  const nft = await channel.run(
+    'if command -v nft >/dev/null; then nft list tables 2>&1 >/dev/null; else echo none; fi; true',
+  );
+  if (nft === 'none') return `nft is not installed on ${channel.name}: apt-get install nftables`;
+  return /^Error|not permitted/m.test(nft) ? `nft does not work on ${channel.name}: ${nft.split('\n')[0]}` : undefined;
+}
+
 export async function networkAbilities(
   machine: RemoteMachine,
   all: readonly RemoteMachine[],
 ): Promise<NetworkAbilities> {
   const { channel, address } = machine;
   const without = (obstacle: string): NetworkAbilities => ({ obstacle, effects: [] });
-  if (!machine.isRoot) return without(notRoot(machine));
-  const nft = await channel.run(
-    'if command -v nft >/dev/null; then nft list tables 2>&1 >/dev/null; else echo none; fi; true',
-  );
-  if (nft === 'none') return without(`nft is not installed on ${channel.name}: apt-get install nftables`);
-  if (/^Error|not permitted/m.test(nft)) return without(`nft does not work on ${channel.name}: ${nft.split('\n')[0]}`);
+  const noNft = await nftObstacle(machine);
+  if (noNft !== undefined) return without(noNft);
   const peers = all.filter((other) => other !== machine).map((other) => other.address);
   const routes = await channel.run(`for peer in ${quotedAll(peers)}; do ip -o route get $peer; done 2>/dev/null; true`);
   const valuesOf = (key: string) =>
@@ -143,9 +150,21 @@ function siteOf(machine: RemoteMachine, device: string | undefined, sshPorts: re
   };
 }
 
+const LISTENERS = `echo sockets; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A"'`;
+
 async function serversOn({ channel }: RemoteMachine, ports: readonly number[]): Promise<readonly TcpSocket[]> {
-  const table = await channel.run(`echo sockets; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A"'`);
+  const table = await channel.run(LISTENERS);
   return parseTcpTable(table).filter(({ localPort }) => ports.includes(localPort));
+}
+
+/** The ports on which processes of the node listen, other than on a loopback address. */
+export async function listeningPorts({ channel }: RemoteMachine): Promise<readonly number[]> {
+  const script = `for pid in $(process_ids); do ls -l /proc/$pid/fd; done 2>/dev/null | grep -o 'socket:.*'; ${LISTENERS}`;
+  const [own = '', table = ''] = (await unlessLost(channel.run(script), '')).split(/^(?=sockets$)/m);
+  const sockets = parseTcpTable(table).filter(
+    ({ holder, loopback }) => !loopback && own.includes(`socket:[${holder}]`),
+  );
+  return [...new Set(sockets.map(({ localPort }) => localPort))];
 }
 
 /**

@@ -34,7 +34,8 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
   afterEach(async () => expect(await lab.leftovers()).toEqual([]), 60_000);
 
   const results = () => JSON.parse(lab.stored('results.json'));
-  const hasRule = async (host: string) => (await lab.on(host, 'nft list ruleset')).includes('drop');
+  const hasRule = async (host: string) =>
+    (await lab.on(host, 'nft list table inet harness_ssh || true')).includes('drop');
 
   test('etcd is valid under partitions and kills, for a user with sudo', async () => {
     // Debian's etcd has a bug that clients rarely notice if they stay with their nodes (docs/found.md).
@@ -64,7 +65,7 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
       'test.mjs': `import { run } from ${JSON.stringify(join(root, 'dist/harness/index.js'))};
         console.log((await run('./my kv/target.yaml', ${JSON.stringify(options)})).checkers.linearizable.valid);`,
     });
-    expect((await lab.node(['test.mjs'])).all).toBe('false');
+    expect((await lab.node(['test.mjs'])).stdout).toBe('false');
     const { all } = await lab.node([join(root, 'bin/harness.js'), 'replay', 'store/latest']);
     expect(all).toContain('--hosts a,b,c');
     expect(results().operations, all).toBeGreaterThan(0);

@@ -8,7 +8,9 @@ import type { DeploymentBase, MachineSetup } from '../real/site.ts';
 import { quoted, quotedAll } from './agent.ts';
 import { unlessLost } from './channel.ts';
 import { HostClock } from './clock.ts';
+import type { Exposure } from './exposure.ts';
 import type { RemoteMachine } from './machines.ts';
+import { NodeUsers } from './node-user.ts';
 import { RemoteProcesses } from './processes.ts';
 import type { RemotePrograms } from './programs.ts';
 import type { ProjectCopy } from './transfer.ts';
@@ -18,6 +20,8 @@ export interface RemoteNode {
   readonly machine: RemoteMachine;
   readonly copy: ProjectCopy;
   readonly programs: RemotePrograms;
+  readonly isBuiltIn: boolean;
+  readonly exposure: Exposure;
 }
 
 export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, setsClock: boolean): MachineSetup {
@@ -27,10 +31,16 @@ export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, set
   const processes = new RemoteProcesses(channel);
   const started = new Set<string>();
   const reportIneffective = (why: string): void => void deployment.ineffectiveFaults.push(why);
-  const startService = (process: ServiceProcess, { environment, onLine }: ChildSetup): StartedChild => {
+  const users = new NodeUsers({
+    ...node,
+    directory,
+    path: node.programs.path,
+    onRoot: (why) => node.exposure.root(why),
+  });
+  const start = (process: ServiceProcess, { environment, onLine }: ChildSetup, by?: NodeUsers): StartedChild => {
     const files = started.has(process.name) ? [] : process.files;
     started.add(process.name);
-    return processes.start(() => startScript(node, { ...process, files, environment }, directory), onLine);
+    return processes.start(() => startScript(node, { ...process, files, environment }, directory, by), onLine);
   };
   return {
     id,
@@ -46,12 +56,13 @@ export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, set
     run: ([program = '', ...words]) =>
       commandOutput((childSetup) => {
         const process = { name: 'command', command: [program, ...words], environment: {}, files: [] } as const;
-        return startService(process, childSetup).child;
+        // The commands of a nemesis may need root.
+        return start(process, childSetup).child;
       }),
     startProgram() {
       throw new Error('the environment ssh runs only services; the plan should have refused this target');
     },
-    startService,
+    startService: (process, childSetup) => start(process, childSetup, users),
     async renew(data) {
       started.clear();
       if (data === 'deleted') await unlessLost(channel.run(`rm -rf ${quoted(directory)}`), '');
@@ -63,13 +74,18 @@ async function startScript(
   { id, copy, programs }: RemoteNode,
   process: ServiceProcess,
   directory: string,
+  users: NodeUsers | undefined,
 ): Promise<string> {
   const { command, environment, files, workingDirectory = directory } = process;
   const texts = [workingDirectory, ...Object.values(environment), ...files.map(({ text }) => text)];
   const withCopies = await copy.provide({ command, texts });
+  const words = command.map(withCopies);
+  const user = (await users?.of(words)) ?? { command: words, prefix: [], handOver: [] };
+  // The user writes its files, so that a link in its directory leads nowhere else.
+  const asUser = quotedAll(user.prefix);
   const writes = files.map(({ path, text }) => {
     const file = posix.join(directory, path);
-    return `mkdir -p ${quoted(posix.dirname(file))} && (umask 077 && printf %s ${quoted(withCopies(text))} >${quoted(file)})`;
+    return `${asUser} mkdir -p ${quoted(posix.dirname(file))} && (umask 077 && printf %s ${quoted(withCopies(text))} | ${asUser} tee ${quoted(file)} >/dev/null)`;
   });
   const variables = [
     `PATH=${programs.path}`,
@@ -78,8 +94,9 @@ async function startScript(
   ];
   return [
     `mkdir -p ${quoted(directory)}`,
+    ...user.handOver,
     ...writes,
     `cd ${quoted(withCopies(workingDirectory))}`,
-    `launch ${quotedAll(variables)} "$setsid" -- ${quotedAll(command.map(withCopies))}`,
+    `launch ${quotedAll(variables)} "$setsid" -- ${quotedAll([...user.prefix, ...user.command])}`,
   ].join(' && ');
 }

@@ -14,6 +14,8 @@ interface Project {
   readonly folder: string | undefined;
   /** The paths of `--ssh-copy`, which replace those that the processes seem to need. */
   readonly listed: readonly string[] | undefined;
+  /** Called with all files and folders, before they are copied. */
+  onCopy(paths: readonly string[]): void;
 }
 
 /** The local files on one machine. Each is copied once, before the first process that needs it. */
@@ -35,6 +37,7 @@ export class ProjectCopy {
     const missing = needed.filter((path) => !this.#copied.some((copied) => isWithin(path, copied)));
     if (missing.length > 0) {
       const { plain, followed } = entriesOf(missing);
+      this.#project.onCopy([...plain, ...followed]);
       await this.#run(`mkdir -p ${quoted(places.copy + (folder ?? ''))}`);
       if (plain.length > 0) await this.#upload(plain, [], places.copy);
       await this.#upload(followed, ['-h'], places.copy);
