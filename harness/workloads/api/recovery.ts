@@ -4,6 +4,7 @@
  * can make a verdict unknown, and only errors and silence make it invalid.
  */
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
+import { FEW } from '../../../checkers/each-kind.ts';
 import { hadFaults, healedAt, healingText, nemesisValue, underLoad } from '../../../checkers/nemesis.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
@@ -37,16 +38,20 @@ export const withRefusalsAsService = (liveness: AnyChecker, shapes: readonly Req
     const verdict = await judge((op) => excused.includes(op.f) && isRefusal(op));
     const [missing, healing] = [[...working].filter((name) => !again.has(name)), healingText(history)];
     if (verdict.valid === true) {
-      const unseen = missing.map((name) => `a success of ${name} after ${healing}, because it was always refused`);
-      return unseen.length === 0 ? verdict : { ...verdict, evidence: { ...verdict.evidence, unseen } };
+      const refused = missing.filter((name) => ends.some(({ f }) => f === name));
+      const unseen = refused.map((name) => `a success of ${name} after ${healing}, because it was always refused`);
+      const all = [verdict.evidence?.unseen ?? [], unseen].flat();
+      return unseen.length === 0 ? verdict : { ...verdict, evidence: { ...verdict.evidence, unseen: all } };
     }
-    const lenient = await judge(isAnswer);
+    const broken = again.size === 0 ? [] : missing.filter((name) => hasHardlyWorked(judged, name));
+    const lenient = await judge((op) => isAnswer(op) || (broken.includes(op.f) && op.type !== 'invoke'));
     if (lenient.valid === false) return lenient;
     const names = new Intl.ListFormat('en').format(missing.filter((name) => !excused.includes(name)));
+    const doubt = broken.length > 0 ? `But ${broken[0]} hardly worked without faults either: check its inputs.` : DOUBT;
     const sentences = [
       ...(names === '' ? [] : [`${names} had succeeded before, but did not after ${healing}.`]),
       verdict.because,
-      ...(lenient.valid === true ? [DOUBT] : []),
+      ...(lenient.valid === true ? [doubt] : []),
     ];
     return { valid: 'unknown', because: sentences.join(' '), ...(verdict.evidence && { evidence: verdict.evidence }) };
   },
@@ -60,6 +65,17 @@ export const succeededIn = (history: readonly Op[]): ReadonlySet<string> =>
 
 const endsWithErrors = (ends: readonly Op[]): boolean =>
   ends.slice(-ENOUGH_REFUSALS / 2).some((op) => op.type !== 'ok' && !isRefusal(op));
+
+/** The request itself may be wrong: one that always sends the same e-mail address succeeds once, and then gets 500. */
+function hasHardlyWorked(history: readonly Op[], name: string): boolean {
+  const firstFaultNs = history.find(isFault)?.time ?? Number.POSITIVE_INFINITY;
+  const own = history.filter(({ f }) => f === name);
+  const successes = own.filter(({ type }) => type === 'ok').length;
+  const errors = own.filter(({ type, time }) => type === 'info' && time < firstFaultNs).length;
+  return successes < Math.min(FEW, errors);
+}
+
+const isFault = (op: Op): boolean => nemesisValue(op)?.nemesis !== undefined;
 
 /** A shrunk run may lack the request whose answer another one needs. That is no failure of the API. */
 function withoutUnsent(history: readonly Op[]): readonly Op[] {
@@ -89,7 +105,7 @@ export function refusedByNature(history: readonly Op[], shapes: readonly Request
   if (!hadFaults(history)) return new Set(shapes.map(({ name }) => name));
   const loaded = underLoad(history);
   const { requests } = new Ledger(loaded);
-  const faultsMs = loaded.filter((op) => nemesisValue(op)?.nemesis !== undefined).map(({ time }) => nsToMs(time));
+  const faultsMs = loaded.filter(isFault).map(({ time }) => nsToMs(time));
   const isFresh = freshnessIn(requests, shapes);
   const natural = shapes.filter(({ name }) => {
     const answers = requests.filter((one) => one.name === name && (isOk(one) || isRefused(one)));
