@@ -15,6 +15,7 @@ import { foundIn } from '../explain/old-verdicts.ts';
 import { listOf, objectOf, storedVerdicts } from '../explain/stored-verdicts.ts';
 import { planOfRun, standInOf } from '../reproduction/stored-plan.ts';
 import { loadTargetOfPlan } from '../reproduction/target-file.ts';
+import { beforeLostNode } from '../runner/cluster-verdicts.ts';
 import { judgeRun } from '../runner/judge.ts';
 import { notValid, type Verdicts } from '../runner/result.ts';
 import { resolve, type Test } from '../test.ts';
@@ -26,8 +27,9 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, s
   const { test, isGuess } = await testOfRun(run, session);
   const { history, warnings } = run.history();
   for (const warning of warnings) session.warn(warning);
-  const judged = await judgeRun(test, history, undefined, session.io.interrupted, options);
   const stored = verdictsIn(run.results, history);
+  const part = beforeLostNode(test.plan, stored.nodes, history);
+  const judged = await judgeRun(test, part, undefined, session.io.interrupted, options);
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(judged.checkers, listOf(objectOf(run.results).judgedWithSecrets));
   const checkers = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
@@ -105,7 +107,12 @@ function merged(stored: Verdicts, judged: Verdicts): Verdicts {
   if ('machines' in stored || 'simulation' in stored) return stored;
   // Nor does it show that the faults of the leader hit other nodes.
   const { nemesis } = stored;
-  return { ...stored, ...judged, ...(nemesis && { nemesis }) };
+  // A run that a violation has stopped does not list the checkers that needed its end.
+  const isInvalid = Object.values(stored).some(({ valid }) => valid === false);
+  const unlisted = Object.keys(judged).filter(
+    (name) => isInvalid && !(name in stored) && judged[name]?.valid === 'unknown',
+  );
+  return { ...stored, ...without(judged, unlisted), ...(nemesis && { nemesis }) };
 }
 
 function verdictsIn(results: Json | undefined, history: readonly Op[]): Verdicts {

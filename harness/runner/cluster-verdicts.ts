@@ -1,7 +1,9 @@
 /** Verdicts on what the environment saw: broken invariants, nodes whose code threw, and what nodes logged. */
+import type { Verdict } from '../../checkers/checker.ts';
 import { titleOfInvariant } from '../../checkers/kinds.ts';
 import { at, invalid, type Violation } from '../../checkers/violation.ts';
 import { kindNamed } from '../../histories/finding.ts';
+import type { Op } from '../../histories/op.ts';
 import type { Json } from '../core/json.ts';
 import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
@@ -19,6 +21,16 @@ export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterRe
 /** Under Maelstrom's protocol a node that has failed ends the run. The history up to then is judged, too. */
 export const hasLostNode = ({ protocol }: Protocol, { crashes }: ClusterReport): boolean =>
   protocol !== undefined && crashes.length > 0;
+
+/** The history up to the failure of such a node. Its clients time out afterwards, which would only distract. */
+export function beforeLostNode(
+  { protocol }: Protocol,
+  nodes: Verdict | undefined,
+  history: readonly Op[],
+): readonly Op[] {
+  const failedNs = protocol !== undefined && nodes?.valid === false ? nodes.finding?.timeNs : undefined;
+  return failedNs === undefined ? history : history.filter(({ time }) => time <= failedNs);
+}
 
 /** The kind is that of the first one, because others often follow from it. */
 export function brokenInvariants(violations: ClusterReport['violations']): Violation | undefined {

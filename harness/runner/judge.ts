@@ -20,7 +20,7 @@ import type { ClusterReport } from '../environments/environment.ts';
 import { nodeNames } from '../plan.ts';
 import type { Test } from '../test.ts';
 import { zoneOf, zonesOf } from '../zones.ts';
-import { clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
+import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
 import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
@@ -54,13 +54,15 @@ export async function judgeRun(
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
   const adjusted = general.map((checker) => workload.adjust?.(checker, plan) ?? checker);
   const all = [...workloadCheckers, ...adjusted].filter(({ name }) => only === undefined || name === only);
-  const { verdicts: allVerdicts } = await checkAll(all, historyToJudge(test, history), signal);
+  const ofCluster = report === undefined ? {} : clusterVerdicts(report);
+  const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, history));
+  const { verdicts: allVerdicts } = await checkAll(all, judged, signal);
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const checkers = {
-    ...(report === undefined ? {} : clusterVerdicts(report)),
+    ...ofCluster,
     ...withRecoveryDoubts(withHintAtNodes(test, verdicts, workloadCheckers), report?.recoveryDoubts),
     ...withUnknownHosts(verdicts, report?.unknownHosts),
     ...(report?.isLeaderless && missedLeader(test, verdicts)),
