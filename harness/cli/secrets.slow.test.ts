@@ -5,8 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { build, root } from '../built.support.ts';
+import { reasonWithout } from '../environments/sim/server/servers.support.ts';
 import { Sandbox } from './cli.support.ts';
 import { filesWith } from './existing.support.ts';
 
@@ -147,4 +148,47 @@ test('`check` keeps a verdict for which the stored history lacks the real values
   expect(JSON.parse(stored('results.json')).judgedWithSecrets).toEqual(['linearizable']);
   expect((await harness('check latest')).code).toBe(0);
   expect(filesWith(sandbox.path('store'), 'klmnop')).toEqual([]);
+});
+
+describe.skipIf(reasonWithout('postgres') !== undefined)('with PostgreSQL', () => {
+  /** Rules read the database, which has the real values. */
+  function writeUsers(never: string): void {
+    sandbox.write('schema.sql', 'create table users (email text, role text, token text)');
+    sandbox.write(
+      'server.cjs',
+      `const db = new (require(${JSON.stringify(join(root, 'node_modules/pg'))}).Pool)({ connectionString: process.env.DB });
+      const MARK = 'Tk9';
+      require('node:http').createServer(async (request, response) => {
+        const token = MARK + require('node:crypto').randomBytes(90).toString('base64');
+        const { rows } = request.url === '/me'
+          ? await db.query('select * from users where token = $1', [request.headers['x-api-key']])
+          : await db.query("insert into users values ($1, 'admin', $2) returning *", [request.url, token]);
+        response.writeHead(rows.length > 0 ? 200 : 401).end(JSON.stringify(rows[0]));
+      }).listen(Number(process.env.PORT));`,
+    );
+    const target = {
+      name: 'users',
+      services: { db: { use: 'postgres', schema: 'schema.sql' }, api: { command: 'node server.cjs', port: 8080 } },
+      environment: { DB: '{{db.url}}', PORT: '{{port}}', ADMIN_PASSWORD: '{{secret.PASSWORD}}' },
+      requests: {
+        signup: { request: 'POST /u{{unique}}' },
+        me: { request: 'GET /me', headers: { 'x-api-key': '{{signup.body.token}}' } },
+      },
+      rules: { rights: { never } },
+    };
+    sandbox.write('target.mjs', `export default ${JSON.stringify(target)};`);
+  }
+
+  test('answers that the database has are VALID, although they contain a secret and a token', async () => {
+    writeUsers("select body->>'role', body->>'token' from {{signup}} except select role, token from users");
+    expect((await harness(TEST, 'admin')).output).toMatch(/^VALID/m);
+  });
+
+  test('a rule finds a secret, and neither its rows nor the statements of the cause show a token', async () => {
+    writeUsers("select request, body->>'token' as token from {{me}} where body->>'role' = 'admin'");
+    const { code, output } = await harness(TEST, 'admin');
+    expect([code, output.includes('Tk9')]).toEqual([1, false]);
+    expect(stored('cause.json')).toMatch(/where token = .*\{\{token\./);
+    expect(filesWith(sandbox.path('store'), 'Tk9')).toEqual([]);
+  });
 });
