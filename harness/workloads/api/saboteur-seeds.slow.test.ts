@@ -1,0 +1,10 @@
+/** Runs each cell of the table of saboteurs with two seeds, and with the default time for recovery. */
+import { describe, expect, test } from 'vitest';
+import { CELLS, verdictsOf } from './saboteurs.support.ts';
+
+describe.each([1, 2])('seed %i', (seed) => {
+  test.each(CELLS)('%s (%s) is %s by %s', async (...cell) => {
+    const [, , valid] = cell;
+    expect(await verdictsOf(cell, { seed, timeLimitSeconds: 5 })).toEqual([valid, valid]);
+  });
+});
