@@ -51,7 +51,7 @@ const REPLAY: Fields = {
 const CAMPAIGN: Fields = {
   campaign: 'What was asked for',
   valid: VALID,
-  totals: 'The sums of all runs',
+  totals: 'The sums of all runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers',
   findings: 'The failures that were kept',
   causes: 'The distinct causes of the failures',
   refusals: 'The plans that could not run',
