@@ -29,7 +29,8 @@ function start(...words: readonly string[]) {
   // PostgreSQL does not run as root.
   chmodSync(sandbox.path(), 0o755);
   const env = { TMPDIR: sandbox.path() };
-  const command = execa(process.execPath, words, { cwd: sandbox.path(), env, reject: false, all: true });
+  const options = { cwd: sandbox.path(), env, reject: false, all: true, forceKillAfterDelay: false } as const;
+  const command = execa(process.execPath, words, options);
   onTestFinished(() => void command.kill('SIGKILL'));
   return command;
 }
@@ -77,6 +78,9 @@ describe.skipIf(noPostgres).each(rounds)(noPostgres ?? 'after $ms ms', ({ ms, si
 });
 
 describe('a service that is stopped while it imports CommonJS', () => {
+  /** The importing module goes on after the termination, and its first exception makes Node.js forget it. */
+  const CAUGHT = 'try { throw new Error(); } catch {}';
+
   async function loading(later: string) {
     const files = {
       'slow.cjs': "process._rawDebug('loading'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",
@@ -92,7 +96,7 @@ describe('a service that is stopped while it imports CommonJS', () => {
     return { command };
   }
 
-  test.each(['throw new Error();', 'setInterval(() => {}, 1000);'])(
+  test.each(['throw new Error();', `${CAUGHT} process.exit();`])(
     'lets the process exit at a second signal, although it goes on with `%s`',
     PATIENCE,
     async (later) => {
@@ -104,7 +108,7 @@ describe('a service that is stopped while it imports CommonJS', () => {
   );
 
   test('ends after the limit of its turn, although it goes on with an endless loop', PATIENCE, async () => {
-    const { command } = await loading('for (;;);');
+    const { command } = await loading(`${CAUGHT} for (;;);`);
     await expectEnd(command, [EXIT.badArguments]);
   });
 });

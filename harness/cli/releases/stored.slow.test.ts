@@ -50,8 +50,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     test('check and inspect give the stored verdict', async () => {
       const checked = await harness(`check ${run}`);
       expect(checked).toMatchObject({ valid, operations });
-      for (const name of Object.keys(checked.checkers === undefined ? {} : checkers))
-        expect(checked.checkers[name].valid, name).toBe(checkers[name].valid);
+      for (const name of Object.keys(checkers)) expect(checked.checkers[name].valid, name).toBe(checkers[name].valid);
       const story = await harness(`inspect ${run}`);
       expect(story.verdict).toBe(valid);
       if (existsSync(`${stored.path}/cause.json`))
