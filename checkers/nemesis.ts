@@ -132,7 +132,6 @@ export function endedAfterDamage<V extends Vocabulary>(history: readonly Op<V>[]
 
 /** The events before the last healing began. Later successes show nothing about the behaviour under faults. */
 export function underLoad<V extends Vocabulary>(history: readonly Op<V>[]): readonly Op<V>[] {
-  const isHealing = (op: Op<V>) => op.f === 'heal-all' && nemesisValue(op)?.phase === 'start';
   const at = history.findLastIndex(isHealing);
   return at < 0 ? history : history.slice(0, at);
 }
@@ -154,7 +153,10 @@ export function isRecoveryOver<V extends Vocabulary>(history: readonly Op<V>[]):
 
 /** Whether a run of the harness began to heal, and ended before its recovery was over. Files of other tools never are. */
 export const isCutShort = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
-  !isRecoveryOver(history) && nemesisEvents(history).some(({ f }) => f === 'heal-all');
+  !isRecoveryOver(history) && history.some(isHealing);
+
+const isHealing = <V extends Vocabulary>(op: Op<V>): boolean =>
+  op.f === 'heal-all' && nemesisValue(op)?.phase === 'start';
 
 /**
  * The history of a run that is still under load, or was killed, as if it had been stopped now. Without the event of the
@@ -162,7 +164,7 @@ export const isCutShort = <V extends Vocabulary>(history: readonly Op<V>[]): boo
  */
 export function asStopped(history: readonly Op[]): readonly Op[] {
   const last = history.at(-1);
-  if (last === undefined || history.findLast((op) => op.f === 'heal-all' && op.process === 'nemesis')) return history;
+  if (last === undefined || history.findLast(isHealing)) return history;
   const [index, time] = [last.index + 1, last.time];
   return [...history, { index, time, process: 'nemesis', type: 'info', f: 'heal-all', value: { phase: 'start' } }];
 }

@@ -1,7 +1,7 @@
 /** A run that ends early never takes a read during an outage for a final one, and never passes with less load. */
 import { describe, expect, test } from 'vitest';
 import type { AnyChecker } from '../../checkers/checker.ts';
-import { isRecoveryOver } from '../../checkers/nemesis.ts';
+import { isCutShort, isRecoveryOver } from '../../checkers/nemesis.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import { DidNotHappen } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
@@ -89,6 +89,11 @@ describe.each([frequentReads, queue(), log({ partitions: 1 })])('a $name with an
   test('is invalid if it loses a value', async () => {
     expect((await runOf(planFor(workload, 'loses'))).valid).toBe(false);
   });
+});
+
+test('a fault of another tool that is named like our healing does not make its history unfinished', () => {
+  const healing = (value: Json): Op => ({ index: 0, time: 0, process: 'nemesis', type: 'info', f: 'heal-all', value });
+  expect([isCutShort([healing(null)]), isCutShort([healing({ phase: 'start' })])]).toEqual([false, true]);
 });
 
 test('a violation ends the load, and the final reads follow', async () => {
