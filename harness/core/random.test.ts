@@ -89,3 +89,8 @@ test('fresh seeds are valid and differ', () => {
   for (const seed of seeds) randomOf(seed);
   expect(new Set(seeds).size).toBeGreaterThan(1);
 });
+
+test('a range with NaN is refused, and does not hang', () => {
+  expect(() => randomOf(1).between(1, Number.NaN)).toThrow(RangeError);
+  expect(() => randomOf(1).int(Number.NaN)).toThrow(RangeError);
+});

@@ -53,10 +53,12 @@ class Stream implements Random {
   }
 
   int(n: number): number {
-    return n <= 1 ? 0 : uniformInt(this.#generator, 0, n - 1);
+    return n <= 1 ? 0 : this.between(0, n - 1);
   }
 
   between(low: number, high: number): number {
+    // The library would draw for ever.
+    if (Number.isNaN(high - low)) throw new RangeError(`cannot draw a number from ${low} to ${high}`);
     return uniformInt(this.#generator, low, high);
   }
 
