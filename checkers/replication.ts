@@ -106,6 +106,8 @@ export const convergence: Checker<VersionedOps> = {
   name: 'convergence',
   summary: 'After healing and a quiet time, all replicas of a key are equal.',
   async check(history) {
+    const invented = inventedIn(history);
+    if (invented !== undefined) return invented;
     const keys = keyHistories(history).flatMap(({ final, ...rest }) => (final?.isQuiet ? [{ ...rest, final }] : []));
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
     const quietSeconds = Math.min(...keys.map(({ final }) => nsToSeconds(final.quietNs)));
@@ -119,6 +121,24 @@ export const convergence: Checker<VersionedOps> = {
     return { ...violation('replicas-differ', because, diverged), witness: witnessOf(diverged), evidence };
   },
 };
+
+/** A `get` may be stale, but it can only find what a client has put. */
+function inventedIn(history: readonly Op<VersionedOps>[]): Violation | undefined {
+  const operations = operationsOf(history);
+  const put = new Set(
+    operations.flatMap((one) => (one.f === 'put' ? stringifyJson([one.input.key, one.input.value]) : [])),
+  );
+  for (const get of operations) {
+    if (get.f !== 'get' || get.outcome !== 'ok') continue;
+    const { key } = get.input;
+    const wrong = get.output.found.find(({ value }) => value !== null && !put.has(stringifyJson([key, value])));
+    if (wrong === undefined) continue;
+    const because = `Client ${get.process} got ${valueText(wrong.value)} from key ${key}, which nobody wrote, or whose write had failed.`;
+    const operation = shownAs(get, 'culprit', `get ${key} -> ${valueText(wrong.value)}`);
+    return invalid('unwritten-value', because, { operations: [operation], facts: { key } });
+  }
+  return undefined;
+}
 
 function witnessOf({ key, final }: Pick<KeyHistory, 'key'> & { readonly final: FinalState }): Json {
   return { key, op: final.read.id, states: final.states };
@@ -313,9 +333,6 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     } else {
       const shared = { operation, op, process, key, call, return: end, context: contexts.get(reader) ?? {} };
       const value = operation.f === 'put' ? operation.input.value : null;
-      if (operation.outcome === 'ok' && operation.output.stamp === undefined) {
-        throw new Error(`the answer to ${operation.f} (op ${op}) has no stamp`);
-      }
       const stamp = operation.outcome === 'ok' ? (operation.output.stamp ?? undefined) : undefined;
       of.writes.push({ ...shared, value, acknowledged: operation.outcome === 'ok', stamp });
     }
