@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Op } from '../../histories/op.ts';
 import { durability } from './durability.ts';
 
 type Line = readonly [seconds: number, process: number | 'nemesis', type: string, f: string, value: unknown];
@@ -21,7 +20,7 @@ function check(lines: readonly Line[]) {
   const history = lines
     .toSorted((a, b) => a[0] - b[0])
     .map(
-      ([seconds, process, type, f, value], index) => ({ index, time: seconds * 1e9, process, type, f, value }) as Op,
+      ([seconds, process, type, f, value], index) => ({ index, time: seconds * 1e9, process, type, f, value }) as never,
     );
   return durability({ recoverySeconds: 30, findsInvented: true }).check(history, new AbortController().signal);
 }

@@ -27,14 +27,6 @@ export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>>
     const refused = attempts.filter(isFencedOff).length;
     const evidence = { grants: grants.length, writes: writes.length, refused };
     if (writes.length === 0) return { valid: 'unknown', because: 'No write under a lock succeeded.', evidence };
-    const tokenless = [...grants, ...writes].find(({ output }) => output?.token === undefined);
-    if (tokenless !== undefined) {
-      return {
-        valid: 'unknown',
-        because: `The answer to ${tokenless.f} at ${returned(tokenless)} has no token.`,
-        evidence,
-      };
-    }
     const grantsOf = byResource(grants.map((grant) => ({ resource: grant.input.resource, grant })));
     for (const [resource, group] of byResource(writes.map((write) => ({ resource: write.input.resource, write })))) {
       const found = lateWrite(

@@ -14,7 +14,7 @@ import { HistoryBuilder } from '../../histories/history.ts';
 import type { Invocation, Op, Process } from '../../histories/op.ts';
 import type { NodeId, Timer } from '../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, DidNotHappen, isDefect } from '../../targets/target.ts';
-import { ClientMistake } from '../core/errors.ts';
+import { ClientMistake, excerptOf, UNEXPLAINED } from '../core/errors.ts';
 import { inexactNumberIn, type Json } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import type { RunClock } from '../environments/environment.ts';
@@ -36,6 +36,8 @@ interface InterpreterOptions {
   readonly recovery?: Recovery | undefined;
   /** The reads of the workload, if its operations do not depend on each other (`AnyWorkload.independent`). */
   readonly reads?: readonly string[] | undefined;
+  /** See `AnyWorkload.answerFields`. */
+  readonly answerFields?: { readonly [f: string]: readonly string[] } | undefined;
   openClient(process: number): AnyClient;
 }
 
@@ -331,11 +333,12 @@ export class Interpreter {
 
   async #perform(process: number, invocation: Invocation): Promise<Outcome> {
     const timeout = this.#startTimeout();
+    const answerFields = this.#options.answerFields?.[invocation.f];
     try {
       const client = this.#clients.get(process) ?? this.#options.openClient(process);
       this.#clients.set(process, client);
       return await Promise.race([
-        client.invoke(invocation).then((value) => successOf(invocation, value, client.answeredBy)),
+        client.invoke(invocation).then((value) => successOf(invocation, value, client.answeredBy, answerFields)),
         timeout.outcome,
       ]);
     } catch (error) {
@@ -363,7 +366,11 @@ export class Interpreter {
 }
 
 /** A checker would blame the system for a NaN, which only a client can make. */
-function successOf({ f }: Invocation, value: Json, node: string | undefined): Outcome {
+function successOf({ f }: Invocation, value: Json, node: string | undefined, fields?: readonly string[]): Outcome {
+  const lacking = fields?.find((field) => Object(value)[field] === undefined);
+  if (lacking !== undefined) {
+    return { type: 'info', error: `${UNEXPLAINED} answered with ${excerptOf(value)}, which has no field ${lacking}` };
+  }
   const number = inexactNumberIn(value);
   if (number === undefined || Number.isFinite(number)) return { type: 'ok', value, node };
   return { type: 'info', error: `${CRASH} the client answered ${f} with the number ${number}` };

@@ -203,6 +203,7 @@ export class LiveRun {
       recovery,
       failover,
       reads: test.workload.independent?.reads,
+      answerFields: test.workload.answerFields,
       openClient: (process) => openClient({ test, cluster, companion }, process, recovery.open(process)),
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;

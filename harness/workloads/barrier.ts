@@ -17,6 +17,7 @@ const PATIENCE_MS = 1_500;
 export const barrierWorkload: Workload<BarrierOps> = {
   name: 'barrier',
   summary: 'Clients wait for each other at barriers: none may pass too early, and none may wait for ever.',
+  answerFields: { enter: ['passed'] },
   generator: () =>
     unfold<number, Invocation<BarrierOps>>(0, {
       next: (count, context, thread) => ({

@@ -21,6 +21,7 @@ const ANNOUNCEMENTS_PER_TTL = 3;
 export const discoveryWorkload: Workload<DiscoveryOps> = {
   name: 'discovery',
   summary: 'Instances announce themselves for some time: until then, all clients must find them.',
+  answerFields: { find: ['instances'] },
   generator: ({ keyCount, settings }) => eachThread(instance(keyCount, ttlOf(settings))),
   finalGenerator({ keyCount, settings }) {
     const announcements = from<Request>((context, thread) => announce(FINAL, ttlOf(settings), context, thread));

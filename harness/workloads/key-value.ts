@@ -19,12 +19,16 @@ import type { Workload, WorkloadOptions } from './workload.ts';
 
 type Request = Invocation<MvccOps>;
 
+const REVISION = ['revision'];
+const ANSWER_FIELDS = { put: REVISION, remove: REVISION, range: REVISION, txn: REVISION, watch: ['messages'] };
+
 /** Transactions, reads and leases on a store with revisions. */
 export const keyValue: Workload<MvccOps> = {
   name: 'key-value',
   summary: 'Clients use transactions, leases and old revisions: the store must be strictly serializable.',
   generator: (options) => load(options, 0),
   finalGenerator: () => clients(eachThread(ending(LAST_STEPS))),
+  answerFields: ANSWER_FIELDS,
   checkers: (options) => [revisionsWith(writersOf(options)), leasesWith(writersOf(options))],
 };
 
@@ -34,6 +38,7 @@ export const watch: Workload<MvccOps> = {
   summary: 'Clients watch keys while others write them: no change may be lost or come twice.',
   generator: (plan) => load(plan, WATCH_SHARE),
   finalGenerator: () => clients(eachThread(ending([...LAST_STEPS, 'watch']))),
+  answerFields: ANSWER_FIELDS,
   checkers: (options) => [
     revisionsWith(writersOf(options)),
     watchChecker({ ...writersOf(options), isImmediate: options.settings.changes === 'at-once' }),

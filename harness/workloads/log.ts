@@ -32,6 +32,7 @@ export function log(options: LogOptions = {}): Workload<LogOps> {
   return {
     name,
     summary: 'Clients append to a partitioned log and poll it: records keep their offsets, and no poll skips one.',
+    answerFields: { poll: ['records'] },
     independent: { reads: ['poll'] },
     generator: () => producersAndConsumers(count),
     quietSeconds: quietSeconds * count,

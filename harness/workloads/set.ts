@@ -37,6 +37,7 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
     name,
     summary: 'Clients add elements to one set: at the end none may be missing, and none may be unknown.',
     ...(linearizable ? { model: gSet.name } : {}),
+    answerFields: { read: ['elements'] },
     independent: { reads: ['read'] },
     generator: () =>
       unfold<number, Invocation<GrowOnlySetOps>>(1, {

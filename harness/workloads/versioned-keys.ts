@@ -16,12 +16,15 @@ import { sleep } from '../generators/timing.ts';
 import { hasWorked, retryIf, retryUntilOk } from './ending.ts';
 import type { FinalOptions, Workload } from './workload.ts';
 
+const ANSWER_FIELDS = { get: ['found'], put: ['stamp'], replicas: ['states'] };
+
 /** All replicas of a key must be equal at the end, and must not have lost an acknowledged write or removal. */
 export const convergenceWorkload: Workload<VersionedOps> = {
   name: 'convergence',
   summary: 'Clients write and remove keys: at the end all replicas must agree, without a lost write.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.35, remove: 0.15, levels: 0.2 }),
   finalGenerator: readReplicas,
+  answerFields: ANSWER_FIELDS,
   checkers: ({ settings }) => [convergence, settings.versions === 'vector' ? siblings : acknowledgedWrites],
 };
 
@@ -35,6 +38,7 @@ export const lastWriteWorkload: Workload<VersionedOps> = {
   summary: 'Clients write keys: at the end each key must have the value of its last write in real time.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.3, remove: 0, levels: 0 }),
   finalGenerator: readReplicas,
+  answerFields: ANSWER_FIELDS,
   checkers: () => [lastWrite, convergence],
 };
 
@@ -48,6 +52,7 @@ export const siblingsWorkload: Workload<VersionedOps> = {
   summary: 'Clients write keys with version vectors: no write may be replaced by one that has not seen it.',
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.5, remove: 0.05, levels: 0 }),
   finalGenerator: readReplicas,
+  answerFields: ANSWER_FIELDS,
   checkers: () => [siblings, convergence],
 };
 

@@ -131,6 +131,11 @@ export interface AnyWorkload {
    * only read. Health and recovery are judged for each kind. It gets invocations and completions. Default: the function.
    */
   kindOf?(operation: Invocation): string;
+  /**
+   * By function: the fields that its answer must have, because generators and checkers rely on them. An answer without one
+   * has an unknown outcome, and makes the run unknown.
+   */
+  readonly answerFields?: { readonly [f: string]: readonly string[] };
   /** Set if `finalGenerator` reads every key itself. Otherwise the runner adds the reads of `readsOf` after it. */
   readonly readsAllAtEnd?: true;
   /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */
