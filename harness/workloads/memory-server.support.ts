@@ -30,7 +30,7 @@ function answer<V extends Vocabulary>({ id, invocation }: Request, apply: Apply<
   }
 }
 
-const memoryServer = <V extends Vocabulary>(workload: Workload<V>, create: () => Apply<V>): Target =>
+export const memoryServer = <V extends Vocabulary>(workload: Workload<V>, create: () => Apply<V>): Target =>
   targetOf({
     name: 'memory-server',
     workloads: [workload],

@@ -1,30 +1,10 @@
 /** The workloads of transactions, on a store in memory that handles one request at a time. */
 import { describe, expect, test } from 'vitest';
-import type { Invocation } from '../../histories/op.ts';
 import type { TransactionOps } from '../../histories/vocabularies.ts';
+import { type State, store } from './memory-objects.support.ts';
 import { type Apply, runOnMemoryServer } from './memory-server.support.ts';
 import { listAppend, longFork, predicate, txnRegister, writeSkew } from './transactions.ts';
 import type { Workload } from './workload.ts';
-
-type State = ReadonlyMap<unknown, unknown>;
-
-/** `snapshotOf` chooses the state that a transaction reads from all states so far. */
-function store(snapshotOf: (states: readonly State[]) => State | undefined): Apply<TransactionOps> {
-  const states: State[] = [new Map()];
-  return ({ value: ops }: Invocation<TransactionOps>) => {
-    const found = new Map(snapshotOf(states));
-    const next = new Map(states.at(-1));
-    const output = ops.map(([f, key, value]) => {
-      if (f === 'r') return [f, key, found.get(key) ?? null];
-      for (const state of [found, next]) {
-        state.set(key, f === 'w' ? value : [...((state.get(key) as readonly unknown[] | undefined) ?? []), value]);
-      }
-      return [f, key, value];
-    });
-    states.push(next);
-    return output as never;
-  };
-}
 
 const workloads = [listAppend(), txnRegister, writeSkew, longFork, predicate] as readonly unknown[];
 
@@ -43,5 +23,33 @@ describe.each(workloads as readonly Workload<TransactionOps>[])('$name', (worklo
     const stale = (states: readonly State[]) => states.at(states.length % 10 === 0 ? -2 : -1);
     const { checkers } = await runOnMemoryServer(workload, () => store(stale), { seed: 1, isPaused: false });
     expect(checkers.isolation).toMatchObject({ valid: false, because: expect.stringMatching(/^[A-Z].+: T\d+/) });
+  });
+});
+
+describe('at a level without real time', () => {
+  const workload = listAppend({ level: 'serializable' }) as unknown as Workload<TransactionOps>;
+  const run = (create: () => Apply<TransactionOps>) =>
+    runOnMemoryServer(workload, create, { seed: 1, isPaused: false });
+
+  test('a store that forgets every tenth transaction that only appends has lost commits', async () => {
+    const { valid, checkers } = await run(() => {
+      const apply = store((states) => states.at(-1));
+      let blind = 0;
+      return (txn) => (txn.value.every(([f]) => f === 'append') && ++blind % 10 === 0 ? txn.value : apply(txn));
+    });
+    expect([valid, checkers.isolation?.valid]).toEqual([false, true]);
+    expect(checkers.durability).toMatchObject({ because: expect.stringMatching(/^Lost commit: \d+ acknowledged/) });
+  });
+
+  test('a store whose reads are late by 100 transactions is valid', async () => {
+    const { valid } = await run(() => {
+      let isReading = false;
+      const apply = store((states) => states.at(isReading ? Math.max(-100, -states.length) : -1));
+      return (txn) => {
+        isReading = txn.value.every(([f]) => f === 'r');
+        return apply(txn);
+      };
+    });
+    expect(valid).toBe(true);
   });
 });
