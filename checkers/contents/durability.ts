@@ -16,7 +16,7 @@ import { valueText } from '../models/texts.ts';
 import { describeTransaction, txnName } from '../models/transactions.ts';
 import { healedAt } from '../nemesis.ts';
 import { at, withAdvice } from '../violation.ts';
-import { finalPhaseOf, LATER, MORE_TIME, unknown, violation } from './history.ts';
+import { finalPhaseOf, LATER, MORE_TIME, unknown, type Violation, violation } from './history.ts';
 import { type Misread, TransactionWrites } from './transaction-writes.ts';
 
 type Event = Op<TransactionOps>;
@@ -90,16 +90,14 @@ function provenBy(reads: readonly WrongRead[], history: readonly Event[]): Verdi
     const total = new Set(lost.flatMap(({ writes }) => writes.map(({ call }) => call))).size;
     const missing = total === 1 ? 'an acknowledged transaction is' : `${total} acknowledged transactions are`;
     const because = `Lost commit: ${missing} still missing after the recovery. ${storyOf(first)}`;
-    return withAdvice(proven('lost-write', because, history, [first.writes[0].call, first.call]), LATER);
+    return withAdvice(proven('lost-write', because, { history, read: first, write: first.writes[0].call }), LATER);
   }
   const [kept] = ofKind('refused');
   if (kept === undefined) return undefined;
-  return proven(
-    'unwritten-value',
-    `A refused transaction is still there after the recovery. ${storyOf(kept)}`,
+  return proven('unwritten-value', `A refused transaction is still there after the recovery. ${storyOf(kept)}`, {
     history,
-    [kept.call],
-  );
+    read: kept,
+  });
 }
 
 function storyOf(read: WrongRead): string {
@@ -113,10 +111,11 @@ function storyOf(read: WrongRead): string {
 }
 
 /** A register may have had the value from the start. */
-function inventedIn({ call, end, key, found }: Read, history: readonly Event[]): Verdict {
+function inventedIn(invented: Read, history: readonly Event[]): Verdict {
+  const { end, key, found } = invented;
   const read = `Client ${end.process} read ${valueText(found)} from key ${valueText(key)} at ${at(end.time)}`;
   if (Array.isArray(found))
-    return proven('unwritten-value', `${read}, with an element that nobody had written.`, history, [call]);
+    return proven('unwritten-value', `${read}, with an element that nobody had written.`, { history, read: invented });
   return unknown(`${read}, which nobody had written. A key without a write must be read as null.`);
 }
 
@@ -145,13 +144,22 @@ function unreadOf(unread: readonly Key[], keys: number): Verdict {
   );
 }
 
-function proven(kind: Kind, because: string, history: readonly Event[], calls: readonly Event[]) {
+/** Shows only the steps on the key of the read, because a final read has ten keys. */
+function proven(kind: Kind, because: string, { history, read, write }: Proof): Violation {
   const operations = operationsOf<TransactionOps>(history);
-  const describe = describeTransaction as unknown as (operation: Operation<TransactionOps>) => string;
-  return violation<TransactionOps>(
-    kind,
-    because,
-    describe,
-    ...calls.map(({ index }) => operations.find(({ id }) => id === index)),
-  );
+  const onKey = (steps: Event['value']) => steps.filter(([, key]) => key === read.key);
+  const describe = (txn: Operation<TransactionOps>): string =>
+    describeTransaction({
+      ...txn,
+      input: onKey(txn.input),
+      ...(txn.outcome === 'ok' && { output: onKey(txn.output) }),
+    });
+  const shown = [write, read.call].map((call) => operations.find(({ id }) => id === call?.index));
+  return violation<TransactionOps>(kind, because, describe, ...shown);
+}
+
+interface Proof {
+  readonly history: readonly Event[];
+  readonly read: Read;
+  readonly write?: Event;
 }
