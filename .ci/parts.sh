@@ -39,7 +39,7 @@ part_readme() {
 }
 
 lint_and_types() { step 'lint and types' npm run check; }
-installations() { step 'package in empty projects' npm run try-package -- ${all:+--real-time}; }
+installations() { step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}; }
 part_package() { side_by_side lint_and_types installations; }
 
 part_suites() {

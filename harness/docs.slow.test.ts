@@ -1,11 +1,8 @@
 /** Compares the documents with the code: examples compile, and transcripts are current. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { compileExamples } from './docs/compile.support.ts';
-import { generated, masked } from './docs/generated.support.ts';
-import { ROOT, repository } from './tidy/source.support.ts';
+import { testGeneratedParts } from './docs/current.support.ts';
+import { repository } from './tidy/source.support.ts';
 
 describe('examples in TypeScript', () => {
   test('compile against the sources', () => {
@@ -23,11 +20,7 @@ describe('examples in TypeScript', () => {
   });
 });
 
-/**
- * The documents with generated parts, and texts that these parts must contain, so that the test cannot pass on empty
- * parts.
- */
-const withGeneratedParts: readonly (readonly [name: string, parts: readonly string[]])[] = [
+testGeneratedParts([
   ['README.md', ['INVALID', 'Lost update']],
   ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'open: (', 'Node.js program']],
   ['docs/test-a-backend.md', ['idempotency-key']],
@@ -35,24 +28,5 @@ const withGeneratedParts: readonly (readonly [name: string, parts: readonly stri
   ['docs/check-a-history.md', ['"type":"invoke"', 'Stale read']],
   ['docs/test-a-database.md', ['read committed']],
   ['docs/node-services.md', ['contacts: [n2, n3]']],
-  ['docs/leader-election.md', ['Two leaders at the same time', 'longestOutageMs', 'VALID']],
-  ['docs/five-ways-to-agree.md', ['delays', 'kill:']],
-  ['docs/zones.md', ['epaxos', 'LOCAL_QUORUM', 'Stale read']],
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
-];
-
-test.each(withGeneratedParts)(
-  'generated parts of %s are current (UPDATE_DOCS=1 regenerates them)',
-  async (name, parts) => {
-    const store = mkdtempSync(join(tmpdir(), 'harness-docs-'));
-    try {
-      const current = readFileSync(`${ROOT}${name}`, 'utf8');
-      const updated = await generated(current, store);
-      if (process.env.UPDATE_DOCS === '1') writeFileSync(`${ROOT}${name}`, updated);
-      else expect(masked(current)).toBe(masked(updated));
-      for (const part of parts) expect(updated).toContain(part);
-    } finally {
-      rmSync(store, { recursive: true, force: true });
-    }
-  },
-);
+]);

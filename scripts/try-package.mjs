@@ -1,7 +1,7 @@
 /**
  * `npm run try-package`: installs this package into empty projects outside of this repository, with the lines that the
- * documents give, and uses it like a new user. The git URL installs the last commit. `--real-time` adds runs whose
- * verdict depends on timing. Stops at the first error.
+ * documents give, and uses it like a new user. `--git` also installs and builds the last commit. `--real-time` adds runs
+ * whose verdict depends on timing. Stops at the first error.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -87,7 +87,7 @@ try {
   types();
   withoutOptionalPackages();
   underOldName();
-  fromGit();
+  if (process.argv.includes('--git')) fromGit();
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
