@@ -196,3 +196,14 @@ test('finds a built-in target and a target file by their names', async () => {
   );
   await expect(run(file, { env: 'sim', store })).rejects.toThrow(/^environment sim cannot run mine, because each node/);
 });
+
+test('a simulated service whose client is a function of this program is refused', async () => {
+  const service = {
+    name: 'in-program',
+    workloads: ['register'],
+    ports: 8080,
+    local: { command: 'node {{folder}}/examples/http-kv/server.mjs' },
+    open: () => ({ invoke: async () => null }),
+  } as const;
+  await expect(run(service, { env: 'sim' })).rejects.toThrow(/object of this program.*export it from a file/);
+});

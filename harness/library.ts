@@ -198,11 +198,12 @@ async function checkedDefinition(definition: AnyDefinition): Promise<Target> {
 
 /**
  * Refuses a target that exists only as an object, if its nodes are real processes: they can load a program only from a
- * file.
+ * file. The same holds for the functions of a simulated service, whose clients run in another thread.
  */
 export function refuseObjectOnRealNodes(target: Target, { env }: TestPlan): void {
-  if (isService(target) || target.location !== undefined || env === DEFAULTS.env) return;
-  if (isBuiltIn(target.name)) return;
+  const isSimulated = env === DEFAULTS.env;
+  const needsFile = isService(target) ? isSimulated && target.data === undefined : !isSimulated;
+  if (!needsFile || target.location !== undefined || isBuiltIn(target.name)) return;
   throw new UserError(
     `target ${target.name} is an object of this program, which the processes of --env ${env} cannot load: ` +
       "export it from a file of its own, and test that: run('./my-target.ts', ...)",

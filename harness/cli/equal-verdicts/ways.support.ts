@@ -106,6 +106,8 @@ export const WAYS: readonly Way[] = [
   way('second installed copy', { setting: (parent) => ({ ...JAVASCRIPT, imported: installedCopy(parent) }) }),
   way('library with a file', { run: library("run('./target.ts', options)") }),
   way('library with an object', {
+    // The simulation loads the functions of a service only from a file.
+    fits: ({ code, data }) => code === undefined || data.local === undefined,
     setting: JAVASCRIPT,
     run: library("run((await import('./target.mjs')).default, options)"),
   }),
