@@ -7,7 +7,6 @@ import type { Op } from '../../histories/op.ts';
 import { nodesOf } from '../../nemesis/decision.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
-import { hideSecrets } from '../core/secrets.ts';
 import { nsToMs } from '../core/time.ts';
 import { DEFAULTS, nodeNames, type ReproductionPlan, replayLine, type TestPlan } from '../plan.ts';
 import {
@@ -118,8 +117,7 @@ const bugDoubt = ({ bug }: TestPlan): string | undefined =>
   bug === null ? undefined : `The planted bug ${bug} did not show, so this reproduction no longer tests it.`;
 
 function brokenText({ operation: { f, client }, type, error }: Ending): string {
-  const how =
-    type === 'open' ? 'got no answer' : `ended with ${JSON.stringify(error === undefined ? type : hideSecrets(error))}`;
+  const how = type === 'open' ? 'got no answer' : `ended with ${JSON.stringify(error ?? type)}`;
   return (
     `The ${f} of client ${client} no longer completes: even without faults and races, it ${how}. ` +
     'So the run does not show whether the failure is repaired.'

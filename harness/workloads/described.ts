@@ -17,6 +17,9 @@ export interface ReadyCall {
 /** The mark is on the function `checkers`, because a user may copy a workload and replace that function. */
 const CALL = Symbol.for('consistency-harness.ready-call');
 
+/** A user may replace these fields of a ready workload without changing how a history is judged. */
+const NOT_JUDGING: ReadonlySet<string> = new Set(['name', 'summary', 'generator', 'finalGenerator']);
+
 type Make = (options?: object) => AnyWorkload;
 
 const described = Object.entries(ready).map(([name, make]) => [
@@ -24,7 +27,9 @@ const described = Object.entries(ready).map(([name, make]) => [
   (options: object = {}) => {
     const workload = (make as Make)(options);
     const checkers: AnyWorkload['checkers'] = (judging) => workload.checkers(judging);
-    return { ...workload, checkers: Object.assign(checkers, { [CALL]: { ready: name, options } }) };
+    const made = { ...workload, checkers };
+    Object.assign(checkers, { [CALL]: { ready: name, options, made } });
+    return { ...made };
   },
 ]);
 
@@ -32,9 +37,12 @@ const described = Object.entries(ready).map(([name, make]) => [
 export const describedWorkloads = Object.fromEntries(described) as typeof ready;
 
 /** Undefined if the workload has code of the user that judges, or options that JSON cannot express. */
-export function callOf({ checkers, adjust }: AnyWorkload): ReadyCall | undefined {
-  const call: ReadyCall | undefined = Reflect.get(checkers, CALL);
-  if (call === undefined || adjust !== undefined) return undefined;
+export function callOf(workload: AnyWorkload): ReadyCall | undefined {
+  const call: (ReadyCall & { readonly made: AnyWorkload }) | undefined = Reflect.get(workload.checkers, CALL);
+  if (call === undefined) return undefined;
+  const isChanged = (field: string): boolean => Reflect.get(workload, field) !== Reflect.get(call.made, field);
+  if (Object.keys({ ...call.made, ...workload }).some((field) => isChanged(field) && !NOT_JUDGING.has(field)))
+    return undefined;
   const options = Object.fromEntries(Object.entries(Object(call.options)).filter(([, value]) => value !== undefined));
   const stored: Json = JSON.parse(JSON.stringify(options, (_, value) => (typeof value === 'bigint' ? null : value)));
   return isDeepStrictEqual(stored, options) ? { ready: call.ready, options: stored } : undefined;

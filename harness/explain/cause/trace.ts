@@ -8,7 +8,6 @@ import type { ClusterObserver } from '../../environments/environment.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
 import type { ReproductionPlan } from '../../plan.ts';
-import { hiddenHistory } from '../../runner/hidden-run.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
 import { checkingOptions } from '../../search/search.ts';
@@ -69,8 +68,7 @@ export async function trace(plan: ReproductionPlan, signal?: AbortSignal): Promi
     observer,
     onOp: ({ index }) => eventsBefore.set(index, observer.events.length),
     onHistory(recorded) {
-      // The steps quote parts of answers, in which a secret could not be recognized any more.
-      history = hiddenHistory(recorded, plan.reproduction.nodes);
+      history = recorded;
     },
   });
   const endNs = history.at(-1)?.time ?? Number.POSITIVE_INFINITY;
