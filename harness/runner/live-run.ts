@@ -34,6 +34,7 @@ import { hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, contactsOf } from './contacts.ts';
 import { FailFast } from './fail-fast.ts';
 import { Failover } from './failover.ts';
+import { HiddenEvents } from './hidden-run.ts';
 import { refuseImpossible } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { LeaderChanges } from './leader-changes.ts';
@@ -182,9 +183,13 @@ export class LiveRun {
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
+    const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
       writer.append(op);
-      options.onOp?.(op);
+      if (options.onOp !== undefined) {
+        shown.note(op);
+        options.onOp(shown.hide(op));
+      }
       coverage.record(op);
       if (op.process === 'nemesis' && nemesisValue(op)?.decision !== undefined) leaders.startCounting();
       recovery.record(op);

@@ -25,9 +25,9 @@ export interface RunOptions {
    * the caller confirms what it has found.
    */
   readonly isTrial?: boolean;
-  /** Receives each entry of the history when it is recorded. */
+  /** Receives each entry of the history when it is recorded, with secrets hidden. */
   onOp?(op: Op): void;
-  /** Receives the whole history before it is judged. */
+  /** Receives the whole history before it is judged, with secrets hidden. */
   onHistory?(history: readonly Op[]): void;
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;

@@ -15,7 +15,7 @@ import { madeWith } from '../made-with.ts';
 import { nodeNames, replayLine, type TestPlan } from '../plan.ts';
 import { resolve, type Test } from '../test.ts';
 import { failsAs } from './failure.ts';
-import { judgeAndHide } from './hidden-run.ts';
+import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { LiveRun } from './live-run.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
@@ -87,7 +87,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   try {
     const recorded = await recordRun(test, options, writer);
     const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
-    options.onHistory?.(history);
+    options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
     // An interrupted run is judged too, so the judge does not get its signal.
     const signal = options.abandon ?? new AbortController().signal;
     const shown = await judgeAndHide(recorded, nodeNames(plan), (run) =>
