@@ -79,6 +79,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
       ...notReached,
       ...blindSpotsOf(test),
       ...(isBlind ? [NO_LEADER] : []),
+      ...(test.plan.defaultNodes === 1 && test.plan.nodes === 1 ? [ONE_NODE] : []),
     ],
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),
@@ -104,6 +105,7 @@ function answersIn(value: Json | undefined): Pick<Tested, 'answers'> {
 const textsIn = (value: Json | undefined): readonly string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
 
+const ONE_NODE = 'several nodes, because the target has nodes: 1 and does not connect them (--nodes sets their number)';
 const NO_LEADER = 'faults of the leader, because no node reported that it leads';
 
 const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
