@@ -35,7 +35,9 @@ export const statsWith = (options: StatsOptions): Checker => ({
     const loaded = underLoad(history);
     const byF = countsToJudge(history);
     const evidence = { all: totalOf(countsByF(loaded)), byF: Object.fromEntries(byF) };
-    const everSucceeded = new Set([...countsByF(history, kindOf)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
+    const working = new Set([...countsByF(history)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
+    // A rare kind may have met only outages. It is enough then that its function has succeeded.
+    const everSucceeded = new Set(history.filter(({ f }) => working.has(f)).map(kindOf));
     const verdict = statsVerdict(evidence.all, options.kindOf ? countsToJudge(history, kindOf) : byF, {
       minOkRate,
       when: loaded.length < history.length ? ` before ${healingText(history)}` : '',

@@ -13,7 +13,8 @@ import { sequence } from '../generators/composition.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
-import { hasWorked, retryIf, retryUntilOk } from './ending.ts';
+import { nothing } from '../generators/timing.ts';
+import { hasWorked, retryAllSteps, retryIf, retryUntilOk } from './ending.ts';
 import { withHintAtEmpty, withHintAtNull } from './register-hints.ts';
 import { readOfKey, type Workload, type WorkloadOptions } from './workload.ts';
 
@@ -47,7 +48,7 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   independent: { reads: ['read'] },
   readsOf: readOfKey('read'),
   generator: (options) => rotating<RegisterOps>(options, registerKey),
-  finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(retryIf(hasWorked(history, 'cas'), finalSwaps)),
+  finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(hasWorked(history, 'cas') ? finalSwap : nothing),
   checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
 });
 
@@ -169,12 +170,13 @@ function finalRegisters<V extends ReadWriteOps>(last: Generator<Invocation<V>>):
   return clients(eachThread(sequence(first, last)));
 }
 
-/** On a new key, so that the comparison holds and the value is written. */
-const finalSwaps = unfold<number, Invocation<RegisterOps>>(1, {
-  next: (to, _context, thread) => ({
-    op: { f: 'cas', value: { key: `${finalKey(thread)}-cas`, from: null, to } },
-    state: to + 1,
-  }),
+/** Each attempt writes a new key first, so that the comparison holds. Some stores cannot swap a missing key. */
+const finalSwap = retryAllSteps<RegisterOps>((attempt, _context, thread) => {
+  const key = `${finalKey(thread)}-${attempt}`;
+  return [
+    { f: 'write', value: { key, value: 1 } },
+    { f: 'cas', value: { key, from: 1, to: 2 } },
+  ];
 });
 
 const finalRemovals = from<Invocation<ReadWriteOps>>((_context, thread) => ({
