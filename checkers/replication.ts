@@ -135,7 +135,8 @@ function inventedIn(history: readonly Op<VersionedOps>[]): Violation | undefined
     if (wrong === undefined) continue;
     const because = `Client ${get.process} got ${valueText(wrong.value)} from key ${key}, which nobody wrote, or whose write had failed.`;
     const operation = shownAs(get, 'culprit', `get ${key} -> ${valueText(wrong.value)}`);
-    return invalid('unwritten-value', because, { operations: [operation], facts: { key } });
+    const verdict = invalid('unwritten-value', because, { operations: [operation], facts: { key } });
+    return { ...verdict, witness: { key, op: get.id } };
   }
   return undefined;
 }

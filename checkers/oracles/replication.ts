@@ -86,11 +86,14 @@ export const equalReplicas = (random: Random): Subject<VersionedOps> => {
     definition: {
       objectOf: byKey,
       violates: (shown, all) =>
-        isQuiet(all) &&
-        finalOf(shown) === finalOf(all) &&
-        somePair(finalOf(all)?.output.states ?? [], (one, other) =>
-          one.found.some((version) => version.value !== null && !has(other.found, version)),
-        ),
+        answered(shown, 'get').some(({ output }) =>
+          output.found.some(({ value }) => value !== null && writesOf(all, value).length === 0),
+        ) ||
+        (isQuiet(all) &&
+          finalOf(shown) === finalOf(all) &&
+          somePair(finalOf(all)?.output.states ?? [], (one, other) =>
+            one.found.some((version) => version.value !== null && !has(other.found, version)),
+          )),
       isChecked: (objects) => objects.some(isQuiet),
     },
   };

@@ -41,6 +41,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   'rule:NAME': 'This rule of the target file holds.',
   answers: 'Each answer of a Maelstrom node has the fields of its request.',
   'committed-offsets': 'Committed offsets hide no record, and are not forgotten.',
+  durability: 'After the recovery, no acknowledged transaction is missing, and no refused one is there.',
   'final-values': 'In the end all nodes agree, and no acknowledged write is missing.',
   'ok-fraction': 'The share of successes is at least that of --availability.',
   simulation: 'Unknown: the service did what the simulation cannot reproduce.',

@@ -50,9 +50,9 @@ test('a seed gives the same run on every machine and version of Node.js', async 
   }
   expect(runs).toMatchInlineSnapshot(`
     [
-      "express befdb92ae7785752",
-      "hono-ws ca76837304caa2e4",
-      "ioredis bbeb1586dbf9cd32",
+      "express 04fc476ec28a27dc",
+      "hono-ws 576c85c34150bc04",
+      "ioredis 1e592bd1ba4567a0",
     ]
   `);
 });
