@@ -146,7 +146,7 @@ export interface AnyWorkload {
   readonly recipe?: Recipe;
   companion?(host: CompanionHost): Companion;
   /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
-  adjust?(checker: AnyChecker, options: Pick<WorkloadOptions, 'nodes'>): AnyChecker;
+  adjust?(checker: AnyChecker, options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'>): AnyChecker;
   /**
    * The load: operations for client threads, without an end and without delays. The runner adds the rate, the time
    * limit and the nemesis.

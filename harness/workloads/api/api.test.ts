@@ -6,6 +6,7 @@ import { liveness } from '../../../checkers/liveness.ts';
 import { recoveryOver } from '../../../checkers/nemesis.ts';
 import { stats } from '../../../checkers/stats.ts';
 import type { RequestAnswer, RequestInput } from '../../../histories/api-requests.ts';
+import type { Invocation } from '../../../histories/op.ts';
 import type { ApiRequests, Inspector, Reply, Rule } from '../../../targets/api-definition.ts';
 import { DidNotHappen } from '../../../targets/client.ts';
 import type { Json } from '../../core/json.ts';
@@ -13,7 +14,10 @@ import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
 import { throwUnlessOk } from '../../definitions/http-answers.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
-import { stagger, timeLimit } from '../../generators/timing.ts';
+import { from } from '../../generators/basic.ts';
+import type { Generator } from '../../generators/generator.ts';
+import { clients, eachThread } from '../../generators/threads.ts';
+import { limit, stagger, timeLimit } from '../../generators/timing.ts';
 import { Interpreter, Recorder } from '../../runner/interpreter.ts';
 import { apiWorkload, type FilledRequest } from './index.ts';
 import { ruleQuery } from './rule-query.ts';
@@ -22,7 +26,7 @@ import { shapesOf } from './shapes.ts';
 interface Rig {
   readonly requests: ApiRequests;
   readonly rules?: { readonly [name: string]: Rule };
-  serve?(name: string, values: FilledRequest['values'], nowMs: number): RequestAnswer;
+  serve?(name: string, values: FilledRequest['values'], nowMs: number, node: number): RequestAnswer;
   /** The answer to every question of a rule. */
   reply?(nowMs: number): Reply;
   readonly hasFault?: boolean;
@@ -30,6 +34,9 @@ interface Rig {
   readonly faultsMs?: readonly number[];
   readonly keyPrefix?: string;
   readonly recoverySeconds?: number;
+  /** Replaces the end of the workload. */
+  readonly ending?: Generator<Invocation>;
+  readonly reproduction?: { readonly messages: [] };
 }
 
 /** Two seconds of load, with six clients on two nodes. */
@@ -42,6 +49,8 @@ async function run({
   faultsMs = [],
   keyPrefix,
   recoverySeconds = 30,
+  ending,
+  reproduction,
 }: Rig) {
   const scheduler = new Scheduler();
   const clock = { now: () => scheduler.now, at: (ns: number, fire: () => void) => scheduleAt(scheduler, ns, fire) };
@@ -70,22 +79,34 @@ async function run({
     fail: (error) => errors.push(error),
   });
   if (companion === undefined) throw new Error('the workload has a companion');
-  const api = {
+  const apiOf = (node: number) => ({
     async invoke({ f, value }: { f: string; value: Json }) {
       await sleep(2);
-      return serve?.(f, (value as FilledRequest).values, nsToMs(clock.now())) ?? { status: 200, body: {} };
+      return serve?.(f, (value as FilledRequest).values, nsToMs(clock.now()), node) ?? { status: 200, body: {} };
     },
     close: () => undefined,
-  };
+  });
   const interpreter = new Interpreter({
     clock,
     recorder,
     concurrency: 6,
     random: randomOf(1),
     clientTimeoutNs: () => secondsToNs(10),
-    openClient: () => ({ invoke: (invocation) => companion.invoke(api, invocation), close: () => undefined }),
+    openClient: (process) => ({
+      invoke: (invocation) => companion.invoke(apiOf(process % 2), invocation),
+      close: () => undefined,
+    }),
   });
-  const options = { keyCount: 3, opsPerKey: 20, settings: {}, nodes: 2, keyPrefix, history };
+  const options = {
+    keyCount: 3,
+    opsPerKey: 20,
+    settings: {},
+    nodes: 2,
+    keyPrefix,
+    history,
+    recoverySeconds,
+    reproduction,
+  };
   const phases = async () => {
     companion.start();
     for (const ms of faultsMs) clock.at(msToNs(ms), () => record('start-kill', { nemesis: 'kill', bites: 1 }));
@@ -94,7 +115,7 @@ async function run({
     if (hasFault) record('start-kill', { nemesis: 'kill', bites: 1 });
     record('heal-all', { phase: 'start' });
     record('heal-all', { phase: 'done' });
-    await interpreter.run(timeLimit(secondsToNs(recoverySeconds), workload.finalGenerator(options)));
+    await interpreter.run(timeLimit(secondsToNs(recoverySeconds), ending ?? workload.finalGenerator(options)));
     record(recoveryOver(0).f, recoveryOver(0).value);
     await companion.finish();
   };
@@ -114,7 +135,10 @@ async function run({
 const PAY = { request: 'POST /payments', headers: { 'idempotency-key': '{{key}}' } };
 const PAYMENTS = { pay: PAY, refund: { request: 'POST /payments/{{pay.body.id}}/refunds' } };
 const ORDER = { order: { request: 'POST /orders/{{unique}}' } };
-const paying: NonNullable<Rig['serve']> = (_name, { key }) => ({ status: 200, body: { id: `id-of-${key}` } });
+const paying = (_name: string, { key }: FilledRequest['values'], _nowMs: number): RequestAnswer => ({
+  status: 200,
+  body: { id: `id-of-${key}` },
+});
 
 describe('the load', () => {
   test('draws each kind of input, by the weights', async () => {
@@ -309,7 +333,9 @@ describe('after healing', () => {
     ['a rate limit that lets some pass', ({ isAfter, ms }) => isAfter && ms % 1_000 > 250 && 429, true, ''],
     ['a rate limit for an hour', ({ isAfter }) => isAfter && 429, 'unknown', 'raise --recovery'],
     ['everything is refused', ({ isAfter }) => isAfter && 401, 'unknown', 'had succeeded before'],
-    ['everything is refused before the fault', ({ ms }) => ms > 600 && 409, 'unknown', 'had succeeded before'],
+    ['everything is refused before the fault', ({ ms }) => ms > 600 && 409, true, ''],
+    ['everything is refused later', ({ ms }) => ms > 1_500 && 409, 'unknown', 'had succeeded before'],
+    ['sold out in the recovery', ({ name, ms }) => name === 'order' && ms > 2_005 && 409, true, ''],
     ['everything fails', ({ isAfter }) => isAfter && 503, false, 'did not recover'],
     ...Object.keys(SHOP).flatMap((name): Case[] => [
       [`${name} fails`, only(name, 500), false, `(${name})`],
@@ -331,6 +357,62 @@ describe('after healing', () => {
     const recoverySeconds = valid === true ? 30 : 6;
     const { verdicts } = await run({ requests: SHOP, serve: shop(statusOf), faultsMs: [FAULT_MS], recoverySeconds });
     expect(verdicts.liveness).toMatchObject({ valid, ...(because && { because: expect.stringContaining(because) }) });
+  });
+});
+
+describe('a shop with one request', () => {
+  /** `sells` gets the time, the number of sales since the healing, and the node. */
+  const shop = (sells: (ms: number, sales: number, node: number) => boolean, rig: Partial<Rig> = {}) => {
+    let sales = 0;
+    const serve: Rig['serve'] = (_name, _values, ms, node) => {
+      if (!sells(ms, sales, node)) throw new DidNotHappen('answered 409');
+      sales += Number(ms > 2_000);
+      return { status: 201, body: {} };
+    };
+    return run({ requests: ORDER, serve, faultsMs: [1_200], ...rig });
+  };
+  const last = from(() => ({ f: 'order', value: { request: 9_999, inputs: { unique: 1 } } }));
+  const attempts = (times: number) => clients(eachThread(limit(times, last)));
+  const untilFault = (ms: number) => ms < 1_200;
+  const underLoad = (ms: number) => ms <= 2_000;
+
+  test.each<readonly [string, Parameters<typeof shop>[0], Partial<Rig>]>([
+    ['without faults', (ms) => ms < 100, { faultsMs: [] }],
+    ['before the first fault', (ms) => ms < 100, {}],
+    ['in the recovery', (_ms, sales) => sales < 3, {}],
+  ])('may sell out %s, and the clients do not wait for ever', async (_when, sells, rig) => {
+    const { valid, history } = await shop(sells, rig);
+    expect(valid).toBe(true);
+    expect(history.at(-1)?.time).toBeLessThan(secondsToNs(12));
+  });
+
+  test.each<readonly [string, Parameters<typeof shop>[0], Partial<Rig>]>([
+    ['from a fault on', untilFault, {}],
+    ['after the load, with time for one attempt', underLoad, { recoverySeconds: 0.1 }],
+    ['at one replica', (ms, _sales, node) => untilFault(ms) || node === 0, {}],
+    [
+      'at one replica, while the other sells its stock',
+      (ms, sales, node) => untilFault(ms) || (node === 0 && sales < 5),
+      {},
+    ],
+  ])('is unknown if it refuses %s', async (_when, sells, rig) => {
+    expect((await shop(sells, rig)).valid).toBe('unknown');
+  });
+
+  test.each<readonly [string, Parameters<typeof shop>[0], boolean | 'unknown']>([
+    ['some are refused', (_ms, sales) => sales < 3, true],
+    ['all are refused', (ms) => ms < 1_970, true],
+    ['all are refused since a fault', untilFault, 'unknown'],
+  ])('in a run of 0.2.0, each client stops at its first answer: %s', async (_what, sells, valid) => {
+    expect((await shop(sells, { ending: attempts(1) })).valid).toBe(valid);
+  });
+
+  test.each([
+    [3, true],
+    [30, 'unknown'],
+  ])('a reproduction with %i attempts of each client, which one replica refuses, is %s', async (times, valid) => {
+    const rig: Partial<Rig> = { ending: attempts(times), reproduction: { messages: [] } };
+    expect((await shop((ms, _sales, node) => underLoad(ms) || node === 0, rig)).valid).toBe(valid);
   });
 });
 

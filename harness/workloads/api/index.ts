@@ -37,8 +37,8 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
     generator: (options) => requestLoad(shapes, options),
     finalGenerator: (options) => lastRequests(shapes, options),
     checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
-    adjust(checker) {
-      if (checker.name === 'liveness') return withRefusalsAsService(checker, shapes);
+    adjust(checker, options) {
+      if (checker.name === 'liveness') return withRefusalsAsService(checker, shapes, options);
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     companion: (host) => companionOf(shapes, rules, host),

@@ -1,20 +1,23 @@
 /**
  * The requests after all faults are healed. Each client sends each request that has ever succeeded until it succeeds
  * again, on objects that the client makes anew, because old ones may be used up or lost. One client also tries the
- * requests that have not succeeded yet, so that a short run is not unknown by chance. `recovery.ts` judges the answers.
+ * requests that have not succeeded yet, so that a short run is not unknown by chance. If some clients are served and
+ * others only refused, all try again in a second round, which tells a sell-out from a broken replica. `recovery.ts`
+ * judges the answers.
  */
 import type { RequestOps } from '../../../histories/api-requests.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
 import { type Step, type Unfolding, unfold } from '../../generators/basic.ts';
+import { phases } from '../../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Thread } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { RETRY_DELAY_MS } from '../ending.ts';
 import type { FinalOptions } from '../workload.ts';
 import { Inputs } from './inputs.ts';
 import { isRefusal, Ledger } from './ledger.ts';
-import { ENOUGH_REFUSALS, refusedByNature } from './recovery.ts';
+import { ENOUGH_REFUSALS, endsAfterHealing, Refusals } from './refusals.ts';
 import { type RequestShape, usedBy } from './shapes.ts';
 
 type Request = Invocation<RequestOps>;
@@ -34,6 +37,8 @@ interface Goal {
   readonly notBeforeNs: number;
   /** How far earlier attempts came. */
   readonly chains: readonly Chain[];
+  /** Set if the client does not need this success, and only shows whether there is still one to get. */
+  readonly isWitness?: boolean;
 }
 
 interface Attempt {
@@ -46,12 +51,16 @@ interface Attempt {
 
 /** The attempt is for the first goal. After a failure that goal moves to the end, so that it holds up no other one. */
 interface State {
+  readonly isSecondRound?: boolean;
   readonly goals?: readonly Goal[];
   readonly attempt?: Attempt;
 }
 
-export const lastRequests = (shapes: readonly RequestShape[], options: FinalOptions): Generator<Request> =>
-  clients(eachThread(unfold<State, Request>({}, new LastRequests(shapes, options))));
+export function lastRequests(shapes: readonly RequestShape[], options: FinalOptions): Generator<Request> {
+  const requests = new LastRequests(shapes, options);
+  const round = (state: State) => eachThread(unfold<State, Request>(state, requests));
+  return clients(phases(round({}), round({ isSecondRound: true })));
+}
 
 class LastRequests implements Unfolding<State, Request> {
   readonly #shapes: readonly RequestShape[];
@@ -59,7 +68,9 @@ class LastRequests implements Unfolding<State, Request> {
   readonly #ledger: Ledger;
   readonly #inputs: Inputs;
   readonly #working: readonly RequestShape[];
-  readonly #mayBeRefused: ReadonlySet<string>;
+  readonly #refusals: Refusals;
+  /** The goals that wait for the second round, each with the step that was refused. */
+  readonly #putOff: { readonly thread: Thread; readonly goal: Goal; readonly step: string }[] = [];
   readonly #firstNumber: number;
 
   constructor(shapes: readonly RequestShape[], { history = [], keyPrefix }: FinalOptions) {
@@ -68,12 +79,12 @@ class LastRequests implements Unfolding<State, Request> {
     this.#ledger = new Ledger(history);
     this.#inputs = new Inputs(shapes, keyPrefix);
     this.#working = shapes.filter(({ name }) => this.#ledger.latest(name) !== undefined);
-    this.#mayBeRefused = refusedByNature(history, shapes);
+    this.#refusals = new Refusals(history, shapes);
     this.#firstNumber = this.#ledger.nextNumber;
   }
 
   next(state: State, { random }: GeneratorContext, thread: Thread): Step<State, Request> | null {
-    const { goals = this.#goalsOf(thread) } = state;
+    const { goals = state.isSecondRound ? this.#secondGoalsOf(thread) : this.#goalsOf(thread) } = state;
     const [goal] = goals;
     if (goal === undefined) return null;
     const attempt = state.attempt ?? this.#attemptAt(goal, random);
@@ -82,10 +93,14 @@ class LastRequests implements Unfolding<State, Request> {
     const inputs = this.#inputs.draw(shape, { request, random, keyOf: () => attempt.sharedKey ?? request });
     const uses = shape.uses.map((name) => [name, attempt.chain[name]]);
     const value = { request, inputs, ...(uses.length > 0 && { uses: Object.fromEntries(uses) }) };
-    return { op: { f: shape.name, value }, state: { goals, attempt }, at: goal.notBeforeNs };
+    return { op: { f: shape.name, value }, state: { ...state, goals, attempt }, at: goal.notBeforeNs };
   }
 
-  update(state: State, { type, op, time }: GeneratorEvent<Request>): State {
+  update(state: State, event: GeneratorEvent<Request>): State {
+    return { isSecondRound: state.isSecondRound === true, ...this.#after(state, event) };
+  }
+
+  #after(state: State, { type, op, time, thread }: GeneratorEvent<Request>): State {
     const { goals = [], attempt } = state;
     const [goal, ...others] = goals;
     if (type === 'invoke' || goal === undefined || attempt === undefined) return state;
@@ -101,19 +116,31 @@ class LastRequests implements Unfolding<State, Request> {
     const old = isRefused && isShared && steps.length > 0 ? this.#ledger.latest(op.f) : undefined;
     if (old !== undefined) return { goals, attempt: after(old.request) };
     const again: Goal = {
-      shape: goal.shape,
+      ...goal,
       attempts: goal.attempts + 1,
       refusals: isRefused ? goal.refusals + 1 : 0,
       notBeforeNs: time + msToNs(RETRY_DELAY_MS),
       chains: isShared ? goal.chains : [...goal.chains, attempt.chain],
     };
-    return { goals: this.#isHopeless(again) ? others : [...others, again] };
+    if (this.#isHopeless(again)) return { goals: others };
+    const isServedElsewhere = (this.#ledger.latest(op.f)?.request ?? 0) >= this.#firstNumber;
+    if (state.isSecondRound || again.refusals < ENOUGH_REFUSALS || !isServedElsewhere)
+      return { goals: [...others, again] };
+    this.#putOff.push({ thread, goal: { ...again, refusals: 0 }, step: op.f });
+    return { goals: others };
   }
 
   /** Long chains come first, because they serve the goals of their steps, too. */
   #goalsOf(thread: Thread): readonly Goal[] {
     const shapes = thread === 0 ? this.#shapes : this.#working;
-    return shapes.toReversed().map((shape) => ({ shape, attempts: 0, refusals: 0, notBeforeNs: 0, chains: [] }));
+    return shapes.toReversed().map((shape) => goalOf(shape));
+  }
+
+  #secondGoalsOf(thread: Thread): readonly Goal[] {
+    const own = this.#putOff.filter((one) => one.thread === thread).map(({ goal }) => goal);
+    const doubted = this.#shapes.filter(({ name }) => this.#putOff.some(({ step }) => step === name));
+    const others = doubted.filter((shape) => !own.some((goal) => goal.shape === shape));
+    return [...own, ...others.map((shape) => ({ ...goalOf(shape), isWitness: true }))];
   }
 
   /**
@@ -137,11 +164,13 @@ class LastRequests implements Unfolding<State, Request> {
     return { steps: [...steps, shape], chain: {}, sharedKey: this.#ledger.nextNumber };
   }
 
-  #isHopeless({ shape, attempts, refusals }: Goal): boolean {
+  #isHopeless({ shape, attempts, refusals, isWitness }: Goal): boolean {
+    if (isWitness) return attempts >= ENOUGH_REFUSALS;
     if (!this.#working.includes(shape)) return attempts >= MAX_ATTEMPTS;
-    const isServing = this.#shapes.some(({ name }) => (this.#ledger.latest(name)?.request ?? 0) >= this.#firstNumber);
-    return isServing && this.#mayBeRefused.has(shape.name) && refusals >= ENOUGH_REFUSALS;
+    return refusals >= ENOUGH_REFUSALS && this.#refusals.areRight(shape.name, endsAfterHealing(this.#history));
   }
 }
+
+const goalOf = (shape: RequestShape): Goal => ({ shape, attempts: 0, refusals: 0, notBeforeNs: 0, chains: [] });
 
 const objectsOf = ({ uses, pools }: RequestShape): readonly string[] => [...uses, ...pools];

@@ -5,18 +5,25 @@
  */
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { FEW } from '../../../checkers/each-kind.ts';
-import { hadFaults, healedAt, healingText, nemesisValue, underLoad } from '../../../checkers/nemesis.ts';
+import { hadFaults, healedAt, healingText, isRecoveryOver, underLoad } from '../../../checkers/nemesis.ts';
 import type { Op } from '../../../histories/op.ts';
-import type { SentRequest } from '../../../targets/api-definition.ts';
-import { nsToMs } from '../../core/time.ts';
-import { isAnswer, isRefusal, isRefusalStatus, Ledger, NOT_SENT } from './ledger.ts';
+import { msToNs, secondsToNs } from '../../core/time.ts';
+import { RETRY_DELAY_MS } from '../ending.ts';
+import type { JudgingOptions } from '../workload.ts';
+import { groupBy } from './evaluation.ts';
+import { isAnswer, isRefusal, NOT_SENT } from './ledger.ts';
+import { ENOUGH_REFUSALS, endsAfterHealing, isFault, named, Refusals } from './refusals.ts';
 import { isRuleEvent } from './rule-event.ts';
-import { type RequestShape, usedBy } from './shapes.ts';
+import type { RequestShape } from './shapes.ts';
 
-/** After so many refusals in a row, a client gives up a request that is refused by nature. */
-export const ENOUGH_REFUSALS = 20;
-
-export const withRefusalsAsService = (liveness: AnyChecker, shapes: readonly RequestShape[]): AnyChecker => ({
+export const withRefusalsAsService = (
+  liveness: AnyChecker,
+  shapes: readonly RequestShape[],
+  {
+    recoverySeconds = Number.POSITIVE_INFINITY,
+    reproduction,
+  }: Pick<JudgingOptions, 'recoverySeconds' | 'reproduction'>,
+): AnyChecker => ({
   ...liveness,
   async check(history, signal): Promise<Verdict> {
     const working = succeededIn(history);
@@ -30,11 +37,18 @@ export const withRefusalsAsService = (liveness: AnyChecker, shapes: readonly Req
         judged.map((op): Op => (isService(op) ? { ...op, type: 'ok' } : op)),
         signal,
       );
-    const ends = judged.slice(healedAt(judged)).filter((op) => op.process !== 'nemesis' && op.type !== 'invoke');
+    const ends = endsAfterHealing(judged);
     const again = succeededIn(ends);
-    const natural = again.size === 0 ? [] : [...refusedByNature(history, shapes)];
-    // Refusals can hide errors: too high a refund is refused, and every other one gets 500.
-    const excused = natural.filter((name) => !endsWithErrors(ends.filter(({ f }) => f === name)));
+    const refusals = new Refusals(judged, shapes);
+    const haveStopped = haveStoppedAtRefusals(judged, recoverySeconds);
+    const excused = [...working].filter((name) => {
+      const own = named(ends, name);
+      // The operations of a reproduction are fixed, so its clients cannot try again.
+      if (reproduction === undefined ? haveStopped : !hasInsisted(own))
+        return again.has(name) || refusals.isNatural(name) || !wasRefusedForLong(judged, name);
+      // Refusals can hide errors: too high a refund is refused, and every other one gets 500.
+      return refusals.areRight(name, ends) && !endsWithErrors(own);
+    });
     const verdict = await judge((op) => excused.includes(op.f) && isRefusal(op));
     const [missing, healing] = [[...working].filter((name) => !again.has(name)), healingText(history)];
     if (verdict.valid === true) {
@@ -47,7 +61,8 @@ export const withRefusalsAsService = (liveness: AnyChecker, shapes: readonly Req
     const lenient = await judge((op) => isAnswer(op) || (broken.includes(op.f) && op.type !== 'invoke'));
     if (lenient.valid === false) return lenient;
     const names = new Intl.ListFormat('en').format(missing.filter((name) => !excused.includes(name)));
-    const doubt = broken.length > 0 ? `But ${broken[0]} hardly worked without faults either: check its inputs.` : DOUBT;
+    const doubt =
+      broken.length > 0 ? `But ${broken[0]} hardly worked without faults either: check its inputs.` : doubtOf(history);
     const sentences = [
       ...(names === '' ? [] : [`${names} had succeeded before, but did not after ${healing}.`]),
       verdict.because,
@@ -57,8 +72,32 @@ export const withRefusalsAsService = (liveness: AnyChecker, shapes: readonly Req
   },
 });
 
-const DOUBT =
-  'The API still answers, so this may be right. Look for a lock or a session that a fault has broken. If a rate limit or a worker needs more time, raise --recovery.';
+const doubtOf = (history: readonly Op[]): string =>
+  `The API still answers, so this may be right.${hadFaults(history) ? ' Look for a lock or a session that a fault has broken.' : ''} If a rate limit or a worker needs more time, raise --recovery.`;
+
+/**
+ * Whether the clients had time to try again after a refusal, and none did. Runs of version 0.2.0 end like this, and one
+ * refusal shows nothing against a request.
+ */
+function haveStoppedAtRefusals(history: readonly Op[], recoverySeconds: number): boolean {
+  const working = succeededIn(underLoad(history));
+  const refused = new Set<Op['process']>();
+  const limitNs = (history[healedAt(history) ?? -1]?.time ?? 0) + secondsToNs(recoverySeconds);
+  for (const op of endsAfterHealing(history).filter(({ f }) => working.has(f))) {
+    if (refused.has(op.process) || op.time + msToNs(2 * RETRY_DELAY_MS) > limitNs) return false;
+    if (isRefusal(op)) refused.add(op.process);
+  }
+  return isRecoveryOver(history);
+}
+
+const hasInsisted = (ends: readonly Op[]): boolean =>
+  groupBy(ends.filter(isRefusal), ({ process }) => process).some(({ length }) => length >= FEW);
+
+/** Under load, the clients have always gone on trying. */
+function wasRefusedForLong(history: readonly Op[], name: string): boolean {
+  const own = named(underLoad(history), name);
+  return own.slice(own.findLastIndex(({ type }) => type === 'ok') + 1).filter(isRefusal).length >= ENOUGH_REFUSALS;
+}
 
 export const succeededIn = (history: readonly Op[]): ReadonlySet<string> =>
   new Set(history.filter(({ type }) => type === 'ok').map(({ f }) => f));
@@ -69,13 +108,11 @@ const endsWithErrors = (ends: readonly Op[]): boolean =>
 /** The request itself may be wrong: one that always sends the same e-mail address succeeds once, and then gets 500. */
 function hasHardlyWorked(history: readonly Op[], name: string): boolean {
   const firstFaultNs = history.find(isFault)?.time ?? Number.POSITIVE_INFINITY;
-  const own = history.filter(({ f }) => f === name);
+  const own = named(history, name);
   const successes = own.filter(({ type }) => type === 'ok').length;
   const errors = own.filter(({ type, time }) => type === 'info' && time < firstFaultNs).length;
   return successes < Math.min(FEW, errors);
 }
-
-const isFault = (op: Op): boolean => nemesisValue(op)?.nemesis !== undefined;
 
 /** A shrunk run may lack the request whose answer another one needs. That is no failure of the API. */
 function withoutUnsent(history: readonly Op[]): readonly Op[] {
@@ -86,80 +123,4 @@ function withoutUnsent(history: readonly Op[]): readonly Op[] {
     else if (op.type === 'fail' && op.error?.startsWith(NOT_SENT)) unsent.add(op).add(invocations.get(op.process));
   }
   return history.filter((op) => !unsent.has(op));
-}
-
-/** How many of the last answers to a request show how it behaved before a fault. */
-const RECENT_ANSWERS = 40;
-/** A request that succeeds more often than this will do so in the 150 attempts of the default recovery. */
-const RARE_SHARE = 0.2;
-/** So many requests in a row can meet objects that are used up, by chance. */
-const USED_UP_REFUSALS = 4;
-/** A request that is sent right after a fault can succeed before the process notices the fault. */
-const NOTICE_MS = 50;
-
-/**
- * The requests whose refusals no fault explains, and those that use their answers. It looks at the answers up to the
- * first fault after the last success: the request had already run out, or it rarely succeeded even on fresh objects.
- */
-export function refusedByNature(history: readonly Op[], shapes: readonly RequestShape[]): ReadonlySet<string> {
-  if (!hadFaults(history)) return new Set(shapes.map(({ name }) => name));
-  const loaded = underLoad(history);
-  const { requests } = new Ledger(loaded);
-  const faultsMs = loaded.filter(isFault).map(({ time }) => nsToMs(time));
-  const isFresh = freshnessIn(requests, shapes);
-  const natural = shapes.filter(({ name }) => {
-    const answers = requests.filter((one) => one.name === name && (isOk(one) || isRefused(one)));
-    const last = answers.findLast(isOk);
-    if (last === undefined) return true;
-    const untilMs = faultsMs.find((ms) => ms > last.sentMs - NOTICE_MS) ?? Number.POSITIVE_INFINITY;
-    const recent = answers.filter(({ answeredMs = untilMs }) => answeredMs < untilMs).slice(-RECENT_ANSWERS);
-    const fresh = recent.filter(isFresh);
-    // If all requests use the same object, such as one account, only the first one is fresh.
-    return hasRunOut(fresh, 0) || hasRunOut(recent, USED_UP_REFUSALS) || isRare(fresh.length > 0 ? fresh : recent);
-  });
-  const all = shapes.filter((shape) => [shape, ...usedBy(shape, shapes)].some((one) => natural.includes(one)));
-  return new Set(all.map(({ name }) => name));
-}
-
-const isOk = ({ outcome }: SentRequest): boolean => outcome === 'ok';
-const isRefused = ({ outcome, status }: SentRequest): boolean => outcome === 'fail' && isRefusalStatus(status);
-
-/** Whether the answers end with far more refusals in a row than there were before. */
-function hasRunOut(answers: readonly SentRequest[], byChance: number): boolean {
-  let [streak, longest] = [0, 0];
-  for (const answer of answers) {
-    if (isOk(answer)) longest = Math.max(longest, streak);
-    streak = isOk(answer) ? 0 : streak + 1;
-  }
-  return streak > 2 * longest + byChance;
-}
-
-const isRare = (answers: readonly SentRequest[]): boolean => answers.filter(isOk).length < answers.length * RARE_SHARE;
-
-/**
- * A request is fresh if no other one can have changed its key or its object: the second refund of a payment is not. Of
- * two rivals only the winner is fresh.
- */
-function freshnessIn(requests: readonly SentRequest[], shapes: readonly RequestShape[]) {
-  const byName = new Map(shapes.map((shape) => [shape.name, shape]));
-  const objectsOf = ({ name, inputs, earlier }: SentRequest) => [
-    ...Object.values(earlier).map(({ request }) => request),
-    ...(byName.get(name)?.pools ?? []).map((pool) => inputs[pool]),
-  ];
-  const changes = new Map<unknown, SentRequest[]>();
-  for (const request of requests) {
-    if (request.outcome === 'fail' || /^(?:GET|HEAD) /.test(byName.get(request.name)?.definition.request ?? ''))
-      continue;
-    for (const object of objectsOf(request)) {
-      const known = changes.get(object);
-      if (known === undefined) changes.set(object, [request]);
-      else known.push(request);
-    }
-  }
-  return (request: SentRequest): boolean => {
-    const { sentMs, answeredMs = sentMs } = request;
-    const isEarlier = (other: SentRequest): boolean =>
-      isOk(request) ? (other.answeredMs ?? other.sentMs) < sentMs : other.sentMs <= answeredMs;
-    return !objectsOf(request).some((object) => changes.get(object)?.some(isEarlier));
-  };
 }
