@@ -98,6 +98,28 @@ test.each(['sim', 'local'])('in %s, no secret and no token is in any file or out
   }
 });
 
+test('a token that only a rule sends is hidden, also if no answer follows', async () => {
+  sandbox.write('server.mjs', SERVER.replace(/, refresh_token: [^}]*/, ''));
+  sandbox.write(
+    'target.mjs',
+    `export default {
+      name: 'users',
+      nodes: [1, 1],
+      ports: 8080,
+      local: { command: 'node {{folder}}/server.mjs' },
+      environment: { HOST: '{{host}}', PORT: '{{port}}' },
+      requests: { login: { request: 'POST /login' } },
+      rules: { me: { when: 'in the end', async never({ ok, get }) {
+        for (const { body } of ok.login.slice(0, 1)) await get('/me', { authorization: 'Bearer ' + body.data.token });
+        return [];
+      } } },
+    };`,
+  );
+  expect((await harness(TEST)).output).toMatch(/^VALID/m);
+  expect(stored('history.jsonl')).toContain('"token":"{{token.');
+  expect(stored('history.jsonl')).not.toContain('Tk9');
+});
+
 test.each(['admin', 'nobody gets more rights', 'broken', 'n1', 'ok', 'promote', 'Bearer', '1000'])(
   'the secret "%s" changes no verdict',
   async (secret) => {

@@ -20,7 +20,7 @@ import {
 import type { NodeId } from '../../targets/runtime.ts';
 import { StartFailure } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import { hideSecrets, hideSecretsIn } from '../core/secrets.ts';
+import { hasSecrets, hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { promiseOf } from '../definitions/promise.ts';
@@ -41,7 +41,6 @@ export class RunWriter {
   #plan: StoredPlan;
   readonly #history: HistoryWriter | undefined;
   readonly #hidden: HiddenEvents;
-  #hasHidden = false;
   readonly #logs = new Map<string, NodeLog>();
   #states: AppendFile | undefined;
   #trace: RunTrace | undefined;
@@ -139,7 +138,6 @@ export class RunWriter {
     if (this.#history === undefined) return;
     this.#hidden.note(op);
     const hidden = this.#hidden.hide(op);
-    this.#hasHidden ||= hidden !== op;
     this.#tryToRecord(() => this.#history?.append(hidden));
   }
 
@@ -198,8 +196,8 @@ export class RunWriter {
     this.flush();
     this.#tryTo(() => directory.writeJson('results.json', result as unknown as Json));
     // A write failed earlier. The whole history is in memory, so try again: there may be space now.
-    // Also, an event may have a token that only a later answer has shown to be one.
-    if (this.#hasFailed || this.#hasHidden) this.#tryTo(() => directory.writeHistory(history));
+    // Also, an event may have a token that only a later answer or a rule has shown to be one.
+    if (this.#hasFailed || hasSecrets()) this.#tryTo(() => directory.writeHistory(history));
     const messages = this.#trace?.messages();
     if (messages !== undefined) this.#tryTo(() => directory.writeMessages(messages));
   }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../core/json.ts';
 import { hideSecrets } from '../../core/secrets.ts';
-import { AnswerTokens } from './answer-tokens.ts';
+import { AnswerTokens, RuleTokens } from './answer-tokens.ts';
 
 /** The text after `login` has got this answer, if another request has these headers. */
 function shown(text: string, headers: Record<string, string>, body: Json, kept: Record<string, string> = {}): string {
@@ -42,4 +42,22 @@ test('two tokens get two placeholders, and hiding twice changes nothing', () => 
   const hidden = hideSecrets('token other-token');
   expect(new Set(hidden.split(' ')).size).toBe(2);
   expect(hideSecrets(hidden)).toBe(hidden);
+});
+
+test.each([
+  ['Authorization', 'Token a-1/x', '* * * name-a-1'],
+  ['cookie', 'lang=en; sid=b-1%2Fx', '* * * name-b-1'],
+  ['x-request-id', 'c-1/x', 'c-1/x c-2/x c-3/x name-c-1'],
+])('after a rule has sent %s: %s, earlier and later answers show %s', (header, value, expected) => {
+  const id = /[abc](?=-1)/.exec(value)?.[0];
+  const bodyOf = (n: number) => ({ user: { key: `${id}-${n}/x`, name: `name-${id}-${n}` } });
+  const sent = { name: 'login', request: 1, operation: 0, inputs: {}, earlier: {}, outcome: 'ok', sentMs: 0 } as const;
+  const tokens = new RuleTokens();
+  tokens.noteHeaders(
+    { [header]: value },
+    [1, 2].map((n) => ({ ...sent, body: bodyOf(n) })),
+  );
+  tokens.noteAnswer('login', { body: bodyOf(3) });
+  const text = hideSecrets(`${id}-1/x ${id}-2/x ${id}-3/x name-${id}-1`);
+  expect(text.replaceAll(/\{\{token\.\w+\}\}/g, '*')).toBe(expected);
 });

@@ -1,10 +1,10 @@
 /**
  * Finds the tokens in the answers to named requests, so that no store or report shows them. The target file tells where
  * they are: `authorization: Bearer {{login.body.token}}` makes `token` a credential in every answer to `login`, whether
- * or not a later request uses that answer.
+ * or not a later request uses that answer. A rule tells it by passing a value of an answer to `get`.
  */
 import { createHash } from 'node:crypto';
-import type { ApiRequests } from '../../../targets/api-definition.ts';
+import type { ApiRequests, SentRequest } from '../../../targets/api-definition.ts';
 import { at, type ExchangeAnswer } from '../../../targets/exchange.ts';
 import type { Json } from '../../core/json.ts';
 import { percentDecoded } from '../../core/secrets.ts';
@@ -20,6 +20,7 @@ const PART = /[\w-]{20,}/g;
 const COOKIE = /(?:^|,)\s*[^\s=;,]+=\s*"?([^\s;,"]+)/g;
 
 type Path = readonly string[];
+type Answer = { readonly body?: Json; readonly headers?: Json };
 
 export class AnswerTokens {
   /** The places of tokens in the answers, such as `body.token`, by the name of the request. */
@@ -48,14 +49,69 @@ export class AnswerTokens {
       ...Object.entries(headers).flatMap(([header, value]) => (CREDENTIAL_HEADER.test(header) ? [value] : [])),
       ...namedTokens(body),
     ];
-    for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) {
-      const decoded = percentDecoded(token);
-      const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
-      // The name depends only on the token, so that a seed gives the same files in every process.
-      const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
-      tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
+    for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) hide(token);
+  }
+}
+
+/** A shorter value that is in no answer is a word of the rule itself, as in `Bearer wrong`. */
+const MIN_LENGTH_OF_OTHERS = 8;
+
+/** The tokens that the rules of one run send, and the fields of answers in which they were. */
+export class RuleTokens {
+  readonly #known = new Set<string>();
+  /** The places of tokens, by the name of the request. */
+  readonly #paths = new Map<string, readonly Path[]>();
+
+  /** Call this before a rule sends these headers. */
+  noteHeaders(headers: { readonly [name: string]: string }, requests: readonly SentRequest[]): void {
+    const values = Object.entries(headers)
+      .filter(([name]) => CREDENTIAL_HEADER.test(name))
+      .flatMap(([name, value]) => credentialsIn(name, String(value)))
+      .filter((value) => value !== '' && !this.#known.has(value) && placeholdersIn(value).length === 0);
+    for (const value of values) {
+      const spellings = [value, percentDecoded(value)];
+      for (const request of requests) {
+        const { name, body = null, headers = {} } = request;
+        const known = this.#paths.get(name) ?? [];
+        const found = pathsTo(spellings, { body, headers }).filter(
+          (path) => !known.some((one) => `${one}` === `${path}`),
+        );
+        if (found.length === 0) continue;
+        this.#paths.set(name, [...known, ...found]);
+        for (const other of requests) if (other.name === name) this.noteAnswer(name, other);
+      }
+      this.#known.add(value);
+      if (value.length >= MIN_LENGTH_OF_OTHERS) hide(value);
     }
   }
+
+  noteAnswer(name: string, { body = null, headers = {} }: Answer): void {
+    const texts = (this.#paths.get(name) ?? []).flatMap((path) => textsIn(at({ body, headers }, ...path)));
+    for (const token of texts.flatMap((text) => valuesOf(text, false))) {
+      this.#known.add(token);
+      hide(token);
+    }
+  }
+}
+
+/** The values of the cookies, or what follows a scheme such as `Bearer` or `Token`. */
+function credentialsIn(header: string, text: string): readonly string[] {
+  if (/^cookie$/i.test(header)) return text.split(';').flatMap((cookie) => valuesOf(cookie, true));
+  return [text.trim().replace(/^[a-z-]+ +/i, '')];
+}
+
+function pathsTo(texts: readonly string[], value: Json | undefined): readonly Path[] {
+  if (typeof value !== 'object' || value === null)
+    return textsIn(value).some((text) => valuesOf(text, false).some((one) => texts.includes(one))) ? [[]] : [];
+  return Object.entries(value).flatMap(([key, one]) => pathsTo(texts, one).map((path) => [key, ...path]));
+}
+
+function hide(token: string): void {
+  const decoded = percentDecoded(token);
+  const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
+  // The name depends only on the token, so that a seed gives the same files in every process.
+  const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
+  tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
 }
 
 /** The credentials without the names of cookies and schemes, which help the reader. */

@@ -5,13 +5,14 @@
  */
 import { isRequestInput, type RequestAnswer, requestLabel } from '../../../histories/api-requests.ts';
 import type { Invocation } from '../../../histories/op.ts';
-import type { AcknowledgedRequest, ApiRequests } from '../../../targets/api-definition.ts';
+import type { AcknowledgedRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
 import { type AnyClient, ClientDefect, DidNotHappen } from '../../../targets/client.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
+import { RuleTokens } from './answer-tokens.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
 import { Ledger, NOT_SENT, placeholderValue } from './ledger.ts';
@@ -47,9 +48,17 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
 
 function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[], host: CompanionHost): Companion {
   const ledger = new Ledger(host.history);
-  const watch = new RuleWatch(rules, shapes, ledger, host);
+  const tokens = new RuleTokens();
+  const inspector: Inspector = {
+    ask(question) {
+      if (question.kind === 'get') tokens.noteHeaders(question.headers, ledger.requests);
+      return host.inspector.ask(question);
+    },
+    close: () => host.inspector.close(),
+  };
+  const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector });
   return {
-    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, settings: host.settings }),
+    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, tokens, settings: host.settings }),
     mustWait: ({ value }) =>
       isRequestInput(value) && Object.values(value.uses ?? {}).some((request) => ledger.isAwaited(request)),
     start: () => watch.start(),
@@ -61,10 +70,15 @@ function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[
 interface Known {
   readonly shapes: readonly RequestShape[];
   readonly ledger: Ledger;
+  readonly tokens: RuleTokens;
   readonly settings: Settings;
 }
 
-async function send(client: AnyClient, { f, value }: Invocation, { shapes, ledger, settings }: Known): Promise<Json> {
+async function send(
+  client: AnyClient,
+  { f, value }: Invocation,
+  { shapes, ledger, tokens, settings }: Known,
+): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
   const { inputs, uses = {}, timeoutMs } = value;
@@ -90,5 +104,7 @@ async function send(client: AnyClient, { f, value }: Invocation, { shapes, ledge
     values[placeholder] = found;
   }
   const filled: FilledRequest = { values, ...(timeoutMs !== undefined && { timeoutMs }) };
-  return { ...value, ...((await client.invoke({ f, value: filled })) as RequestAnswer) };
+  const answer = (await client.invoke({ f, value: filled })) as RequestAnswer;
+  tokens.noteAnswer(f, answer);
+  return { ...value, ...answer };
 }
