@@ -19,11 +19,12 @@ export function bodyOf(body: BodyTemplate, values: Values, headers: Headers): Js
   // A value that is the whole body is a document of this type already. It stays text, even if it is a number.
   const whole = singlePlaceholder(body);
   if (whole !== undefined) return textOf(values[whole]);
-  if (type === FORM) return fill(body, (name) => encoded(textOf(values[name])));
+  if (type === FORM) return fillForm(body, values);
+  if (type === 'application/graphql') return fillGraphQl(body, values, stringifyJson);
   if (/[/+]xml$/.test(type)) return fillXml(body, values);
   // Many servers read JSON without asking for its content type.
-  const isJson = type === '' ? /^\s*\[?\s*\{\s*"/.test(body) : /json$|^application\/graphql$/.test(type);
-  return isJson ? fillQuoted(body, values, stringifyJson) : fill(body, (name) => textOf(values[name]));
+  const isJson = type === '' ? /^\s*\[?\s*\{\s*"/.test(body) : type.endsWith('json');
+  return isJson ? fillJson(body, values) : fill(body, (name) => textOf(values[name]));
 }
 
 function contentTypeOf(headers: Headers): string {
@@ -40,9 +41,7 @@ export const encoded = (text: string): string => encodeURIComponent(Buffer.from(
 function fillStructure(body: BodyTemplate, values: Values, field?: string): Json {
   if (typeof body === 'string') {
     const name = singlePlaceholder(body);
-    if (name !== undefined) return values[name] ?? null;
-    if (field === 'query' && isDocument(body)) return fillQuoted(body, values, textOf);
-    return fill(body, (each) => textOf(values[each]));
+    return name === undefined ? fillString(body, values, field) : (values[name] ?? null);
   }
   if (typeof body !== 'object' || body === null) return body;
   if (isList(body)) return body.map((one) => fillStructure(one, values));
@@ -60,13 +59,62 @@ function fieldsOf(value: Json, name?: string): readonly string[] {
   });
 }
 
-/** Escapes the values between double quotes, as JSON and GraphQL do. `unquoted` writes the others. */
-function fillQuoted(template: string, values: Values, unquoted: (value: Json) => string): string {
-  const bare = (value: Json = ''): string =>
-    typeof value === 'string' && parsedJson(value) !== undefined ? value : unquoted(value);
-  const quoted = (value: Json | undefined): string => stringifyJson(textOf(value)).slice(1, -1);
-  const parts = template.split(/("(?:\\.|[^"\\])*")/s);
-  return parts.map((part, i) => fill(part, (name) => (i % 2 === 1 ? quoted : bare)(values[name]))).join('');
+/** A string of a body, with the name of its field. Values between the quotes of a GraphQL document are escaped. */
+function fillString(text: string, values: Values, field: string | undefined): string {
+  if (field === 'query' && isDocument(text)) return fillGraphQl(text, values, textOf);
+  return fill(text, (name) => textOf(values[name]));
+}
+
+/** Syntax at the even places, and strings or placeholders at the odd ones. */
+const partsOf = (template: string): readonly string[] => template.split(/("(?:\\.|[^"\\])*"|\{\{[^{}"]*\}\})/s);
+
+const fillEscaped = (part: string, values: Values): string =>
+  fill(part, (name) => stringifyJson(textOf(values[name])).slice(1, -1));
+
+/** A text that is JSON already, such as a number, stays as it is. */
+const fillBare = (part: string, values: Values, write: (value: Json) => string): string =>
+  fill(part, (name) => {
+    const value = values[name] === undefined ? '' : values[name];
+    return typeof value === 'string' && parsedJson(value) !== undefined ? value : write(value);
+  });
+
+/** `whole` writes the values outside of quotes that are no part of a name or a number. */
+function fillGraphQl(template: string, values: Values, whole: (value: Json) => string): string {
+  const filled = partsOf(template).map((part, i, parts) => {
+    if (i % 2 === 0) return part;
+    if (part.startsWith('"')) return fillEscaped(part, values);
+    const isJoined = /(?:^|[\w.$-])$/.test(parts[i - 1] ?? '') || /^(?:[\w.]|$)/.test(parts[i + 1] ?? '');
+    return fillBare(part, values, isJoined ? textOf : whole);
+  });
+  return filled.join('');
+}
+
+/** A text outside of quotes gets them only where it is a whole value, and not in `{{euros}}.{{cents}}`. */
+function fillJson(template: string, values: Values): string {
+  const open: string[] = [];
+  const filled = partsOf(template).map((part, i, parts) => {
+    if (i % 2 === 0) {
+      for (const [bracket] of part.matchAll(/[[\]{}]/g)) '[{'.includes(bracket) ? open.push(bracket) : open.pop();
+      return part;
+    }
+    const [before = '', after = ''] = [parts[i - 1]?.trim(), parts[i + 1]?.trim()];
+    if (part.startsWith('"')) {
+      const text = before === ':' && parts[i - 2] === '"query"' ? parsedJson(part) : undefined;
+      return typeof text === 'string' ? stringifyJson(fillString(text, values, 'query')) : fillEscaped(part, values);
+    }
+    const isWhole = (open.at(-1) === '[' ? /[[,]$/ : /:$/).test(before) && /^[,\]}]/.test(after);
+    return fillBare(part, values, isWhole ? stringifyJson : textOf);
+  });
+  return filled.join('');
+}
+
+function fillForm(template: string, values: Values): string {
+  const fields = template.split('&').map((field) => {
+    const query = new URLSearchParams(field).get('query');
+    if (query !== null && isDocument(query)) return `query=${encoded(fillString(query, values, 'query'))}`;
+    return fill(field, (name) => encoded(textOf(values[name])));
+  });
+  return fields.join('&');
 }
 
 function fillXml(template: string, values: Values): string {
