@@ -10,7 +10,7 @@ import https from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
-import { UNEXPLAINED } from '../harness/core/errors.ts';
+import { unexplainedAnswer } from '../harness/core/answer-errors.ts';
 import { parseJson } from '../harness/core/input.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import type { Endpoint } from './runtime.ts';
@@ -113,7 +113,7 @@ export function answerOf(
   const text = decoded(Buffer.concat(chunks), encoding)?.toString();
   if (text === undefined) {
     const advice = 'send the header accept-encoding: identity';
-    return new Error(`${UNEXPLAINED} answered ${status}, but its body cannot be decoded as ${encoding}: ${advice}`);
+    return unexplainedAnswer({ status }, `its body cannot be decoded as ${encoding}: ${advice}`);
   }
   const isRedirect = status >= 300 && status < 400 && location !== undefined;
   // Many answers are empty, and the error of the parser would cost more than all the rest.

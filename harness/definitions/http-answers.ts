@@ -2,9 +2,9 @@
 import type { Answers, BodyTest, ValueTest } from '../../targets/definition.ts';
 import { at, type ExchangeAnswer } from '../../targets/exchange.ts';
 import { DidNotHappen } from '../../targets/target.ts';
-import { UNEXPLAINED } from '../core/errors.ts';
+import { answerError, isOutage, NOT_LISTED, unexplainedAnswer } from '../core/answer-errors.ts';
 import type { Json } from '../core/json.ts';
-import { excerptOfAnswer } from '../workloads/api/answer-forms.ts';
+import { quoted } from '../workloads/api/answer-forms.ts';
 import { textOf } from './http-body.ts';
 import { meaningOf, patternsOf, valueAt } from './questions.ts';
 
@@ -37,7 +37,7 @@ export function meaningOfAnswer<M extends string>(
 
 /** A server that fails may send the same body as one that refuses, so such a status has to be named. */
 function passes(answer: ExchangeAnswer, { status, ...places }: BodyTest, meaning: string): boolean {
-  const byDefault = meaning === 'ok' ? isSuccess(answer) : !isOutage(answer);
+  const byDefault = meaning === 'ok' ? isSuccess(answer) : !isOutage(answer.status);
   return (
     (status === undefined ? byDefault : meaningOf(answer.status, { status }) !== undefined) &&
     Object.entries<ValueTest>(places).every(([place, test]) => matches(valueAt(answer, place) ?? null, test))
@@ -59,20 +59,14 @@ export function throwUnlessOk(
 ): void {
   if (meaning === 'ok') return;
   if (meaning === 'fail') throw new DidNotHappen(describe(answer));
-  if (meaning === 'unknown' || isOutage(answer)) throw new Error(describe(answer));
+  if (meaning === 'unknown' || isOutage(answer.status)) throw new Error(describe(answer));
   const what = isSuccess(answer) ? 'answer' : 'status';
-  throw unexplained(answer, `the target file does not list this ${what}: add it to ${fields}`);
+  throw unexplained(answer, `${NOT_LISTED} this ${what}: add it to ${fields}`);
 }
 
 const isSuccess = ({ status }: ExchangeAnswer): boolean => status >= 200 && status < 300;
 
-/** Errors of the server, Request Timeout and Too Many Requests say nothing about the data. */
-export const isOutage = ({ status }: ExchangeAnswer): boolean => status >= 500 || status === 408 || status === 429;
-
 export const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
-  new Error(`${UNEXPLAINED} ${describe(answer)}, but ${problem}`);
+  unexplainedAnswer(quoted(answer), problem);
 
-function describe(answer: ExchangeAnswer): string {
-  const excerpt = excerptOfAnswer(answer);
-  return `answered ${answer.status}${excerpt === '' ? '' : `: ${excerpt}`}`;
-}
+const describe = (answer: ExchangeAnswer): string => answerError(quoted(answer));

@@ -12,6 +12,7 @@ import * as postgres from '../../targets/postgres/connection.ts';
 import * as redis from '../../targets/redis/connection.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Endpoint, Inquiry } from '../../targets/target.ts';
+import { answerError, isOutage } from '../core/answer-errors.ts';
 import { exactNumber, parseJson } from '../core/input.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
 import { withSecrets, withSecretValues } from '../core/secret-variables.ts';
@@ -19,7 +20,6 @@ import { percentDecoded } from '../core/secrets.ts';
 import { contactsIn, servicesOf } from '../environments/launch/named-services.ts';
 import { NodePlaceholders, portNamed, portsOf } from '../environments/launch/placeholders.ts';
 import { isHeaderText } from './api-client.ts';
-import { isOutage } from './http-answers.ts';
 import { NotReading, RedisReads } from './redis-reads.ts';
 import { textOf } from './user-code.ts';
 
@@ -155,7 +155,7 @@ export class SystemInspector implements Inspector {
     try {
       const endpoint = route('client', node, portNamed(this.#definition, undefined, node));
       const answer = await exchange({ ...requestTo(endpoint, path), headers: withSecretValues(headers), timeoutMs });
-      if (isOutage(answer)) throw new Error(`answered ${answer.status}`);
+      if (isOutage(answer.status)) throw new Error(answerError({ status: answer.status }));
       const { status, text, body = text } = answer;
       return { value: { status, body } };
     } catch (error) {

@@ -6,13 +6,14 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import { headOfAnswer } from '../core/answer-errors.ts';
 import type { Json } from '../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import type { JudgedRun } from './judge.ts';
 
 /** Checkers read the kind of an error from its beginning. */
-const ERROR_KIND = /^(?:crash: |unexplained: )?(?:answered \d{3}\b)?/;
+const ERROR_KIND = /^(?:crash: |unexplained: )?/;
 /** The fields of the events of nemeses and rules that the run has chosen. */
 const OWN_FIELDS = new Set(['nemesis', 'decision', 'rule', 'outcome', 'kind']);
 
@@ -56,7 +57,7 @@ export class HiddenEvents {
 }
 
 function hiddenError(error: string): string {
-  const [kind = ''] = ERROR_KIND.exec(error) ?? [];
+  const kind = headOfAnswer(error) ?? ERROR_KIND.exec(error)?.[0] ?? '';
   return kind + hideSecrets(error.slice(kind.length));
 }
 

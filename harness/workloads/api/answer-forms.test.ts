@@ -1,8 +1,9 @@
 /** Tests how answers are grouped. */
 import { expect, test } from 'vitest';
 import type { Op } from '../../../histories/op.ts';
+import { answerError } from '../../core/answer-errors.ts';
 import type { Json } from '../../core/json.ts';
-import { answerForms, excerptOfAnswer } from './answer-forms.ts';
+import { answerForms, quoted } from './answer-forms.ts';
 
 const event = (fields: object) => ({ index: 0, time: 0, process: 0, f: 'it', value: null, ...fields }) as Op;
 const ok = (body: Json) => event({ type: 'ok', value: { status: 200, body } });
@@ -30,7 +31,7 @@ test.each<readonly [readonly Json[], string]>([
 
 test('a long answer that is not ok keeps its form, and the rarest forms are counted together', () => {
   const failed = (body: Json) => {
-    const error = `answered 200: ${excerptOfAnswer({ text: JSON.stringify(body, null, 2), body })}`;
+    const error = answerError(quoted({ status: 200, text: JSON.stringify(body, null, 2), body }));
     return event({ type: 'info', error });
   };
   const long = (id: number) => ({ errors: [{ message: `${id} `.repeat(60), extensions: { code: 'GONE' } }] });

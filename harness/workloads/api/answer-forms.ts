@@ -6,6 +6,7 @@ import { underLoad } from '../../../checkers/nemesis.ts';
 import type { RequestAnswer } from '../../../histories/api-requests.ts';
 import type { Op } from '../../../histories/op.ts';
 import { type ExchangeAnswer, parsedJson } from '../../../targets/exchange.ts';
+import type { QuotedAnswer } from '../../core/answer-errors.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import { printable } from '../../core/wording.ts';
@@ -50,19 +51,19 @@ function formOfEvent(op: Op): string {
   }
   const answer = answerIn(op);
   if (answer === undefined) return 'no answer';
-  const [, form = formOf(parsedJson(answer.text) ?? answer.text)] = /\.\.\. of the form (.*)$/s.exec(answer.text) ?? [];
+  const { form = formOf(parsedJson(answer.text) ?? answer.text) } = answer;
   return `${answer.status} ${form} (${op.type})`.replace('  ', ' ');
 }
 
 const MAX_EXCERPT = 80;
 
 /** What the history keeps of an answer that is not `ok`. JSON that is too long is followed by its form. */
-export function excerptOfAnswer({ text, body }: Pick<ExchangeAnswer, 'text' | 'body'>): string {
+export function quoted({ status, text, body }: ExchangeAnswer): QuotedAnswer {
   const isStructure = typeof body === 'object' && body !== null;
   const whole = hideSecrets(text).trim();
   const [line = ''] = (isStructure ? whole.replace(/\n\s*/g, '') : whole).split('\n');
-  const form = isStructure && line.length > MAX_EXCERPT ? `... of the form ${hideSecrets(formOf(body))}` : '';
-  return `${line.slice(0, MAX_EXCERPT)}${form}`;
+  const form = isStructure && line.length > MAX_EXCERPT ? hideSecrets(formOf(body)) : undefined;
+  return { status, text: line.slice(0, MAX_EXCERPT), form };
 }
 
 const MAX_FIELDS = 4;

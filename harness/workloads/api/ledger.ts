@@ -6,6 +6,7 @@ import { isRequestInput, type RequestOps } from '../../../histories/api-requests
 import type { Op } from '../../../histories/op.ts';
 import type { AcknowledgedRequest, SentRequest } from '../../../targets/api-definition.ts';
 import { at } from '../../../targets/exchange.ts';
+import { answerInError, isOutage, TOO_MANY_REQUESTS } from '../../core/answer-errors.ts';
 import { UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { nsToMs } from '../../core/time.ts';
@@ -92,26 +93,18 @@ export class Ledger {
 /** Begins the error of a request that needs an answer which the run does not have. */
 export const NOT_SENT = 'not sent, because';
 
-/** An answer that the target file does not list has advice at its end. */
-const ANSWER = /^(?:unexplained: )?answered (\d{3})\b(?:: )?(.*?)(?:, but the target file does not list .*)?$/s;
-
-/** The history has an answer that is not `ok` only in the text of its error. `text` is the beginning of its body. */
-export function answerIn(op: Op | undefined): { readonly status: number; readonly text: string } | undefined {
-  const [, status, text = ''] = ANSWER.exec((op && 'error' in op && op.error) || '') ?? [];
-  return status === undefined ? undefined : { status: Number(status), text };
-}
+export const answerIn = (op: Op | undefined) => answerInError((op && 'error' in op && op.error) || '');
 
 /** Whether the API has answered without an error of the server, and without a success. */
 export function isAnswer(op: Op): boolean {
   const status = answerIn(op)?.status;
-  return status === 429 || isRefusalStatus(status);
+  return status === TOO_MANY_REQUESTS || isRefusalStatus(status);
 }
 
 /** Whether the API has worked, and said no. Too Many Requests and errors of the server are no service. */
 export const isRefusal = (op: Op | undefined): boolean => op?.type === 'fail' && isRefusalStatus(answerIn(op)?.status);
 
-export const isRefusalStatus = (status: number | undefined): boolean =>
-  status !== undefined && status < 500 && status !== 408 && status !== 429;
+export const isRefusalStatus = (status: number | undefined): boolean => status !== undefined && !isOutage(status);
 
 type Holder = Pick<SentRequest, 'inputs' | 'earlier' | 'body' | 'headers'>;
 
