@@ -228,6 +228,11 @@ describe('is never valid', () => {
     ['if an answer lacks a value', { requests: PAYMENTS }, '{{pay.body.id}} has no value (the answer to pay was {})'],
     ['if a function returns no list', rule((() => undefined) as never), 'it returned nothing, and not the list'],
     [
+      'if a function does not await its questions',
+      rule(({ ok, sql }) => (ok.order ?? []).filter(() => !sql('select'))),
+      'it returned before its calls of sql(), redis() or get() were answered',
+    ],
+    [
       'if a function throws',
       rule(({ ok, groupBy }) => groupBy(ok.order ?? [], ({ body }) => body.id)),
       '(it.ts:2) could not be evaluated: it threw TypeError: the key for groupBy is undefined',

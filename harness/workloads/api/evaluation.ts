@@ -65,9 +65,14 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
   const { database } = rule;
   const asked: Asked[] = [];
   let outage: Problem | undefined;
+  let [open, hasReturned] = [0, false];
   const ask = async <T>(question: Question): Promise<T> => {
     sources.add('system');
+    open++;
     const reply = await inspector.ask(question);
+    open--;
+    // Nobody would catch an error any more.
+    if (hasReturned) return new Promise<T>(() => undefined);
     asked.push({ question, reply });
     // The function may empty the list.
     if ('value' in reply) return (Array.isArray(reply.value) ? [...reply.value] : reply.value) as T;
@@ -96,6 +101,8 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
   };
   try {
     const result = await rule.call(() => (rule.never as (context: RuleContext) => unknown)(seen));
+    hasReturned = true;
+    if (open > 0) return { problem: 'mistake', error: NOT_AWAITED, sources };
     // A function that has caught the error has not seen the system either.
     return { ...(outage ?? foundIn(result)), sources, requests, asked };
   } catch (error) {
@@ -109,6 +116,10 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
     }
   }
 }
+
+/** To `filter`, every promise is true, so such a rule can never fail. */
+const NOT_AWAITED =
+  'it returned before its calls of sql(), redis() or get() were answered: await them, and pass no async function to filter or forEach';
 
 const CHANGES_POLICIES = /\brow_security\b|\b(?:reset|discard)\s+all\b/i;
 
