@@ -47,6 +47,7 @@ function sentBy(one: Call): unknown {
 function seenBy(one: Call): readonly unknown[] {
   const { value, elements, records, decided, found, removed, added, applied } = one.output;
   if (one.f === 'cas') return applied ? [one.input.from] : [];
+  if (Array.isArray(found)) return found.map((version) => version.value).filter((seen) => seen !== null);
   if (found || removed || added === false) return [one.input.element];
   if (Array.isArray(records)) return records.map(([, of]) => of);
   return Array.isArray(elements) ? elements : decided !== undefined ? [decided] : isPut(one) ? [] : [value];

@@ -178,7 +178,10 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
     const because =
       `The cluster did not recover: none of ${tried} operations by ${clients} clients ` +
       `succeeded in the ${seconds.toFixed(1)} s after ${healing}.`;
-    return { ...withMore(invalid('no-recovery', because), errorOf(unserved).trim()), evidence };
+    const kinds = [...new Set(attempts.map(({ f }) => f))];
+    const details =
+      kinds.length === 1 ? [`The clients tried only ${kinds[0]}, so other operations may still work.`] : [];
+    return { ...withMore(invalid('no-recovery', because, { details }), errorOf(unserved).trim()), evidence };
   }
   if (hanging.length > 0) {
     const because =
