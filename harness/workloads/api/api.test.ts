@@ -392,6 +392,11 @@ describe('a shop with one request', () => {
   });
 
   test.each<readonly [string, Parameters<typeof shop>[0], Partial<Rig>]>([
+    [
+      'an unrelated request too',
+      (ms) => ms < 300,
+      { faultsMs: [], requests: { ...ORDER, list: { request: 'GET /orders' } } },
+    ],
     ['from a fault on', untilFault, {}],
     ['after the load, with time for one attempt', underLoad, { recoverySeconds: 0.1 }],
     ['at one replica', (ms, _sales, node) => untilFault(ms) || node === 0, {}],

@@ -46,9 +46,9 @@ export class Refusals {
   areRight(name: string, ends: readonly Op[]): boolean {
     if (ends.some(({ type }) => type === 'ok'))
       return this.isNatural(name) || this.#needs(name).some((one) => hasSoldOut(named(ends, one)));
-    return this.#working.every((each) =>
-      this.#needs(each).some((one) => this.#reasons.get(one) === 'before all faults'),
-    );
+    // One stock can run out. If unrelated requests are all refused, the API is stuck.
+    const [first, second] = this.#working.filter((each) => this.#needs(each).length === 1);
+    return first !== undefined && second === undefined && this.#reasons.get(first) === 'before all faults';
   }
 
   /** The request, and those whose answers it uses. */
