@@ -338,7 +338,7 @@ describe('after healing', () => {
     ['a rate limit that lets some pass', ({ isAfter, ms }) => isAfter && ms % 1_000 > 250 && 429, true, ''],
     ['a rate limit for an hour', ({ isAfter }) => isAfter && 429, 'unknown', 'raise --recovery'],
     ['everything is refused', ({ isAfter }) => isAfter && 401, 'unknown', 'had succeeded before'],
-    ['everything is refused before the fault', ({ ms }) => ms > 600 && 409, true, ''],
+    ['everything is refused before the fault', ({ ms }) => ms > 600 && 409, 'unknown', 'had succeeded before'],
     ['everything is refused later', ({ ms }) => ms > 1_500 && 409, 'unknown', 'had succeeded before'],
     ['sold out in the recovery', ({ name, ms }) => name === 'order' && ms > 2_005 && 409, true, ''],
     ['everything fails', ({ isAfter }) => isAfter && 503, false, 'did not recover'],
