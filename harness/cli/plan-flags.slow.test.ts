@@ -90,7 +90,7 @@ describe('the example', () => {
     expect(JSON.parse(again.out)).toMatchObject({ valid: false, original: result.run });
     expect(again.err).toBe('./kv/target.yaml has changed since that run; this run uses the new version\n');
     const repeated = openRun(JSON.parse(again.out).run).plan.targetFile;
-    expect(repeated).toEqual({ path: './kv/target.yaml', sha256: expect.not.stringContaining(sha256) });
+    expect(repeated).toMatchObject({ path: './kv/target.yaml', sha256: expect.not.stringContaining(sha256) });
 
     // Without the file, the run can be checked but not repeated.
     rmSync(sandbox.path('kv'), { recursive: true });

@@ -80,7 +80,7 @@ test('the shards of a campaign do the same runs as the whole campaign', async ()
   const untimed = (journals: typeof both) =>
     journals
       .flatMap(({ records }) => records)
-      .map(({ atMs: _at, wallMs: _wall, ...rest }) => rest)
+      .map(({ atMs: _at, wallMs: _wall, cpuMs: _cpu, ...rest }) => rest)
       .sort((a, b) => a.number - b.number);
   expect(untimed(both)).toEqual(untimed(alone === undefined ? [] : [alone]));
 });
