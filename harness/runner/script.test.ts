@@ -141,8 +141,10 @@ test.each([
     history
       .filter(({ process }) => process !== 'nemesis')
       .filter((op) => op.type !== 'info' || op.error !== 'the client was closed')
-      .map((op) => ({ ...op, index: 0, time: Math.round(op.time / 1e3) }))
-      .sort((a, b) => a.time - b.time || Number(a.process) - Number(b.process));
-  expect(clients(original).length).toBeGreaterThan(100);
-  expect(clients(await recorded(toReproductionPlan(plan, original, NO_FAILURE)))).toEqual(clients(original));
+      .map((op) => ({ ...op, index: 0 }))
+      .sort((a, b) => Number(a.process) - Number(b.process));
+  const [first, again] = [clients(original), clients(await recorded(toReproductionPlan(plan, original, NO_FAILURE)))];
+  expect(first.length).toBeGreaterThan(100);
+  // The end of a reproduction begins a few nanoseconds later. The precision -3 allows 500.
+  expect(again).toEqual(first.map((op) => ({ ...op, time: expect.closeTo(op.time, -3) })));
 });
