@@ -24,6 +24,7 @@ const { values, positionals } = parseArgs({
     cache: { type: 'string', default: join(homedir(), '.cache', 'consistency-harness-field') },
     results: { type: 'string' },
     missing: { type: 'boolean', default: false },
+    'skip-explanation': { type: 'boolean', default: false },
     install: { type: 'boolean', default: false },
     table: { type: 'boolean', default: false },
   },
@@ -57,7 +58,8 @@ async function measure(bug: Bug): Promise<Result> {
   if (typeof places === 'string') return { measured, notInstalled: places };
   console.error(`${bug.name}: testing the affected version`);
   const affected = await search(flagsOf(bug, 'affected'), places.affected, { seed, minutes });
-  const explained = affected.finding === undefined ? 'no' : await explain(affected.finding, places.affected);
+  const { finding } = affected;
+  const explained = finding && !values['skip-explanation'] ? await explain(finding, places.affected) : 'not measured';
   console.error(`${bug.name}: testing the repaired version`);
   // The same seed draws the same plans, so the number of runs includes the plan that showed the bug.
   const enough = { seconds: 2 * affected.seconds, runs: affected.runs };

@@ -23,7 +23,7 @@ export interface Search {
   readonly problem?: string;
 }
 
-export type Explained = 'yes' | 'no' | 'timed out' | 'failed';
+export type Explained = 'yes' | 'no' | 'timed out' | 'failed' | 'not measured';
 
 export interface Place extends Installed {
   readonly store: string;

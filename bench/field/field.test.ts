@@ -70,6 +70,8 @@ test('the table counts only the published kind, and shows every row', () => {
     d: { measured, affected: unjudged, repaired: clean },
     e: { measured, notInstalled: 'needs go in the PATH' },
   });
+  const skipped = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, explained: 'not measured' } });
+  expect(skipped).toMatch(/\| not measured \|.*explained 0 of 0/s);
   expect(table.replaceAll(/ +/g, ' ').split('\n').slice(2)).toEqual([
     '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | yes | no (1 of 2 runs judged) |',
     '| b | 1.0.0 | 1.0.1 | no | another kind | 3.0 | set: duplicate-element | yes | YES, set: duplicate-element |',
@@ -78,9 +80,9 @@ test('the table counts only the published kind, and shows every row', () => {
     '| e | 1.0.0 | 1.0.1 | no | not installed | | | | |',
     '| f | 1.0.0 | 1.0.1 | no | not run | | | | |',
     '',
-    '- All: found 1 of 6 (systems: 1), explained 1, false alarms 1 of 3, not run or not installed 2.',
-    '- Targets written from the promise alone: found 1 of 1 (systems: 1), explained 1, false alarms 0 of 1, not run or not installed 0.',
-    '- Targets written with knowledge of the bug: found 0 of 5 (systems: 1), explained 0, false alarms 1 of 2, not run or not installed 2.',
+    '- All: found 1 of 6 (systems: 1), explained 1 of 1, false alarms 1 of 3, not run or not installed 2.',
+    '- Targets written from the promise alone: found 1 of 1 (systems: 1), explained 1 of 1, false alarms 0 of 1, not run or not installed 0.',
+    '- Targets written with knowledge of the bug: found 0 of 5 (systems: 1), explained 0 of 0, false alarms 1 of 2, not run or not installed 2.',
     '- Measured on Monday.',
     '- b, affected: It is duplicate-element.',
     '- b, repaired: It is duplicate-element.',

@@ -62,11 +62,12 @@ function totalsOf(bugs: readonly Bug[], results: Results): string {
     bugs.filter((bug) => is(results[bug.name], bug)).length;
   const found = count((result, bug) => isFound(bug, result));
   const explained = count((result, bug) => isFound(bug, result) && result?.explained === 'yes');
+  const tried = count((result, bug) => isFound(bug, result) && result?.explained !== 'not measured');
   const alarms = count((result) => result?.repaired?.finding);
   const checked = count((result) => result?.repaired?.finding || (result?.repaired && !result.repaired.problem));
   const systems = new Set(bugs.map(({ system }) => system)).size;
   return (
-    `found ${found} of ${bugs.length} (systems: ${systems}), explained ${explained}, ` +
+    `found ${found} of ${bugs.length} (systems: ${systems}), explained ${explained} of ${tried}, ` +
     `false alarms ${alarms} of ${checked}, not run or not installed ${count((result) => !result?.affected)}.`
   );
 }
