@@ -17,10 +17,12 @@ export function asUser(user: string | undefined, command: Command): Command {
 /** Completes a command of `asUser` for this machine. The group of `nobody` is `nogroup` on Debian. */
 export function withPrimaryGroup(words: readonly string[]): readonly string[] {
   const { user } = userOf(words);
-  if (user === undefined) return words;
+  const at = words.indexOf(`--map-group=${user}`);
+  // A target may call `unshare` itself, with a group of its own.
+  if (user === undefined || at < 0) return words;
   const group = primaryGroupOf(user);
   if (group === undefined) throw new UserError(unknownUser(user));
-  return words.with(words.indexOf(`--map-group=${user}`), `--map-group=${group}`);
+  return words.with(at, `--map-group=${group}`);
 }
 
 /** Why processes on this machine cannot run as this user. Undefined if they can, or if the field has no effect. */

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { targetNamed } from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
 import { defaultEnvironment } from '../../plan/plan.ts';
+import { withPrimaryGroup } from './as-user.ts';
 import { nodeStepsOf } from './node-steps.ts';
 
 const machine = vi.hoisted(() => ({ obstacle: undefined as string | undefined }));
@@ -48,4 +49,9 @@ test.each([
 
 test.each(['redis', 'postgres'])('the built-in target %s does not run in the simulation', (name) => {
   expect(targetNamed(name).isNodeService).toBe(false);
+});
+
+test('a command that chooses its own group stays as it is', () => {
+  const words = 'unshare --user --map-user=0 --map-group=nogroup -- postgres -D data'.split(' ');
+  expect(withPrimaryGroup(words)).toEqual(words);
 });
