@@ -17,6 +17,7 @@ import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
+import { needsLeader } from '../../nemesis/victims.ts';
 import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
@@ -133,7 +134,7 @@ function withUnknownHosts({ requests }: Verdicts, hosts: readonly string[] = [])
 
 /** A mistake in `status` would otherwise turn faults of the leader into faults of any node, without a word. */
 function missedLeader({ plan, target, nemeses }: Test, { nemesis }: Verdicts): Verdicts {
-  const aimed = nemeses.find(({ name }) => name.includes(':primaries'));
+  const aimed = withSteps(nemeses).find(({ name }) => needsLeader(name));
   if (aimed === undefined || nemesis?.valid !== true) return {};
   const program = target.run({ settings: plan.settings });
   if (program.kind !== 'service' || program.status === undefined) return {};

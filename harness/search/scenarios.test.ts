@@ -1,6 +1,9 @@
 /** Scenarios and patterns of files in whole runs of a program: verdicts and reproductions. */
 import { expect, test } from 'vitest';
+import type { Service } from '../../targets/target.ts';
 import { toldFaults } from '../explain/faults.ts';
+import { resolve } from '../plan/test.ts';
+import { judgeRun } from '../runner/judge.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
 import { assertApplicable } from './applicable.ts';
 import { shrink, toReproductionPlan } from './shrink.ts';
@@ -9,6 +12,7 @@ const scenarios = {
   'slow-then-off': ['disk:slow-sync+n1', 'wait 0.2', 'disk:lose-unsynced+n1', 'heal all', 'wait 0.3'],
   'in-turn': ['disk:slow-sync+n1', 'wait 0.2', 'heal disk', 'wait 2.5', 'disk:lose-unsynced+n1', 'heal all'],
   useless: ['kill:n1', 'pause:n1', 'wait 0.1'],
+  'leader-down': ['kill:primaries', 'wait 0.1'],
   'wrong-files': ['disk:corrupt+n1+files=*.wal', 'wait 0.1'],
 };
 const system = (mode: Parameters<typeof notebook>[0]) => ({ ...notebook(mode), scenarios });
@@ -57,4 +61,13 @@ test.each([
 test('a pattern selects the files of a program', async () => {
   const { history } = await tinyRun(system('correct'), { nemesis: 'disk:corrupt+n1+truncated+files=sta*@0.4' });
   expect(toldFaults(history)[0]?.text).toMatch(/^n1 is killed, and a file of it is damaged \(state: everything after/);
+});
+
+test.each(['leader-down', 'disk:slow-sync+primaries'])('%s tests nothing if `status` finds no leader', async (name) => {
+  const { plan, target, history } = await tinyRun(system('correct'), { nemesis: `${name}@0.2` });
+  const service = { kind: 'service', status: async () => undefined } as unknown as Service;
+  const asService = { ...resolve(plan, target), target: { ...target, run: () => service } };
+  const report = { counts: {}, crashes: [], violations: [], isLeaderless: true };
+  const { checkers } = await judgeRun(asService, history, report, new AbortController().signal);
+  expect(checkers.nemesis).toMatchObject({ valid: 'unknown', because: expect.stringContaining('hit random nodes') });
 });
