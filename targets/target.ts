@@ -396,6 +396,8 @@ export interface ServiceStart extends NamedService {
   readonly dependsOn: readonly string[];
   readonly restart: RestartRule;
   readonly ports: readonly number[];
+  /** Its first replica has `founding` arguments. The others may need it, so their end shows no collision. */
+  readonly hasFounder?: boolean | undefined;
   /** A text that each replica has to print before it is ready. */
   readonly readyLog?: string | undefined;
   /** Counted from its own start. The default is that of the environment. */

@@ -172,6 +172,7 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
     dependsOn: fields.use === undefined ? [...databases, ...(fields.dependsOn ?? [])] : [],
     restart: fields.restart ?? 'no',
     ports: service.ports,
+    hasFounder: definition.founding !== undefined,
     readyLog: log,
     startsWithinSeconds: service.startsWithinSeconds,
     async complaint(inquiry) {

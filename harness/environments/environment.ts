@@ -71,8 +71,8 @@ export interface DeployRequest extends GivenOptions {
   readonly neededFaults?: ReadonlySet<FaultKind> | undefined;
   /** Called before real nodes start, which can take long. Throws if the run needs a fault that the cluster lacks. */
   beforeStart?(cluster: Cluster): void;
-  /** Starts the replicas of each named service one after the other, at least this far apart. Default: at once. */
-  readonly startGapMs?: number | undefined;
+  /** Starts the replicas of named services one after the other. Default: at once. */
+  readonly inTurn?: { readonly service: string; readonly gapMs: number } | undefined;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
   /** Receives each line of a node's log, without the newline. */

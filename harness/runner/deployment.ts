@@ -89,7 +89,7 @@ export async function deploy<T>(
     onStatus: options.isTrial ? undefined : onStatus,
     observer: options.observer ?? writer.createObserver(nameOf),
     breakpoint: options.breakpoint,
-    startGapMs: options.startGapMs,
+    inTurn: options.inTurn,
     onThreadReuse: options.onThreadReuse,
     abandon: options.abandon,
     overrides: overridesOf(plan, script?.messageOverrides),

@@ -38,7 +38,7 @@ export interface RunOptions {
   readonly onStep?: OnStep;
 }
 
-export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'startGapMs'> {
+export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn'> {
   /** Ignores `failFast` of the plan. */
   readonly runsToEnd?: boolean;
 }

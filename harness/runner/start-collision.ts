@@ -87,12 +87,12 @@ function violationOf(end: ReplicaEnd, starts: number): Violation {
 
 /** Stores nothing. An interrupted try counts as a failure, so that it proves nothing. */
 const starterOf =
-  (test: Test, { signal, abandon }: LiveOptions): TryStart =>
+  (test: Test, { service }: ReplicaEnd, { signal, abandon }: LiveOptions): TryStart =>
   async ({ round, gapMs }) => {
     if (signal?.aborted === true) return new StartFailure('the run was interrupted');
     const plan = { ...test.plan, seed: test.plan.seed + round };
     const writer = RunWriter.create(plan, null, () => undefined, undefined, test);
-    const options = { store: null, abandon, startGapMs: gapMs };
+    const options = { store: null, abandon, inTurn: gapMs === undefined ? undefined : { service, gapMs } };
     try {
       const start = { test: { ...test, plan }, options, writer, steps: new DeploymentSteps() };
       const { cluster, logs } = await deploy(start, (deployment) => deployment);
@@ -110,5 +110,5 @@ const starterOf =
 /** The violation, if this error of a start shows one. A search that varies a reproduction has no use for it. */
 export async function collisionIn(error: unknown, test: Test, options: LiveOptions): Promise<Violation | undefined> {
   if (!(error instanceof ReplicaEnded) || (options.isTrial && test.plan.reproduction)) return undefined;
-  return collisionOf(error.end, test.plan.env === DEFAULTS.env, starterOf(test, options));
+  return collisionOf(error.end, test.plan.env === DEFAULTS.env, starterOf(test, error.end, options));
 }

@@ -130,6 +130,10 @@ test.each<[string, Partial<StartControl>]>([
     { complaint: async () => 'no', loopback: (id, port) => (id === 'n2' ? `n2 hides ${port}` : undefined) },
   ],
   ['node n1 crashed during its start: oops', { crash: () => ({ node: 'n1', error: 'oops' }) }],
+  [
+    'node n1 ended during its start (a ended with exit code 0): it has to keep running; if it is meant to end, as a migration is, put it into local.prepare',
+    { crash: () => ({ node: 'n1', error: 'a ended with exit code 0' }) },
+  ],
 ])('%s', async (message, own) => {
   let second = 0;
   const control = { ...IDLE, isReady: async () => false, nowMs: () => 1000 * second++, ...own };
@@ -144,7 +148,7 @@ test('with a gap, a replica starts when the one before it is ready and has run f
   await supervisorOf(API, service('other')).start({
     ...IDLE,
     nodes: [...API.nodes, 'other'],
-    gapMs: 2_000,
+    inTurn: { service: 'api', gapMs: 2_000 },
     start: (node) => started.push(`${node} at ${second}`),
     complaint: async (_, waiting) => (waiting?.length === 2 && second < 5 ? 'api-1 migrates' : undefined),
     nowMs: () => second * 1000,

@@ -37,12 +37,18 @@ export const directCalls = (service: Service, inquiry: Inquiry): ServiceCalls =>
 export const withoutNodes = (inquiry: Inquiry, nodes: readonly NodeId[] = []): Inquiry =>
   nodes.length === 0 ? inquiry : { ...inquiry, nodes: inquiry.nodes.filter((node) => !nodes.includes(node)) };
 
+/** Each replica starts when the one before it is ready, and has run for `gapMs`. */
+interface StartInTurn {
+  /** The services on which this one depends start as usual. More time for them could hide that they were not ready. */
+  readonly service: string;
+  readonly gapMs: number;
+}
+
 /** What the start needs from an environment. One that starts no processes leaves out the optional functions. */
 export interface StartControl extends ServiceCalls {
   /** A reproduction may have lost some replicas. */
   readonly nodes: readonly NodeId[];
-  /** If set, each replica of a service starts when the one before it is ready, and has run for this time. */
-  readonly gapMs?: number | undefined;
+  readonly inTurn?: StartInTurn | undefined;
   nowMs(): number;
   /** Waits until the next look at a start, or at the status of a node. */
   pause(before: 'ready' | 'status'): Promise<void>;
@@ -218,8 +224,8 @@ export class Supervisor {
         const complaint = this.#complaintAbout(service, control) ?? (await control.complaint(service, waiting));
         this.#refuseCrash(control);
         if (complaint === undefined) {
-          const hasGap = control.gapMs !== undefined && this.#replicasOf(service).length > 1;
-          if (hasGap && control.nowMs() - sinceMs < control.gapMs) continue;
+          const gapMs = this.#gapOf(service, control);
+          if (gapMs !== undefined && control.nowMs() - sinceMs < gapMs) continue;
           if (waiting.length > 0) {
             startedAtMs.set(service, control.nowMs());
             await this.#startNext(service, control);
@@ -237,12 +243,21 @@ export class Supervisor {
   }
 
   async #startNext(service: ServiceStart, control: StartControl): Promise<void> {
-    const next = this.#waitingOf(service).slice(0, control.gapMs === undefined ? undefined : 1);
+    const next = this.#waitingOf(service).slice(0, this.#gapOf(service, control) === undefined ? undefined : 1);
     for (const [, replica] of next) {
       replica.state = 'started';
       replica.startedAtMs = control.nowMs();
     }
     await Promise.all(next.map(([node]) => control.start?.(node)));
+  }
+
+  /** Undefined if its replicas start at once. */
+  #gapOf(service: ServiceStart, { inTurn }: StartControl): number | undefined {
+    const precedes = (name: string): boolean =>
+      (this.#system.services?.find((one) => one.name === name)?.dependsOn ?? []).some(
+        (earlier) => earlier === service.name || precedes(earlier),
+      );
+    return inTurn && this.#replicasOf(service).length > 1 && !precedes(inTurn.service) ? inTurn.gapMs : undefined;
   }
 
   #waitingOf(service: ServiceStart): readonly (readonly [NodeId, Replica])[] {
@@ -252,7 +267,12 @@ export class Supervisor {
   #refuseCrash(control: StartControl): void {
     const crash = control.crash?.();
     if (crash === undefined) return;
-    throw this.#failureOf(crash, control, `node ${crash.node} crashed during its start: ${crash.error}`);
+    const { node, error } = crash;
+    const remedy = this.#replicas.has(node) ? 'give its service once: true' : 'put it into local.prepare';
+    const message = /^\S+ ended (?:with |unexpectedly \()exit code 0\b/.test(error)
+      ? `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`
+      : `node ${node} crashed during its start: ${error}`;
+    throw this.#failureOf(crash, control, message);
   }
 
   #failureOf(
@@ -262,7 +282,8 @@ export class Supervisor {
   ): StartFailure {
     const replica = this.#replicas.get(node);
     const replicas = replica === undefined ? [] : this.#replicasOf(replica.service).map(([one]) => one);
-    if (replica?.startedAtMs === undefined || replicas.length < 2) return new StartFailure(...text);
+    if (replica?.startedAtMs === undefined || replicas.length < 2 || replica.service.hasFounder)
+      return new StartFailure(...text);
     const { service, output, startedAtMs } = replica;
     const statements = this.#refusals.quotedIn([error, ...output].join('\n'));
     const afterMs = control.nowMs() - startedAtMs;

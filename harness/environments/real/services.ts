@@ -95,7 +95,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         // Also of nodes that join later.
         status: directCalls(service, inquiryOf(deployment)).status,
         nodes: deployment.request.nodes,
-        gapMs: deployment.request.startGapMs,
+        inTurn: deployment.request.inTurn,
         nowMs: () => performance.now(),
         pause: (before) =>
           before === 'ready' ? sleep(READY_POLL_MS) : sleep(STATUS_POLL_MS, undefined, { ref: false }),

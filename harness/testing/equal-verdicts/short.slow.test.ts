@@ -12,4 +12,5 @@ testCells([
   ['own-workload-named-register', 'check'],
   ['api-that-grants-rights', 'secret that is a common word'],
   ['api-with-race', 'without fsync'],
+  ['api-whose-migrations-collide', 'check'],
 ]);

@@ -41,6 +41,17 @@ createServer(async ({ headers }, response) => {
   response.setHeader('content-type', 'application/json').end('{"role":"admin"}');
 }).listen(Number(process.env.PORT));
 `,
+  'migrating.mjs': `import pg from 'pg';
+const db = new pg.Client({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
+await db.connect();
+if (process.env.LOCKS === 'true') await db.query('select pg_advisory_lock(1)');
+if ((await db.query("select to_regclass('orders') as found")).rows[0].found === null) {
+  await db.query('select pg_sleep(0.5)');
+  await db.query('create table orders ()');
+}
+await db.end();
+await import('./api.mjs');
+`,
   'schema.sql': 'create table users (name text not null, role text not null);\n',
 };
 
@@ -122,6 +133,13 @@ const api = (never: string, twice = false) => ({
   },
 });
 
+/** Each of two replicas creates a table at its start, unless it finds one. */
+function migrating(locks: boolean) {
+  const { data, ...system } = api("select body->>'role' from {{signup}} except select role from users");
+  const services = { api: { command: 'node migrating.mjs', replicas: 2, port: 8080, environment: { LOCKS: locks } } };
+  return { ...system, data: { ...data, services } };
+}
+
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
   { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
@@ -184,4 +202,6 @@ export const SYSTEMS: readonly System[] = [
     ...api("select request from {{signup}} where body->>'role' = 'admin'"),
   },
   { name: 'api-with-race', fails: 'rule', ...api('select name from users group by name having count(*) > 1', true) },
+  { name: 'api-that-migrates-under-a-lock', ...migrating(true) },
+  { name: 'api-whose-migrations-collide', fails: 'start', ...migrating(false) },
 ];

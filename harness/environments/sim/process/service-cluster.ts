@@ -241,7 +241,7 @@ export class ServiceCluster extends SimCluster {
       },
       complaint: async (named, waiting) =>
         named === undefined ? lastComplaint : clients.complaint(named.name, waiting),
-      gapMs: this.#request.startGapMs,
+      inTurn: this.#request.inTurn,
       setUp: (named) => clients.setUp(named?.name),
       status: (node) => clients.status(node).catch(() => undefined),
       nowMs: () => clock.now() / NS_PER_MS,
