@@ -141,3 +141,18 @@ test('an unknown driver or level is refused', async () => {
   const setUp = fake('pg', () => []).sql.setup(sessionWith({ isolation: 'snapshot' }));
   await expect(setUp).rejects.toThrow(/no isolation level .*snapshot.*: choose one of serializable/);
 });
+
+test.each([
+  ['pg', undefined, [false, false]],
+  ['pg', 'repeatable read', [false, false]],
+  ['pg', 'read committed', [true, false]],
+  ['mysql2', 'repeatable read', [true, false]],
+  ['mysql2', 'read uncommitted', [true, true]],
+] as const)('%s at %s: a transfer and a read lock their accounts: %j', async (family, isolation, expected) => {
+  const { sql, sent } = fake(family, () => [0, 1].map((id) => ({ id, balance: 100 })), { isolation });
+  const client = sql.open(sessionWith());
+  await client.invoke({ f: 'transfer', value: { from: 0, to: 1, amount: 1 } });
+  await client.invoke({ f: 'read', value: {} });
+  expect(sent).toContainEqual(expect.stringContaining(isolation ?? 'serializable'));
+  expect(sent.filter((text) => text.startsWith('select')).map((text) => text.endsWith('for update'))).toEqual(expected);
+});

@@ -8,7 +8,7 @@ import { connect, type Driver, disconnect } from '../../targets/postgres/connect
 import { POSTGRES_DIALECT } from '../../targets/postgres/dialect.ts';
 import type { Endpoint } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
-import { notHappened, RETRY_MS, SqlClient } from '../../targets/sql/client.ts';
+import { type BankLocks, notHappened, RETRY_MS, SqlClient } from '../../targets/sql/client.ts';
 import { ACCOUNTS, type Connect, createTables, type Dialect, type OpenConnection } from '../../targets/sql/dialect.ts';
 import { MYSQL_DIALECT, type MysqlDriver, mysqlConnector } from '../../targets/sql/mysql.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
@@ -24,8 +24,8 @@ export type SqlIsolation = 'serializable' | 'repeatable read' | 'read committed'
 /** The options of `sqlClient`. */
 export interface SqlOptions {
   /**
-   * The level that clients ask for. The default is the target's setting `isolation`, and without one the default of the
-   * server. The target's field `isolation` says what the checker expects.
+   * The level that clients ask for. The default is the target's setting `isolation`, and without one
+   * `serializable`. The target's field `isolation` says what the checker expects, so set it for a lower level.
    */
   readonly isolation?: SqlIsolation | undefined;
   /** The user, unless the address of an existing cluster has one. Default: `postgres` for pg, `root` for mysql2. */
@@ -62,10 +62,9 @@ export function sqlClient(driver: SqlDriver, options: SqlOptions = {}): SqlField
   if (options.isolation !== undefined) levelOf(options.isolation);
   const { dialect, create, enter } = database;
   const nodesOf = (cluster: ClusterContext) => (options.service ? cluster.nodesOf(options.service) : cluster.nodes);
-  const sessionStatements = (settings: Settings): readonly string[] => {
-    const level = options.isolation ?? settings.isolation;
-    return level === undefined ? enter : [...enter, dialect.isolation(levelOf(level))];
-  };
+  const levelIn = (settings: Settings): SqlIsolation =>
+    levelOf(options.isolation ?? settings.isolation ?? 'serializable');
+  const sessionStatements = (settings: Settings): readonly string[] => [...enter, dialect.isolation(levelIn(settings))];
   const connectWith = async (address: Endpoint, timeoutMs: number, statements: readonly string[]) => {
     const { user, password } = options;
     const db = await database.connect({ ...(user && { user }), ...(password && { password }), ...address }, timeoutMs);
@@ -94,7 +93,8 @@ export function sqlClient(driver: SqlDriver, options: SqlOptions = {}): SqlField
     },
     open(session) {
       const statements = sessionStatements(session.settings);
-      return clientOf(session, dialect, () => connectWith(session.address, session.timeoutMs, statements));
+      const locks = bankLocksAt(levelIn(session.settings), dialect);
+      return clientOf(session, { dialect, locks }, () => connectWith(session.address, session.timeoutMs, statements));
     },
   };
 }
@@ -156,7 +156,17 @@ async function awaitAccounts(node: string, connectToNode: () => Promise<OpenConn
   throw new Error(`${node} does not get the tables of the first node (${problem}): connect them, or set nodes: [1, 1]`);
 }
 
-function clientOf({ timers }: Session, dialect: Dialect, connectToNode: () => Promise<OpenConnection>) {
+/** A level that allows lost updates or dirty reads is not to blame for a wrong total. MySQL's repeatable read allows the former. */
+function bankLocksAt(level: SqlIsolation, dialect: Dialect): BankLocks {
+  if (level === 'read uncommitted') return ['transfer', 'read'];
+  return level === 'read committed' || (level === 'repeatable read' && dialect === MYSQL_DIALECT) ? ['transfer'] : [];
+}
+
+function clientOf(
+  { timers }: Session,
+  { dialect, locks }: { readonly dialect: Dialect; readonly locks: BankLocks },
+  connectToNode: () => Promise<OpenConnection>,
+) {
   let current: OpenConnection | undefined;
   let isClosed = false;
   const forget = (): void => {
@@ -172,7 +182,7 @@ function clientOf({ timers }: Session, dialect: Dialect, connectToNode: () => Pr
     forget();
     throw new DidNotHappen('the client was closed while it connected');
   };
-  const client = new SqlClient({ connection, forget }, dialect);
+  const client = new SqlClient({ connection, forget }, dialect, locks);
   return {
     invoke: client.invoke.bind(client),
     close(): void {

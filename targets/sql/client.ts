@@ -33,23 +33,29 @@ export interface Connections<C extends Connection> {
   forget(db: C): void;
 }
 
+/** The operations of a bank that lock the accounts when they read them. */
+export type BankLocks = readonly (keyof BankOps)[];
+
 export class SqlClient<C extends Connection> {
   readonly #connections: Connections<C>;
   readonly #dialect: Dialect;
+  readonly #locks: BankLocks;
 
-  constructor(connections: Connections<C>, dialect: Dialect) {
+  constructor(connections: Connections<C>, dialect: Dialect, locks: BankLocks = []) {
+    this.#locks = locks;
     this.#connections = connections;
     this.#dialect = dialect;
   }
 
   async invoke({ f, value }: SqlOperation): Promise<SqlAnswer> {
+    const lock = this.#locks.some((one) => one === f) ? ' for update' : '';
     if (f === 'read') {
-      const { rows } = await this.#read((db) => this.#send(db, 'select id, balance from accounts order by id'));
+      const { rows } = await this.#read((db) => this.#send(db, `select id, balance from accounts order by id${lock}`));
       return { balances: balancesIn(rows) };
     }
     if (f === 'transfer') {
       const db = await this.#connections.connection('write');
-      return this.#transaction(db, () => transfer(db, value));
+      return this.#transaction(db, () => transfer(db, value, lock));
     }
     const work = (db: C) => this.#transaction(db, () => stepsOf(db, value, this.#dialect));
     return value.every(isRead) ? this.#read(work) : work(await this.#connections.connection('write'));
@@ -118,10 +124,17 @@ async function stepOf(db: Connection, step: MicroOp, { statements }: Dialect): P
   return step;
 }
 
-/** Computes the new balances here, as many applications do. So two transfers can lose an update at `read committed`. */
-async function transfer(db: Connection, value: BankOps['transfer']['input']): Promise<BankOps['transfer']['output']> {
+/** Computes the new balances here, as many applications do. So without a lock, two transfers can lose an update at `read committed`. */
+async function transfer(
+  db: Connection,
+  value: BankOps['transfer']['input'],
+  lock: string,
+): Promise<BankOps['transfer']['output']> {
   const { from, to, amount } = value;
-  const { rows } = await db.query('select id, balance from accounts where id in ($1, $2)', [from, to]);
+  const { rows } = await db.query(`select id, balance from accounts where id in ($1, $2) order by id${lock}`, [
+    from,
+    to,
+  ]);
   const balances = new Map<unknown, number>(balancesIn(rows));
   const [source, target] = [balances.get(from), balances.get(to)];
   if (source === undefined || target === undefined) throw new DidNotHappen('an account does not exist');
