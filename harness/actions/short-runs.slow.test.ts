@@ -25,6 +25,7 @@ test('unknown short runs leave the first run and its verdict as they are', async
   const { code, result } = await sandbox.json(line);
   expect(code).toBe(0);
   expect(result.shortRuns?.unknown).toBeGreaterThan(0);
+  expect(result.shortRuns?.doubt).toBeUndefined();
   expect(realpathSync(sandbox.path('store', 'latest'))).toBe(result.run);
   const alone = await sandbox.json(`${line} --test-count 1`);
   expect(alone.result.shortRuns).toBeUndefined();
@@ -34,4 +35,23 @@ test('unknown short runs leave the first run and its verdict as they are', async
 test('a load in the configuration file leaves one run', async () => {
   sandbox.write('harness.config.json', '{ "rate": 2, "nodes": 1 }');
   expect((await sandbox.json('test')).result.shortRuns).toBeUndefined();
+});
+
+test('an error of a client that only short runs reach is named, with its replay line', async () => {
+  // The first run has two clients.
+  sandbox.write(
+    'few.mjs',
+    `let values, clients;
+    export default { name: 'few', nodes: [1, 1], workloads: ['rw-register'], start() { [values, clients] = [new Map(), 0]; },
+      open: () => (clients++, { async invoke({ f, value }) {
+        if (clients > 2) undefined.length;
+        return f === 'read' ? { ...value, value: values.get(value.key) ?? null } : (values.set(value.key, value.value), value);
+      } }) };`,
+  );
+  const { code, result } = await sandbox.json('test --target few.mjs --seed 1');
+  expect(code).toBe(0);
+  expect(result.shortRuns?.doubt).toEqual({
+    because: expect.stringContaining('length'),
+    replay: expect.stringContaining('--time-limit'),
+  });
 });

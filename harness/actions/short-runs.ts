@@ -5,6 +5,7 @@
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { isService, type Target } from '../../targets/target.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
+import { doubtsIn } from '../campaign/record.ts';
 import { shortPlans } from '../campaign/short-plans.ts';
 import { UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -32,7 +33,13 @@ export async function makeShortRuns(
 ): Promise<{ readonly shortRuns: ShortRuns; readonly failure?: TestResult }> {
   const { target, signal } = options;
   const budget = budgetOf(target, first);
-  const counts = { runs: 0, valid: 0, unknown: 0, operations: 0, faults: 0 };
+  const counts: { -readonly [field in keyof ShortRuns]: ShortRuns[field] } = {
+    runs: 0,
+    valid: 0,
+    unknown: 0,
+    operations: 0,
+    faults: 0,
+  };
   const pool = runPool(options.jobs ?? 1);
   let work = 0;
   try {
@@ -47,6 +54,9 @@ export async function makeShortRuns(
       counts.faults += outcome?.faults ?? 0;
       if (outcome?.result?.valid === false) return { shortRuns: counts, failure: outcome.result };
       counts[outcome?.valid === true ? 'valid' : 'unknown']++;
+      const because =
+        outcome === undefined ? Object(finished.error).message : doubtsIn(outcome, { isSmall: true })[0]?.[1].because;
+      if (because !== undefined) counts.doubt ??= { because, replay: options.replayOf(task.plan) };
       work += outcome?.result === undefined ? budget / 4 : workOf(target, outcome.result);
       if (work >= budget) return { shortRuns: counts };
       options.onRun?.(counts.runs, work / budget);

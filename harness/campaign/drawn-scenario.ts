@@ -13,7 +13,7 @@ const STEP_SECONDS = { real: 3, simulated: 0.2 };
 interface Context {
   readonly entry: Entry;
   readonly target: Target;
-  readonly variant: Variant;
+  readonly variant: Pick<Variant, 'nodes'>;
 }
 
 /**
@@ -26,7 +26,7 @@ export function withRoomForScenario(drawn: PlanOptions, { entry, target, variant
     .find((text) => resolveNemesis(text.replace(/@.*/, ''), target.nemeses)?.scenario);
   const [played] = parseNemeses(nemesis ?? 'none', target.nemeses);
   if (nemesis === undefined || played?.scenario === undefined) return drawn;
-  const { name, scenario, fewestNodes = 1, everySeconds = 0 } = played;
+  const { name, scenario, fewestNodes = 1, everySeconds = drawn.nemesisIntervalSeconds } = played;
   const nodes = isFixed(entry, 'nodes') || target.services ? drawn.nodes : Math.max(drawn.nodes, fewestNodes);
   if (variant.nodes?.includes(nodes) === false) throw new UserError(`scenario ${name} needs ${nodes} nodes`);
   const stepsSeconds = scenario.steps.length * STEP_SECONDS[isRealTime(entry) ? 'real' : 'simulated'];

@@ -10,6 +10,7 @@ import { defaultEnvironment, type PlanOptions, type TestPlan } from '../plan/pla
 import { planOf } from '../plan/plan-of.ts';
 import { drawRun } from './campaign.ts';
 import { survives } from './drawn-faults.ts';
+import { withRoomForScenario } from './drawn-scenario.ts';
 import { entriesOf } from './entries.ts';
 import { capAmount, DRAWS_WITHOUT_CLASSICS, drawAmount, type Entry, isRealTime } from './entry.ts';
 import type { MixedPlan } from './mix.ts';
@@ -79,7 +80,7 @@ export class FixedDraws {
       way?.amounts.nemesisIntervalSeconds ?? this.entry.nemesisIntervalSeconds,
       plan.timeLimitSeconds / MIN_DECISIONS,
     );
-    const changed = planOf({
+    const options: PlanOptions = {
       ...plan,
       target: this.#target,
       bug: [],
@@ -91,7 +92,11 @@ export class FixedDraws {
       }),
       ...(nemesisIntervalSeconds !== undefined && { nemesis: plan.nemesis.replaceAll(/@[\d.]+(?=,|$)/g, '') }),
       ...this.#fixed,
-    });
+    };
+    // The settings that were drawn may be right only for this number of nodes.
+    const variant = this.#target.variants.length > 0 ? { nodes: [options.nodes] } : {};
+    const context = { entry: this.entry, target: this.#target, variant };
+    const changed = planOf(nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis });
     return { plan: changed, ...(way && { way }) };
   }
 }

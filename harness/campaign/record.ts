@@ -139,7 +139,7 @@ type Doubts = readonly (readonly [checker: string, verdict: { readonly because: 
  * The verdicts that need the user's attention. A run is not to blame for what never came up because it was small or had
  * faults. Long runs without faults show a checker that never has anything to judge.
  */
-function doubtsIn({ problems, ops, faults }: RunOutcome, way: Way | undefined): Doubts {
+export function doubtsIn({ problems, ops, faults }: RunOutcome, way: Pick<Way, 'isSmall'> | undefined): Doubts {
   const isSmall = way?.isSmall === true;
   const hasFewSuccesses = isSmall && Object.values(ops).reduce((sum, { ok }) => sum + ok, 0) < FEW_SUCCESSES;
   const mayBeIdle = isSmall || (way !== undefined && faults > 0);

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { nemeses } from '../../nemesis/index.ts';
+import { scenarioFamily } from '../../nemesis/scenario.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
@@ -45,4 +47,11 @@ test.each<[string, FixedOptions, boolean]>([
   const raft = targetNamed('raft');
   const { first, plans } = drawn(given, hasVariants ? raft : { ...raft, variants: [] });
   expect([...new Set(plans.map(systemOf))]).toEqual([systemOf(first)]);
+});
+
+test('short plans have the time for a round of a scenario', () => {
+  const long = scenarioFamily('long', ['kill:n5', 'wait 20'], nemeses);
+  const { plans } = drawn({ nemesis: 'long,pause' }, { ...targetNamed('raft'), nemeses: { long } });
+  for (const { nemesis, timeLimitSeconds } of plans)
+    expect([nemesis, timeLimitSeconds > 20]).toEqual(['long,pause', true]);
 });

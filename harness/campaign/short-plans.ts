@@ -25,7 +25,7 @@ const SHORT = {
   isSmall: true,
 } as const;
 
-/** All are shorter than the default, so each replay line has `--time-limit`, and makes only its own run. */
+/** Without a scenario, all are shorter than the default, so each replay line has `--time-limit`, and makes only its own run. */
 const WAYS: readonly Way[] = [
   // A few operations, and one fault after the other.
   {

@@ -86,7 +86,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
 
 function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas): string | undefined {
   if (shortRuns === undefined) return undefined;
-  const { runs, valid, unknown, operations, faults, interrupted } = shortRuns;
+  const { runs, valid, unknown, operations, faults, doubt, interrupted } = shortRuns;
   const work = `${count(operations, 'operations')} and ${count(faults, 'faults')}`;
   const undecided = unknown === 0 ? '' : `, ${number(unknown)} unknown and not counted`;
   const text =
@@ -95,7 +95,11 @@ function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas
       : runs === 0
         ? 'none'
         : `${number(runs)} more with other loads and timing, ${work} in all: ${number(valid)} valid${undecided}`;
-  return labelled('Short runs', interrupted ? `${text}; interrupted` : text, canvas);
+  return lines(
+    labelled('Short runs', interrupted ? `${text}; interrupted` : text, canvas),
+    doubt && labelled('  Unknown', doubt.because.split('\n', 1).join(), canvas),
+    doubt && labelledCommand('  Replay', doubt.replay, canvas),
+  );
 }
 
 /** A planted bug shows only in some runs. */

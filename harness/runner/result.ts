@@ -118,6 +118,8 @@ export interface ShortRuns {
   readonly operations: number;
   /** The faults of all short runs together. */
   readonly faults: number;
+  /** The first one that was unknown for another reason than its size, such as an error of a client or a failed start. */
+  readonly doubt?: { readonly because: string; readonly replay: string };
   /** The user has ended them early. */
   readonly interrupted?: true;
 }
