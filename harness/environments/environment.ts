@@ -92,6 +92,8 @@ export interface DeployRequest extends GivenOptions {
   readonly breakpoint?: Breakpoint | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
+  /** Ends the wait for real services that are not ready yet, with a StartFailure. */
+  readonly signal?: AbortSignal | undefined;
   /** Ends a simulation at once, also during its start: `drive` rejects with the reason. */
   readonly abandon?: AbortSignal | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */

@@ -91,6 +91,7 @@ export async function deploy<T>(
     breakpoint: options.breakpoint,
     inTurn: options.inTurn,
     onThreadReuse: options.onThreadReuse,
+    signal: options.signal,
     abandon: options.abandon,
     overrides: overridesOf(plan, script?.messageOverrides),
     reached,

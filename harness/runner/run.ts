@@ -5,8 +5,7 @@
  */
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
-import { mergeValidity } from '../../checkers/checker.ts';
-import type { Violation } from '../../checkers/violation.ts';
+import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
 import { StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
@@ -90,7 +89,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   const writer = RunWriter.create(plan, options.store, warn, versions, test);
   try {
     const recorded = await recordRun(test, options, writer);
-    if ('collision' in recorded) return resultOfStart(recorded.collision, { plan, options, writer, startedAt });
+    if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
     const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
     options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
     // An interrupted run is judged too, so the judge does not get its signal.
@@ -143,15 +142,20 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   }
 }
 
+const INTERRUPTED_START: Verdict = {
+  valid: 'unknown',
+  because: 'The run was interrupted before its cluster was ready.',
+};
+
 /** Stores and returns the result of a run that ended before its first operation. */
 function resultOfStart(
-  violation: Violation,
+  verdict: Verdict,
   { plan, options, writer, startedAt }: { plan: TestPlan; options: LiveOptions; writer: RunWriter; startedAt: number },
 ): TestResult {
-  const checkers = { [START]: violation };
+  const checkers = { [START]: verdict };
   const result: TestResult = {
     version: plan.version,
-    valid: false,
+    valid: verdict.valid,
     seed: plan.seed,
     run: writer.path,
     replay: options.replay ?? replayLine(plan),
@@ -162,7 +166,7 @@ function resultOfStart(
     operations: 0,
     virtualMs: 0,
     wallMs: performance.now() - startedAt,
-    interrupted: false,
+    interrupted: options.signal?.aborted === true,
     ...(plan.reproduction && { reproduction: { failed: failsAs(checkers, plan.reproduction.failure), misfits: [] } }),
     ...(writer.madeWith && { madeWith: writer.madeWith }),
     plan,
@@ -191,13 +195,14 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   const connect = (deployment: Deployment) => new LiveRun(test, options, writer, deployment);
   const run = await deploy({ test, options, writer, steps }, connect).catch(async (error: unknown) => {
     const collision = await collisionIn(error, test, options);
-    if (collision !== undefined) return { collision };
+    if (collision !== undefined) return { start: collision };
+    if (error instanceof StartFailure && options.signal?.aborted === true) return { start: INTERRUPTED_START };
     if (error instanceof StartFailure) throw writer.explainStartFailure(error);
     // The run was refused before it began, and the error says why: keep no empty run in the store.
     if (error instanceof UserError) writer.discard();
     throw error;
   });
-  if ('collision' in run) return run;
+  if ('start' in run) return run;
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
   const { history, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory, isStoppedByChecker } = run;

@@ -92,7 +92,12 @@ const starterOf =
     if (signal?.aborted === true) return new StartFailure('the run was interrupted');
     const plan = { ...test.plan, seed: test.plan.seed + round };
     const writer = RunWriter.create(plan, null, () => undefined, undefined, test);
-    const options = { store: null, abandon, inTurn: gapMs === undefined ? undefined : { service, gapMs } };
+    const options = {
+      store: null,
+      ...(signal && { signal }),
+      abandon,
+      inTurn: gapMs === undefined ? undefined : { service, gapMs },
+    };
     try {
       const start = { test: { ...test, plan }, options, writer, steps: new DeploymentSteps() };
       const { cluster, logs } = await deploy(start, (deployment) => deployment);

@@ -97,8 +97,11 @@ export function serviceSoftware(service: Service): NodeSoftware {
         nodes: deployment.request.nodes,
         inTurn: deployment.request.inTurn,
         nowMs: () => performance.now(),
-        pause: (before) =>
-          before === 'ready' ? sleep(READY_POLL_MS) : sleep(STATUS_POLL_MS, undefined, { ref: false }),
+        async pause(before) {
+          if (before === 'status') return sleep(STATUS_POLL_MS, undefined, { ref: false });
+          if (deployment.request.signal?.aborted) throw new StartFailure('the start was interrupted');
+          return sleep(READY_POLL_MS);
+        },
         running: (node) => byId.get(node)?.running,
         isStopped: () => [...byId.values()].some(({ isClosed }) => isClosed),
         start: (node) => byId.get(node)?.start(),
