@@ -260,6 +260,8 @@ export interface Target {
   readonly defaultNodes?: number | undefined;
   /** Set if nothing in a user's definition tells a node or a client about other nodes. */
   readonly areNodesApart?: true;
+  /** Set if the local processes of two runs at once could write to the same file. */
+  readonly mayShareFiles?: true;
   readonly bugs: readonly PlantedBug[];
   readonly claims: readonly Claim[];
   readonly situations: { readonly [name: string]: string };

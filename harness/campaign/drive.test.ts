@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listRuns } from '../../histories/store.ts';
 import { DEFAULTS, type PlanOptions } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
-import { RealRuns } from './drive.ts';
+import { RealRuns } from './real-lane.ts';
 
 vi.mock(import('../environments/index.ts'), async (load) => {
   const original = await load();

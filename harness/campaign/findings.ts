@@ -20,7 +20,7 @@ import { failureOf } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import { type Campaign, drawRun } from './campaign.ts';
-import { withoutNemeses } from './drive.ts';
+import { withoutNemeses } from './real-lane.ts';
 import type { FailureGroup, Totals } from './totals.ts';
 
 export interface Finding {

@@ -7,10 +7,11 @@ import { StartFailure } from '../core/errors.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { SideBySide } from '../search/side-by-side.ts';
-import { driveCampaign, RealRuns } from './drive.ts';
+import { driveCampaign } from './drive.ts';
 import { entriesOf, withAllMinutes } from './entries.ts';
 import { Journal } from './journal.ts';
 import type { EntryRequest } from './plan-file.ts';
+import { RealRuns } from './real-lane.ts';
 
 let folder = '';
 let nowMs = 0;
@@ -133,4 +134,22 @@ test.each([
     if (failing.includes(ordinal)) throw new StartFailure('n1 did not start');
   };
   expect(await drive()).toBe(expected);
+});
+
+test('stops the simulated runs that are still going on when the minutes are over', async () => {
+  create({ env: ['sim'] });
+  let begun = 0;
+  const run: RunPool['run'] = (plan, signal) =>
+    ++begun === 1
+      ? pool.run(plan)
+      : new Promise((resolve) => {
+          nowMs += 100_000;
+          signal?.addEventListener('abort', () => resolve(undefined));
+        });
+  const journal = Journal.open(folder);
+  const { signal } = new AbortController();
+  const slow = { ...pool, jobs: 2, run };
+  await driveCampaign({ journal, pool: slow, store: folder, signal, refused: new Set(), now: () => nowMs });
+  journal.close();
+  expect([begun, journal.records.length]).toEqual([3, 1]);
 });

@@ -20,8 +20,8 @@ import { searchNearby, searchOtherSeeds } from '../search/nearby.ts';
 import { type Campaign, drawRun } from './campaign.ts';
 import type { UnseenCause } from './cause-history.ts';
 import type { PlanRow, RetryRow } from './database.ts';
-import { withoutNemeses } from './drive.ts';
 import type { Finding } from './findings.ts';
+import { withoutNemeses } from './real-lane.ts';
 
 /** The history keeps the reproduction or the plan of each failure, because CI often keeps only that file. */
 export function failingPlans(campaign: Campaign, findings: readonly Finding[]): readonly PlanRow[] {

@@ -255,3 +255,19 @@ describe('the start of a cluster', () => {
     expect(await system.ready(inquiry)).toBe(true);
   });
 });
+
+test.each([
+  [{ command: '/tmp/bin/kv --data {{directory}}/data --log var/log' }, undefined],
+  [{ command: 'node {{folder}}/kv.mjs', workingDirectory: '{{directory}}' }, undefined],
+  [{ command: 'node kv.mjs', workingDirectory: '.' }, true],
+  [{ command: 'kv --data=/tmp/kv-{{node}}' }, true],
+  [{ command: 'kv', prepare: 'rm -rf {{folder}}/data' }, true],
+])('two runs of %j may share files: %s', (local, expected) => {
+  const file = JSON.stringify({
+    name: 'kv',
+    ports: 80,
+    local,
+    operations: { read: { request: 'GET /{{key}}' }, write: { request: 'PUT /{{key}}' } },
+  });
+  expect(load(file).mayShareFiles).toBe(expected);
+});

@@ -62,6 +62,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
     ...(origin &&
       areNodesApart(definition) && { areNodesApart: true, ...(definition.nodes === 1 && { defaultNodes: 1 }) }),
+    ...(origin && parts.some(mayShareFiles) && { mayShareFiles: true }),
     bugs: (definition.bugs ?? []).map((bug) => ({
       ...bug,
       expect: bug.expect ?? 'a violation',
@@ -127,6 +128,20 @@ function areNodesApart(definition: AnyDefinition): boolean {
   };
   const { docker, environment, files, setup, open } = definition;
   return ![local, docker, environment, files, setup, open].some(connects);
+}
+
+/** Scripts are only read. */
+const SCRIPT = /\S+\.(?:[cm]?[jt]s|py|rb|sh|jar)\b/g;
+const FIXED_PATH = /\{\{\s*folder\s*\}\}|(?<![\w}./-])\/(?:tmp|var|run|dev\/shm|home|root|mnt|srv|data)\b/;
+
+/** Whether a node works in a folder that is not its own, or is told of one. Its code is not searched. */
+function mayShareFiles(part: AnyDefinition): boolean {
+  const { local, environment = {}, files = {}, settings = {} } = part;
+  if (local === undefined) return false;
+  const parameters = localCommands(part).flatMap((command) => wordsOf(command).slice(1));
+  const texts = [...parameters, ...Object.values({ ...environment, ...files }), JSON.stringify(settings)];
+  const isAtHome = /^\{\{\s*directory\s*\}\}/.test(local.workingDirectory ?? '{{directory}}');
+  return !isAtHome || texts.some((text) => FIXED_PATH.test(String(text).replaceAll(SCRIPT, '')));
 }
 
 function settingsOf(

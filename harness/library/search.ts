@@ -5,16 +5,16 @@
 
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { addReport } from '../actions/test.ts';
-import { RealRuns } from '../campaign/drive.ts';
 import { FixedDraws } from '../campaign/fixed-draws.ts';
 import type { MixedPlan } from '../campaign/mix.ts';
+import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS } from '../plan/plan.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
-import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
-import { outcomeWith, type RunOutcome, runPool, unjudgedOutcome } from '../search/run-pool.ts';
+import { type EngineOptions, type Finished, outcomeOrThrow, runMany } from '../search/engine.ts';
+import { runPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
 import {
   OPTIONS,
@@ -61,30 +61,32 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   if (first === undefined) throw new Error('no plan was drawn');
   refuseObjectOnRealNodes(definedTarget, first);
   const storing = { store, target: definedTarget, signal: signal ?? new AbortController().signal };
-  const realRuns = new RealRuns({ ...storing, onImpossible: (_, because) => warnByNode(because) });
-  // A nemesis that the user has named is never left out.
-  const optional = fixed.nemesis === undefined ? draws.entry : { nemeses: [] };
-  const inRealTime = async (plan: TestPlan): Promise<RunOutcome | undefined> => {
-    const { result, run } = await realRuns.run(plan, optional);
-    if (run !== null) await addReport(run, warnByNode);
-    return result && outcomeWith(result);
-  };
-  function* tasks(): Generator<Task & MixedPlan> {
-    for (const run of draws.runs(seed)) {
-      const plan = carrying(run.plan, definedTarget);
-      yield plan.env === DEFAULTS.env
-        ? { ...run, plan, options: { keepsResult: true, target: carriedBy(plan) } }
-        : { ...run, plan, runHere: () => inRealTime(plan) };
-    }
-  }
   const pool = runPool(jobs);
   const tally = new Tally();
+  const found = new AbortController();
+  const add = (finished: Finished<MixedPlan>): void => {
+    const outcome = outcomeOrThrow(finished);
+    tally.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome, finished.task.way));
+    if (outcome.valid === false) found.abort();
+  };
+  // A nemesis that the user has named is never left out.
+  const nemeses = fixed.nemesis === undefined ? draws.entry.nemeses : [];
+  function* tasks(): Generator<RealTask & MixedPlan> {
+    for (const run of draws.runs(seed)) {
+      const plan = carrying(run.plan, definedTarget);
+      const options = { keepsResult: true, target: carriedBy(plan) };
+      yield { ...run, plan, options, nemeses, drawn: { ...run, entry: 0 } };
+    }
+  }
+  const timeMs = seconds === undefined ? undefined : seconds * 1_000;
+  const limits = { count: runs, timeMs, signal: AbortSignal.any([storing.signal, found.signal]) };
   try {
-    const timeMs = seconds === undefined ? undefined : seconds * 1_000;
-    for await (const finished of runMany(tasks(), { pool, count: runs, timeMs, signal })) {
-      const outcome = outcomeOrThrow(finished);
-      tally.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome, finished.task.way));
-      if (outcome.valid === false) break;
+    if (first.env !== DEFAULTS.env) await runInRealTime(tasks(), { ...storing, ...limits, jobs: pool.jobs }, add);
+    else {
+      for await (const finished of runMany(tasks(), { pool, ...limits })) {
+        add(finished);
+        if (found.signal.aborted) break;
+      }
     }
   } finally {
     await pool.close();
@@ -96,6 +98,30 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
       unjudgedOutcome('search', 'The search was aborted before a run had ended.'),
     );
   return { ...(await storedIfNotValid(result, storing)), searched: tally.counts };
+}
+
+function runInRealTime<T extends RealTask>(
+  tasks: Iterable<T>,
+  options: RealLaneOptions & Pick<EngineOptions, 'count' | 'timeMs'>,
+  add: (finished: Finished<T>) => void,
+): Promise<void> {
+  const { count = Number.POSITIVE_INFINITY, timeMs = Number.POSITIVE_INFINITY } = options;
+  const endMs = performance.now() + timeMs;
+  let taken = 0;
+  function* counted(): Generator<T> {
+    for (const task of tasks) {
+      if (++taken > count) return;
+      yield task;
+    }
+  }
+  return new RealLane({ ...options, onImpossible: (_, because) => warnByNode(because) }).run(counted(), {
+    mayBegin: () => taken === 1 || performance.now() < endMs,
+    async onFinished(finished) {
+      add(finished);
+      const run = finished.task.stored?.run ?? null;
+      if (run !== null) await addReport(run, warnByNode);
+    },
+  });
 }
 
 function checked(options: SearchOptions = {}): SearchOptions {
@@ -133,7 +159,8 @@ class Tally {
     } else if (kind === 'idle') {
       this.#idle ??= result;
       this.#hasIdleFaults ||= hasFaults;
-    } else if (kind === 'invalid' || this.#failure === undefined) this.#failure = result;
+    } else if (this.#failure === undefined || (kind === 'invalid' && this.#failure.valid !== false))
+      this.#failure = result;
   }
 
   /** Valid runs without faults do not make up for faults that never had an effect. */

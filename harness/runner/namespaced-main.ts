@@ -2,12 +2,10 @@
  * The main module of the process that `namespaced-run.ts` starts, mostly inside namespaces. It runs one plan, and sends
  * progress and the result to its parent.
  */
-import { StartFailure, UserError } from '../core/errors.ts';
 import { currentNamespaces, followOuterProcess, waitForPermission } from '../environments/real/inside.ts';
-import { stackOf } from '../environments/stack.ts';
-import { ImpossibleNemeses } from './impossible.ts';
 import type { NamespacedMessage, NamespacedRequest } from './namespaced-run.ts';
 import { runTest } from './run.ts';
+import { sentErrorOf } from './sent-error.ts';
 
 const send = (message: NamespacedMessage): Promise<void> =>
   new Promise((resolve) => {
@@ -33,10 +31,6 @@ try {
   });
   await send({ result });
 } catch (error) {
-  const kind = {
-    isStart: error instanceof StartFailure,
-    ...(error instanceof ImpossibleNemeses && { nemeses: error.nemeses }),
-  };
-  await send(error instanceof UserError ? { userError: error.message, ...kind } : { crash: stackOf(error) });
+  await send({ error: sentErrorOf(error) });
 }
 process.exit(0);

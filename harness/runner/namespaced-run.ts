@@ -6,14 +6,16 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { REBUILD, StartFailure, UserError } from '../core/errors.ts';
+import type { Target } from '../../targets/target.ts';
+import { REBUILD, UserError } from '../core/errors.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import type { FabricName } from '../environments/real/fabric.ts';
 import { currentNamespaces, type NamespaceName } from '../environments/real/inside.ts';
 import { type TestPlan, withFabric } from '../plan/plan.ts';
-import { ImpossibleNemeses } from './impossible.ts';
+import { targetIn } from '../plan/test.ts';
 import type { TestResult } from './result.ts';
 import type { RunOptions, RunProgress } from './run-options.ts';
+import { errorIn, type SentError } from './sent-error.ts';
 
 /** The argument of the separate process, as JSON. */
 export interface NamespacedRequest {
@@ -29,8 +31,7 @@ export type NamespacedMessage =
   | { readonly progress: RunProgress }
   | { readonly warning: string }
   | { readonly result: TestResult }
-  | { readonly userError: string; readonly isStart: boolean; readonly nemeses?: readonly string[] }
-  | { readonly crash: string };
+  | { readonly error: SentError };
 
 /** Either the result of a run in a separate process, or the plan to run in this process, with its network chosen. */
 type DelegatedRun = { readonly result: TestResult } | { readonly plan: TestPlan };
@@ -54,12 +55,13 @@ export async function delegateRun(plan: TestPlan, options: RunOptions): Promise<
 
 /**
  * Returns a function that makes runs like this one in a process of their own, where they cannot disturb each other:
- * Maelstrom's nodes have only pipes, and other nodes get new namespaces. Undefined if they share ports or machines.
+ * Maelstrom's nodes have only pipes, and other nodes get new namespaces. Undefined if they share ports, files or machines.
  */
-export async function runnerApart(like: TestPlan): Promise<Runner | undefined> {
+export async function runnerApart(like: TestPlan, target?: Target): Promise<Runner | undefined> {
   const { env, protocol, fabric } = like;
-  if (env !== 'local' || fabric === 'proxy' || delegationObstacle(like, {}) !== undefined) return undefined;
+  if (env !== 'local' || fabric === 'proxy' || delegationObstacle(like, { target }) !== undefined) return undefined;
   if (protocol !== undefined) return (plan, options) => runInProcess(plan, undefined, options);
+  if ((target ?? targetIn(like)).mayShareFiles) return undefined;
   const name = currentNamespaces()?.fabric ?? (await chosenFabric(fabric));
   return name === 'proxy' ? undefined : (plan, options) => runInProcess(withFabric(plan, name), name, options);
 }
@@ -101,7 +103,7 @@ async function runInProcess(
     onMessage(message: NamespacedMessage) {
       if ('progress' in message) options.onProgress?.(message.progress);
       else if ('warning' in message) options.warn?.(message.warning);
-      else if ('result' in message || 'userError' in message || 'crash' in message) outcome = message;
+      else if ('result' in message || 'error' in message) outcome = message;
     },
   };
   const inner = fabric === undefined ? startBeside(main) : enterNamespaces(fabric, main);
@@ -117,10 +119,5 @@ async function runInProcess(
     options.signal?.removeEventListener('abort', interrupt);
   }
   if ('result' in outcome) return outcome.result;
-  if ('userError' in outcome) {
-    const { userError: message, isStart, nemeses } = outcome;
-    const error = nemeses ? new ImpossibleNemeses([]) : isStart ? new StartFailure('') : new UserError();
-    throw Object.assign(error, { message }, nemeses && { nemeses });
-  }
-  throw new Error('crash' in outcome ? outcome.crash : 'no result');
+  throw 'error' in outcome ? errorIn(outcome.error) : new Error('no result');
 }

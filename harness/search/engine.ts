@@ -42,7 +42,7 @@ const LOOKAHEAD_PER_JOB = 512;
 /**
  * Runs the tasks, and yields each run that was not aborted. To stop at a failure, leave the loop: later runs are then
  * aborted and dropped. Runs in real time, and runs of a target that is an object, go one at a time in this thread;
- * campaigns have side-by-side.ts for the former.
+ * campaigns and searches have real-lane.ts for the former.
  */
 export async function* runMany<T extends Task>(
   tasks: Iterable<T>,

@@ -7,17 +7,16 @@ import { fileURLToPath } from 'node:url';
 import type { Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
-import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Situations } from '../runner/coverage.ts';
-import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { measuresOf } from '../runner/limits.ts';
 import { moreMemoryAdvice } from '../runner/memory-watch.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type BadVerdict, notValid } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -188,34 +187,14 @@ export interface RunRequest {
   readonly options: PoolRunOptions;
 }
 
-/** An error loses its class on the way from a worker, so the message names it. */
-export type WorkerMessage =
-  | { readonly outcome: RunOutcome | undefined }
-  | { readonly kind: ErrorKind | undefined; readonly fields: { readonly message: string; readonly stack?: string } };
-
-/** Subclasses come first. */
-const ERRORS = {
-  impossible: { of: ImpossibleNemeses, create: () => new ImpossibleNemeses([]) },
-  start: { of: StartFailure, create: () => new StartFailure('') },
-  client: { of: ClientMistake, create: () => new ClientMistake() },
-  user: { of: UserError, create: () => new UserError() },
-};
-type ErrorKind = keyof typeof ERRORS;
+export type WorkerMessage = { readonly outcome: RunOutcome | undefined } | SentError;
 
 /** Runs a plan in a worker. */
-export async function messageOf(plan: TestPlan, options: MeasuredOptions): Promise<WorkerMessage> {
-  try {
-    return { outcome: await measuredRun(plan, options) };
-  } catch (thrown) {
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-    const kind = (Object.keys(ERRORS) as ErrorKind[]).find((name) => error instanceof ERRORS[name].of);
-    const { message, stack = message } = error;
-    return { kind, fields: { message, stack, ...(error instanceof ImpossibleNemeses && { nemeses: error.nemeses }) } };
-  }
-}
+export const messageOf = (plan: TestPlan, options: MeasuredOptions): Promise<WorkerMessage> =>
+  measuredRun(plan, options).then((outcome) => ({ outcome }), sentErrorOf);
 
 /** Returns the outcome in a worker's message, or throws its error. */
 export function outcomeIn(message: WorkerMessage): RunOutcome | undefined {
   if ('outcome' in message) return message.outcome;
-  throw Object.assign(message.kind === undefined ? new Error() : ERRORS[message.kind].create(), message.fields);
+  throw errorIn(message);
 }

@@ -1,0 +1,209 @@
+/**
+ * Makes the runs in real time of a campaign or a search. They go side by side if they cannot disturb each other, and
+ * one that an overloaded machine may have made fail is repeated alone. The caller decides which runs may still begin.
+ */
+
+import { StartFailure } from '../core/errors.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import { ImpossibleNemeses } from '../runner/impossible.ts';
+import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
+import type { TestResult } from '../runner/result.ts';
+import { runTest, warnByNode } from '../runner/run.ts';
+import type { RunOptions } from '../runner/run-options.ts';
+import type { Finished, Task } from '../search/engine.ts';
+import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
+import { outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
+import { type Seat, SideBySide } from '../search/side-by-side.ts';
+import type { DrawnRun } from './campaign.ts';
+import type { Entry } from './entry.ts';
+import { outcomeOf as kindOf } from './record.ts';
+
+/** Most real runs wait most of the time. The load of the machine decides how many of these places are used. */
+const RUNS_PER_JOB = 8;
+/** Near the end of the time, this many runs in a row are passed over in search of one that is short enough. */
+const MOST_PASSED_OVER = 8;
+
+export interface RealTask extends Task {
+  readonly drawn: Pick<DrawnRun, 'entry' | 'way'>;
+  /** The nemeses that are left out if the machine does not support them. */
+  readonly nemeses: Entry['nemeses'];
+  /** Set when the run has ended. */
+  readonly stored?: StoredRun;
+}
+
+export interface RealLaneOptions extends RealRunOptions {
+  readonly jobs: number;
+}
+
+interface Turns<T extends RealTask> {
+  /** Asked before a run waits for its seat, and again when it has one. */
+  mayBegin(task: T, isAlone: boolean): boolean;
+  /** Aborted runs do not get here. */
+  onFinished(finished: Finished<T>): Promise<void>;
+}
+
+export class RealLane {
+  readonly #options: RealLaneOptions;
+  /** Ends the other runs if one throws. */
+  readonly #failed = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #runs: RealRuns;
+  /** By entry. Undefined: its runs go one at a time. */
+  readonly #runners = new Map<number, Runner | undefined>();
+
+  constructor(options: RealLaneOptions) {
+    this.#options = options;
+    this.#signal = AbortSignal.any([options.signal, this.#failed.signal]);
+    this.#runs = new RealRuns({ ...options, signal: this.#signal });
+  }
+
+  async run<T extends RealTask>(tasks: Iterable<T>, { mayBegin, onFinished }: Turns<T>): Promise<void> {
+    const crowd = new SideBySide(RUNS_PER_JOB * this.#options.jobs);
+    const running = new Set<Promise<void>>();
+    let passedOver = 0;
+    try {
+      for (const task of tasks) {
+        const fits = (): boolean => !this.#signal.aborted && mayBegin(task, running.size === 0);
+        const runner = await this.#runnerOf(task);
+        if (runner === undefined) await Promise.all(running);
+        const seat = fits() ? await crowd.enter(runner === undefined) : undefined;
+        if (seat !== undefined && fits()) {
+          passedOver = 0;
+          const run: Promise<void> = this.#runSeated(task, { seat, crowd, runner })
+            .then((finished) => finished && onFinished(finished))
+            .catch((error: unknown) => this.#failed.abort(error))
+            .finally(() => running.delete(run));
+          running.add(run);
+          continue;
+        }
+        seat?.leave();
+        if (this.#signal.aborted || ++passedOver > MOST_PASSED_OVER) break;
+      }
+    } finally {
+      await Promise.all(running);
+      crowd.close();
+    }
+    this.#failed.signal.throwIfAborted();
+  }
+
+  async #runnerOf({ plan, drawn: { entry } }: RealTask): Promise<Runner | undefined> {
+    if (this.#options.jobs > 1 && !this.#runners.has(entry)) {
+      // The run itself reports a fabric that does not work.
+      this.#runners.set(entry, await runnerApart(plan, this.#options.target).catch(() => undefined));
+    }
+    return this.#runners.get(entry);
+  }
+
+  async #runSeated<T extends RealTask>(
+    task: T,
+    { seat, crowd, runner }: { readonly seat: Seat; readonly crowd: SideBySide; readonly runner: Runner | undefined },
+  ): Promise<Finished<T> | undefined> {
+    const first = await this.#runOnce(task, runner);
+    const alone = first !== undefined && mayBeDisturbed(first, seat) ? crowd.enter(true) : undefined;
+    seat.leave();
+    if (first === undefined || alone === undefined) return first;
+    const own = await alone;
+    const again = this.#signal.aborted ? undefined : await this.#runOnce(task, runner);
+    own.leave();
+    return this.#better(first, again, seat);
+  }
+
+  /** Undefined if the run was aborted. */
+  async #runOnce<T extends RealTask>(task: T, runner: Runner | undefined): Promise<Finished<T> | undefined> {
+    try {
+      const stored = await this.#runs.run(task.plan, task, runner);
+      return stored.result && { task: { ...task, stored }, outcome: outcomeWith(stored.result), cpuMs: 0 };
+    } catch (error) {
+      return { task, error };
+    }
+  }
+
+  /** The run that was alone counts. A violation that only the other one has shown is neither believed nor dropped. */
+  #better<T extends RealTask>(first: Finished<T>, alone: Finished<T> | undefined, { overload }: Seat) {
+    const { outcome } = first;
+    const isUnconfirmed = outcome?.valid === false && alone?.outcome?.valid !== false;
+    discard({ run: (isUnconfirmed ? alone : first)?.task.stored?.run ?? null }, this.#options);
+    if (!isUnconfirmed) return alone;
+    const because =
+      `A run failed beside others while ${overload}, and ${alone ? 'not when it was alone' : 'was not repeated alone'}: ` +
+      `replay it, or use --jobs 1. ${Object.values(outcome.problems)[0]?.because}`;
+    const { valid, problems } = unjudgedOutcome('machines', because);
+    const result = outcome.result && { result: { ...outcome.result, valid, checkers: problems } };
+    return { task: first.task, outcome: { ...outcome, valid, problems, ...result }, cpuMs: 0 };
+  }
+}
+
+function mayBeDisturbed(finished: Finished<RealTask>, { hadCompany, overload }: Seat): boolean {
+  if (finished.outcome === undefined) return hadCompany && finished.error instanceof StartFailure;
+  return overload !== undefined && ['invalid', 'unknown'].includes(kindOf(finished.outcome, finished.task.drawn.way));
+}
+
+interface RealRunOptions extends Pick<RunOptions, 'target'> {
+  readonly store: string;
+  readonly signal: AbortSignal;
+  /** Called when a nemesis turns out to be unsupported. It is left out of all further runs of the target. */
+  readonly onImpossible?: ((env: string, because: string) => void) | undefined;
+}
+
+interface StoredRun {
+  /** Undefined if the run was interrupted before it had a verdict. */
+  readonly result: TestResult | undefined;
+  readonly run: string | null;
+  /** Nemeses of the plan that were left out, because they are not supported. */
+  readonly without: readonly string[];
+}
+
+/**
+ * Executes runs in real time. Whether a machine supports a nemesis is known only when a cluster is running; unsupported
+ * ones are left out of the plan.
+ */
+export class RealRuns {
+  readonly #options: RealRunOptions;
+  /** Unsupported nemeses, by environment and target. */
+  readonly #impossible = new Map<string, Set<string>>();
+
+  constructor(options: RealRunOptions) {
+    this.#options = options;
+  }
+
+  async run(drawn: TestPlan, { nemeses }: Pick<Entry, 'nemeses'>, runner: Runner = runTest): Promise<StoredRun> {
+    const impossible = this.#impossibleFor(drawn);
+    for (;;) {
+      const without = namesIn(drawn).filter((name) => impossible.has(name));
+      try {
+        return { ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner)), without };
+      } catch (error) {
+        if (!(error instanceof ImpossibleNemeses)) throw error;
+        for (const name of error.nemeses) impossible.add(name);
+        // If every nemesis of the entry is unsupported, nothing that the user asked for would be tested.
+        if (nemeses.every((name) => impossible.has(name))) throw error;
+        this.#options.onImpossible?.(drawn.env, error.message);
+      }
+    }
+  }
+
+  #impossibleFor({ env, target }: TestPlan): Set<string> {
+    const key = `${env}/${target}`;
+    const known = this.#impossible.get(key) ?? new Set();
+    this.#impossible.set(key, known);
+    return known;
+  }
+
+  async #runAndStoreFailure(plan: TestPlan, runner: Runner): Promise<Omit<StoredRun, 'without'>> {
+    const { store, target } = this.#options;
+    // Node.js warns of a signal with more than ten listeners.
+    const signal = AbortSignal.any([this.#options.signal]);
+    const result = keepOrDrop(await runner(plan, { store, signal, target, warn: warnByNode }), { store });
+    return { result: isCutShort(result) ? undefined : result, run: result.run };
+  }
+}
+
+/** Returns the plan without these nemeses, and with `none` if no other is left. */
+export function withoutNemeses(plan: TestPlan, names: readonly string[]): TestPlan {
+  if (names.length === 0) return plan;
+  const remaining = plan.nemesis.split(',').filter((text) => !names.includes(nameOf(text)));
+  return { ...plan, nemesis: remaining.join(',') || 'none' };
+}
+
+const namesIn = ({ nemesis }: TestPlan): readonly string[] => nemesis.split(',').map(nameOf);
+const nameOf = (text: string): string => text.split('@')[0] ?? text;
