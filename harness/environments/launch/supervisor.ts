@@ -125,14 +125,20 @@ export class Supervisor {
   #restarts = 0;
   readonly #replicas = new Map<NodeId, Replica>();
   readonly #refusals = new Refusals();
+  readonly #setUpBefore: readonly ServiceStart[];
   #isStarting = true;
 
-  /** Without named services, every node may start at any time, and every end is a crash. */
-  constructor(system: Supervised) {
+  /**
+   * Without named services, every node may start at any time, and every end is a crash. The services in `setUpBefore`
+   * have their data from an earlier cluster, in which they were set up or have run once.
+   */
+  constructor(system: Supervised, setUpBefore: readonly ServiceStart[] = []) {
     this.#system = system;
+    this.#setUpBefore = setUpBefore;
     for (const service of system.services ?? []) {
+      const hasRun = service.role === 'once' && setUpBefore.includes(service);
       for (const node of service.nodes) {
-        this.#replicas.set(node, { service, output: [], state: 'waiting', hasPrinted: false });
+        this.#replicas.set(node, { service, output: [], state: hasRun ? 'finished' : 'waiting', hasPrinted: hasRun });
       }
     }
   }
@@ -190,7 +196,7 @@ export class Supervisor {
   /** Resolves when the system is ready and set up, and then polls in the background. Throws StartFailure. */
   async start(control: StartControl): Promise<void> {
     const { ports, startsWithinSeconds: seconds = START_TIMEOUT_S, setup, status } = this.#system;
-    await this.#startInOrder(control);
+    await this.startInOrder(control);
     const sinceMs = control.nowMs();
     while (!(await control.isReady())) {
       this.#refuseCrash(control);
@@ -206,10 +212,10 @@ export class Supervisor {
     if (status !== undefined) for (const node of control.nodes) void pollStatus(control, node);
   }
 
-  /** Resolves when every named service is ready or has finished. */
-  async #startInOrder(control: StartControl): Promise<void> {
+  /** Resolves when every named service, or each one in `only`, is ready or has finished. Throws StartFailure. */
+  async startInOrder(control: StartControl, only?: readonly ServiceStart[]): Promise<void> {
     for (const node of this.#replicas.keys()) if (!control.nodes.includes(node)) this.#replicas.delete(node);
-    const open = new Set([...this.#replicas.values()].map(({ service }) => service));
+    const open = new Set(only ?? [...this.#replicas.values()].map(({ service }) => service));
     const startedAtMs = new Map<ServiceStart, number>();
     while (open.size > 0) {
       const before = open.size;
@@ -231,7 +237,7 @@ export class Supervisor {
             await this.#startNext(service, control);
             continue;
           }
-          if (service.setup !== undefined) await control.setUp(service);
+          if (service.setup !== undefined && !this.#setUpBefore.includes(service)) await control.setUp(service);
           open.delete(service);
         } else if (control.nowMs() - sinceMs > 1000 * (service.startsWithinSeconds ?? START_TIMEOUT_S)) {
           throw this.#timeout(service, loopbackComplaint(control, service) ?? complaint);

@@ -112,6 +112,8 @@ export type ProcessEffect =
   | readonly ['unsupported', call: string]
   /** The process looked up a name that no host of the cluster has. */
   | readonly ['unknownHost', name: string]
+  /** The process depends on this real file. See real-files.ts. */
+  | readonly ['realFile', path: string, stamp: string]
   | readonly ['clean']
   /** Only with the option `isRecorded`. */
   | readonly ['record', record: ProcessRecord]
@@ -208,6 +210,8 @@ export interface StartOptions {
   readonly directory: string;
   /** The process records its requests and their lines of code, because the run is explained. */
   readonly isRecorded?: boolean;
+  /** The process emits `realFile`. Only for the first process of a thread. */
+  readonly tellsRealFiles?: boolean;
   /** Standard input stays open. Otherwise it is empty. */
   readonly hasInput?: boolean;
   /** For the thread of the clients: where it finds the target. */

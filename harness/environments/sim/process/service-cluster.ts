@@ -10,7 +10,7 @@ import type { ClusterView } from '../../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../../nemesis/services.ts';
 import type { Inspector } from '../../../../targets/api-definition.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { type AnyClient, ClientDefect, type ClientError } from '../../../../targets/target.ts';
+import { type AnyClient, ClientDefect, type ClientError, type ServiceStart } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
@@ -26,7 +26,9 @@ import { SimulatedClients } from './clients.ts';
 import { filesBelow } from './file-image.ts';
 import { HostFiles } from './file-system.ts';
 import { HttpSession } from './http-session.ts';
+import { type Migrated, migratedFor } from './migrations.ts';
 import { NetworkCard } from './network-card.ts';
+import type { RealFiles } from './real-files.ts';
 import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
 import type { ProcessHost } from './simulated-process.ts';
 import { TcpStack } from './tcp.ts';
@@ -34,6 +36,7 @@ import { RunThreads } from './thread-pool.ts';
 import { isDatagram, UdpStack } from './udp.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
+const SHUTDOWN_LIMIT_MS = 30_000;
 /** The host from which the harness itself asks the nodes. */
 const OBSERVER = 'harness';
 
@@ -48,7 +51,17 @@ interface ClusterParts {
   readonly undecided: string[];
   readonly unknownHosts: ReadonlySet<string>;
   readonly supervisor: Supervisor;
+  readonly migrated: Migrated | undefined;
 }
+
+/** A cluster makes the migrations and notes the files that they use, or goes on after them, or does neither. */
+interface Beginning {
+  readonly realFiles?: RealFiles;
+  readonly migrated?: Migrated | undefined;
+}
+
+const errorOfStart = (error: unknown): unknown =>
+  error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
 
 export class ServiceCluster extends SimCluster {
   readonly simulatedAccess: SimulatedAccess;
@@ -63,18 +76,37 @@ export class ServiceCluster extends SimCluster {
   readonly #unknownHosts: ReadonlySet<string>;
   readonly #supervisor: Supervisor;
   readonly #servers: RunServers;
+  readonly #migrated: Migrated | undefined;
   #serverDisks: ServerDisks | undefined;
   #isStopped = false;
 
   /** Resolves when the service is ready for clients. */
   static async deploy(request: DeployRequest): Promise<ServiceCluster> {
+    const migrated = await migratedFor(request, (own, services, realFiles) =>
+      ServiceCluster.#create(own, { realFiles }).#migrate(services),
+    );
+    const cluster = ServiceCluster.#create(request, { migrated });
+    try {
+      // The clocks must not be behind the times in the data.
+      if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
+      for (const host of cluster.hosts.values()) if (host.hasFinished) host.reportState();
+      await cluster.drive(cluster.#supervisor.start(cluster.#startControl()));
+      cluster.#spareServers();
+      return cluster;
+    } catch (error) {
+      await cluster.stop();
+      throw errorOfStart(error);
+    }
+  }
+
+  static #create(request: DeployRequest, { migrated, realFiles }: Beginning): ServiceCluster {
     const { program, nodes } = request;
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
-    const undecided: string[] = [];
-    const unknownHosts = new Set<string>();
+    const undecided = [...(migrated?.undecided ?? [])];
+    const unknownHosts = new Set(migrated?.unknownHosts);
     const systems = new HostSystems(nodes, request.killLosesWrites !== true);
-    const threads = new RunThreads(request.onThreadReuse, request.abandon);
-    const servers = new RunServers({ onServer: request.onServer });
+    const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
+    const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer });
     const service = new SimulatedService({
       service: program,
       nodes,
@@ -88,33 +120,29 @@ export class ServiceCluster extends SimCluster {
         if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(printable(name.toLowerCase()));
       },
     });
-    const supervisor = new Supervisor(program);
+    const supervisor = new Supervisor(
+      program,
+      program.services?.filter(({ name }) => migrated?.services.includes(name)),
+    );
     const log = (node: NodeId, line: string): void => {
       request.log(node, line);
       // Each line begins with its time.
       supervisor.read(node, line.slice(line.indexOf(' ') + 1));
     };
-    const cluster = new ServiceCluster(
+    return new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, unknownHosts, threads, servers, supervisor },
+      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated },
     );
-    try {
-      await cluster.drive(supervisor.start(cluster.#startControl()));
-      cluster.#spareServers();
-      return cluster;
-    } catch (error) {
-      await cluster.stop();
-      throw error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
-    }
   }
 
   private constructor(
     request: DeployRequest,
-    { systems, service, undecided, unknownHosts, threads, servers, supervisor }: ClusterParts,
+    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated }: ClusterParts,
   ) {
     super(request, (incarnation) => service.start(incarnation), { supervisor });
     this.#supervisor = supervisor;
     this.#servers = servers;
+    this.#migrated = migrated;
     const { origin, nodes, program } = request;
     const hasVersions = program.kind === 'service' && program.upgraded !== undefined;
     if (hasVersions) this.faults = { ...this.faults, version: { install: (...chosen) => this.#install(...chosen) } };
@@ -140,6 +168,33 @@ export class ServiceCluster extends SimCluster {
       invokeNemesis: (name, op) => clients.invokeNemesis(name, op),
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
     };
+  }
+
+  /** Starts only these services, saves what they leave, and stops. Undefined if the servers cannot be saved. */
+  async #migrate(services: readonly ServiceStart[]): Promise<Migrated | undefined> {
+    try {
+      await this.drive(this.#supervisor.startInOrder(this.#startControl(), services));
+      this.#servers.shutDown();
+      for (let ms = 0; ms < SHUTDOWN_LIMIT_MS && !this.#servers.areShutDown; ms += POLL_MS.ready) {
+        await this.#runUntil(this.clock.now() + POLL_MS.ready * NS_PER_MS);
+      }
+      const servers = this.#servers.save();
+      const { crashes, undecided = [], unknownHosts = [] } = this.report();
+      const [crash] = crashes;
+      if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
+      const once = services.flatMap(({ role, nodes }) => (role === 'once' ? nodes : []));
+      const files = new Map(once.map((node) => [node, this.#systems.filesOf(node)?.image() ?? []]));
+      const names = services.map(({ name }) => name);
+      return servers && { services: names, endNs: this.clock.now(), servers, files, undecided, unknownHosts };
+    } catch (error) {
+      throw errorOfStart(error);
+    } finally {
+      await this.stop();
+    }
+  }
+
+  #runUntil(timeNs: number): Promise<void> {
+    return this.drive(new Promise((resolve) => this.clock.at(timeNs, resolve)));
   }
 
   openClient(name: NodeId, opening: ClientOpening): AnyClient {
@@ -214,11 +269,11 @@ export class ServiceCluster extends SimCluster {
 
   /** Copies the log files of the service to the stored run. */
   #keepLogs(): void {
-    const { program, logFolder, nodes } = this.#request;
-    if (program.kind !== 'service' || logFolder === undefined) return;
+    const { program, logFolder, nodes, abandon } = this.#request;
+    if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
     this.#servers.copyLogs(program.logs ?? [], logFolder);
     for (const node of nodes) {
-      const image = this.#systems.filesOf(node)?.image() ?? [];
+      const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of program.logs ?? []) {
         for (const [file, content] of filesBelow(image, `${DIRECTORY}/${path}`)) {
           const copy = join(logFolder, node, file.slice(DIRECTORY.length));

@@ -89,12 +89,6 @@ export class SimulatedService {
     this.#options = options;
   }
 
-  #contextOf(node: NodeId): ServiceContext {
-    const { nodes, addresses } = this.#options;
-    const listen = (of: NodeId, port: number) => ({ host: addresses.of(of), port });
-    return { node, nodes, listen, route: (_from, to, port) => listen(to, port), directory: () => DIRECTORY };
-  }
-
   /** Selects the version that a node runs from its next start. Returns false if it runs this version already. */
   install(node: NodeId, version: 'given' | 'other'): boolean {
     const isUpgraded = this.#upgraded.has(node);
@@ -108,7 +102,7 @@ export class SimulatedService {
   start(incarnation: Incarnation): ServiceNode {
     const node = incarnation.host.id;
     const { service, servers } = this.#options;
-    const context = this.#contextOf(node);
+    const context = contextOf(node, this.#options);
     const upgraded = this.#upgraded.has(node) ? service.upgraded?.(context) : undefined;
     const installed = upgraded?.map((process) => ({ ...process, files: [] })) ?? service.processes(context);
     const processes = processesAt(this.#prepared.has(node) ? 'later' : 'first', installed);
@@ -240,6 +234,14 @@ export class SimulatedService {
   async stop(): Promise<void> {
     await Promise.all([...this.#ending, this.#options.servers.stop()]);
   }
+}
+
+export function contextOf(
+  node: NodeId,
+  { nodes, addresses }: Pick<ServiceOptions, 'nodes' | 'addresses'>,
+): ServiceContext {
+  const listen = (of: NodeId, port: number) => ({ host: addresses.of(of), port });
+  return { node, nodes, listen, route: (_from, to, port) => listen(to, port), directory: () => DIRECTORY };
 }
 
 function stepsOf(node: NodeId, process: ServiceProcess): readonly Step[] {

@@ -110,7 +110,7 @@ export class SimulatedProcess implements FileObserver {
   start(): void {
     this.#stopObserving = this.#host.files.observe(this);
     this.#sharesFiles = this.#options.processIds.length > 1;
-    this.deliver(['start', this.#options]);
+    this.deliver(['start', { ...this.#options, tellsRealFiles: this.#environment.threads.realFiles !== undefined }]);
   }
 
   /** Lets the process handle the event, now or in a later turn. Must be called as an event of its incarnation. */
@@ -316,6 +316,9 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'record':
         this.#environment.record?.(effect[1]);
+        return;
+      case 'realFile':
+        this.#environment.threads.realFiles?.add(effect[1], effect[2]);
         return;
       case 'clean':
         return;

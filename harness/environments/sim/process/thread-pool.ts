@@ -5,6 +5,7 @@
 import { stringifyJson } from '../../../core/json.ts';
 import { ProcessThread } from './process-thread.ts';
 import type { StartOptions } from './protocol.ts';
+import type { RealFiles } from './real-files.ts';
 
 /** Limits for the memory of threads that nobody uses. */
 const MAX_IDLE_THREADS = 16;
@@ -20,13 +21,16 @@ const idle = new Map<ProcessThread, IdleThread>();
 
 /** The threads of one run. */
 export class RunThreads {
+  /** If present, it learns which real files the processes use. */
+  readonly realFiles: RealFiles | undefined;
   readonly #onReuse: (() => void) | undefined;
   readonly #commands = new Map<ProcessThread, string>();
   readonly #inUse = new Set<ProcessThread>();
   readonly #abandon: AbortSignal | undefined;
 
   /** Without `onReuse`, all threads are new, and end with their process. */
-  constructor(onReuse: (() => void) | undefined, abandon?: AbortSignal) {
+  constructor(onReuse: (() => void) | undefined, abandon?: AbortSignal, realFiles?: RealFiles) {
+    this.realFiles = realFiles;
     this.#onReuse = onReuse;
     this.#abandon = abandon;
   }

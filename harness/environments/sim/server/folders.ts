@@ -4,7 +4,16 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { chownSync, copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { StartFailure } from '../../../core/errors.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
@@ -25,6 +34,9 @@ export interface NodeFiles {
   readonly directory: string;
   readonly files: readonly (readonly [path: string, content: Uint8Array])[];
 }
+
+/** A copy of a real directory in memory. A folder has no content, and comes before its entries. */
+export type SavedDirectory = readonly (readonly [path: string, content?: Uint8Array])[];
 
 export class RealDirectory {
   readonly path: string;
@@ -73,6 +85,24 @@ export class RealDirectory {
 
   copyFrom(template: string): void {
     copyFolder(template, this.path, (path) => this.#giveAway(path));
+  }
+
+  /** Undefined if it holds more bytes, or a link, which would still lead to this directory. */
+  save(maxBytes: number): SavedDirectory | undefined {
+    const paths = readdirSync(this.path, { recursive: true, encoding: 'utf8' }).toSorted();
+    const entries = paths.map((path) => ({ path, status: lstatSync(join(this.path, path)) }));
+    if (entries.some(({ status }) => status.isSymbolicLink())) return undefined;
+    if (entries.reduce((sum, { status }) => sum + status.size, 0) > maxBytes) return undefined;
+    return entries.map(({ path, status }) => (status.isFile() ? [path, readFileSync(join(this.path, path))] : [path]));
+  }
+
+  restore(saved: SavedDirectory): void {
+    for (const [path, content] of saved) {
+      const copy = `${this.path}/${path}`;
+      if (content === undefined) mkdirSync(copy, 0o700);
+      else writeFileSync(copy, content, { mode: 0o600 });
+      this.#giveAway(copy);
+    }
   }
 
   #makeFolder(path: string): void {

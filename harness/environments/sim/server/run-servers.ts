@@ -8,7 +8,7 @@ import type { Random } from '../../../core/random.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
 import type { ProcessEvent } from '../process/protocol.ts';
 import type { ProcessEnvironment } from '../process/simulated-process.ts';
-import { type NodeFiles, RealDirectory, templateOf, userFor } from './folders.ts';
+import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
 import { type NativePrograms, nativePrograms } from './native-programs.ts';
 import { type ServerProgram, serverProgram } from './programs.ts';
@@ -36,7 +36,17 @@ interface Home {
   readonly directory: RealDirectory;
 }
 
+/** A server that was shut down. Another run can go on with its data. */
+export interface SavedServer {
+  readonly directory: SavedDirectory;
+  readonly answers: Hash;
+}
+
+/** A saved directory stays in the memory of each worker. */
+const MAX_SAVED_BYTES = 256 * 2 ** 20;
+
 interface Options {
+  readonly saved?: ReadonlyMap<NodeId, SavedServer> | undefined;
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   readonly turnLimitMs?: number | undefined;
 }
@@ -48,6 +58,7 @@ export class RunServers {
   /** They are copied only when a server starts, because `prepare` also runs on nodes without one. */
   readonly #templates = new Map<NodeId, readonly string[]>();
   readonly #answers = new Map<NodeId, Hash>();
+  readonly #latest = new Map<NodeId, SimulatedServer>();
   readonly #versions = new Map<string, Set<string>>();
   readonly #ending: Promise<void>[] = [];
   #native: NativePrograms | undefined;
@@ -97,9 +108,9 @@ export class RunServers {
     const versions = (this.#versions.get(name) ?? new Set()).add(program.version);
     this.#versions.set(name, versions);
     this.#options.onServer?.(name, [...versions].join(' and '));
-    const hash = this.#answers.get(node) ?? createHash('sha256');
+    const hash = this.#answers.get(node) ?? this.#options.saved?.get(node)?.answers.copy() ?? createHash('sha256');
     this.#answers.set(node, hash);
-    return new SimulatedServer(
+    const server = new SimulatedServer(
       {
         name,
         protocol: step.server === 'redis' ? 'redis' : 'postgres',
@@ -112,6 +123,8 @@ export class RunServers {
       },
       environment,
     );
+    this.#latest.set(node, server);
+    return server;
   }
 
   #homeOf({ step, native }: Prepared, { node, name }: ServerStart, files: NodeFiles): Home {
@@ -120,9 +133,10 @@ export class RunServers {
     const keeper = new Keeper(native);
     try {
       const directory = new RealDirectory(keeper.directory, files.directory, userFor(step));
-      for (const template of step.server === 'postgres' ? (this.#templates.get(node) ?? []) : []) {
-        directory.copyFrom(template);
-      }
+      const saved = this.#options.saved?.get(node);
+      const templates = step.server === 'postgres' ? (this.#templates.get(node) ?? []) : [];
+      if (saved !== undefined) directory.restore(saved.directory);
+      else for (const template of templates) directory.copyFrom(template);
       directory.write(files.files);
       const home = { node, keeper, directory };
       this.#homes.set(`${node}/${name}`, home);
@@ -131,6 +145,26 @@ export class RunServers {
       this.#ending.push(keeper.end());
       throw error;
     }
+  }
+
+  shutDown(): void {
+    for (const server of this.#latest.values()) server.shutDown();
+  }
+
+  get areShutDown(): boolean {
+    return [...this.#latest.values()].every((server) => server.isShutDown);
+  }
+
+  /** Undefined if a server has not shut down, or if its data cannot be saved. */
+  save(): ReadonlyMap<NodeId, SavedServer> | undefined {
+    if (!this.areShutDown) return undefined;
+    const saved = new Map<NodeId, SavedServer>();
+    for (const home of this.#homes.values()) {
+      const [directory, answers] = [home.directory.save(MAX_SAVED_BYTES), this.#answers.get(home.node)];
+      if (directory === undefined || answers === undefined || directory.some(hasAlteredSettings)) return undefined;
+      saved.set(home.node, { directory, answers });
+    }
+    return saved;
   }
 
   /** Copies these paths of each server's directory to the folder of its node. */
@@ -149,6 +183,10 @@ export class RunServers {
     await Promise.all([...this.#ending, ...keepers]);
   }
 }
+
+/** What `ALTER SYSTEM` has written would take effect at the next start, which a real deployment does not have. */
+const hasAlteredSettings = ([path, content]: SavedDirectory[number]): boolean =>
+  basename(path) === 'postgresql.auto.conf' && /^\w/m.test(String(content));
 
 interface Prepared {
   readonly step: ServerStep;

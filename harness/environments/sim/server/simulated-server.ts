@@ -80,6 +80,7 @@ export class SimulatedServer {
   #unfinishedLine = '';
   #lastLines: readonly string[] = [];
   #isEnded = false;
+  #shutdown: 'asked' | 'done' | undefined;
 
   constructor(options: ServerOptions, environment: ProcessEnvironment) {
     this.#options = options;
@@ -111,6 +112,16 @@ export class SimulatedServer {
       this.#connections.set(socket, { socket, reader: this.#first, events: [], isEncrypted: false });
     const connection = this.#connections.get(socket);
     if (connection?.events.push(event) === 1) this.#schedule(connection, REQUEST_NS[this.#options.protocol]);
+  }
+
+  /** Asks the server to end when its clients have gone. */
+  shutDown(): void {
+    this.#shutdown = 'asked';
+    this.#incarnation.handleAfter(0, () => this.deliver(['signal', 'SIGTERM']));
+  }
+
+  get isShutDown(): boolean {
+    return this.#shutdown === 'done';
   }
 
   async end(): Promise<void> {
@@ -310,6 +321,11 @@ export class SimulatedServer {
     process.timer?.cancel();
     this.#processes.delete(process.id);
     if (process !== this.#first) return;
+    if (code === 0 && this.#shutdown === 'asked') {
+      this.#stop();
+      this.#shutdown = 'done';
+      return;
+    }
     const signal = Object.entries(constants.signals).find(([, number]) => number === -code)?.[0];
     this.#fail(code < 0 ? `was ended by ${signal ?? `signal ${-code}`}` : `ended with exit code ${code}`);
   }

@@ -10,6 +10,7 @@ import { workerData } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
 import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
+import { watched } from '../real-files.ts';
 import { ownThreadId } from '../thread-time.ts';
 import { installClocks } from './clocks.ts';
 import type { FilesOptions } from './file-tree.ts';
@@ -68,7 +69,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     hideMachine(hostName, hosts[hostName] ?? '');
     const sharedBy = { index: processIds.indexOf(processId), count: processIds.length };
     const filesOptions = {
-      real,
+      real: options.tellsRealFiles ? watched(real, (...file) => kernel.emit('realFile', ...file)) : real,
       image: files,
       sharedBy,
       directory,
