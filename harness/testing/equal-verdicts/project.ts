@@ -25,6 +25,8 @@ export interface Setting {
   /** The copy of the package that the project imports, and the one whose command runs. */
   readonly imported?: string;
   readonly running?: string;
+  /** More fields of the definition. */
+  readonly fields?: System['data'];
   readonly secret?: string;
   readonly postgres?: System['postgres'];
 }
@@ -74,14 +76,18 @@ export class Project {
 
 function targetFiles({ name, data, code = '', postgres }: System, file: string, setting: Setting) {
   const db = { use: 'postgres', schema: 'schema.sql', options: { ...postgres, ...setting.postgres } };
-  const fields = { name, ...data, ...(postgres && { services: { db, ...Object(data.services) } }) };
-  const names = '{ DidNotHappen, defineTarget, workloads }';
+  const fields = { name, ...data, ...setting.fields, ...(postgres && { services: { db, ...Object(data.services) } }) };
+  const usesSql = code.includes('sqlClient');
+  const names = `{ DidNotHappen, defineTarget, workloads${usesSql ? ', sqlClient' : ''} }`;
+  const [imported, required] = usesSql ? ["import pg from 'pg';\n", "const pg = require('pg');\n"] : ['', ''];
   const definition = `defineTarget({\n  ...${JSON.stringify(fields)},\n  ${code}\n});\n`;
-  const module = `import ${names} from 'consistency-harness';\nlet state;\nexport default ${definition}`;
+  const module = `${imported}import ${names} from 'consistency-harness';\nlet state;\nexport default ${definition}`;
   if (file === 'importer.ts') return { [file]: "export { default } from './target.mjs';\n", 'target.mjs': module };
   if (file.endsWith('.yaml')) return { [file]: stringify(fields) };
   if (!file.endsWith('.cjs')) return { [file]: module };
-  return { [file]: `const ${names} = require('consistency-harness');\nlet state;\nmodule.exports = ${definition}` };
+  return {
+    [file]: `${required}const ${names} = require('consistency-harness');\nlet state;\nmodule.exports = ${definition}`,
+  };
 }
 
 /** Copies the built package as an installation does, and returns its folder. `npm run try-package` tests npm itself. */

@@ -7,7 +7,7 @@ export interface System {
   readonly fails?: string;
   /** The fields of its definition that are data. */
   readonly data: { readonly [field: string]: Json };
-  /** The other fields, in JavaScript. They can use `DidNotHappen` and `workloads`. */
+  /** The other fields, in JavaScript. They can use `DidNotHappen`, `workloads` and `sqlClient(pg)`. */
   readonly code?: string;
   /** Set if only the target file knows the checkers. */
   readonly hasOwnCheckers?: true;
@@ -140,6 +140,17 @@ function migrating(locks: boolean) {
   return { ...system, data: { ...data, services } };
 }
 
+/** Its API is idle. Without one, the database would run as a real process by default. */
+function sql(workload: string, asked: string, isolation: string) {
+  const { services, environment } = api('').data;
+  return {
+    seconds: 1,
+    postgres: { deadlock_timeout: '10ms' },
+    data: { services, environment, contacts: ['db'], isolation },
+    code: `...sqlClient(pg, { service: 'db', isolation: '${asked}' }), workloads: ['${workload}'],`,
+  };
+}
+
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
   { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
@@ -204,4 +215,6 @@ export const SYSTEMS: readonly System[] = [
   { name: 'api-with-race', fails: 'rule', ...api('select name from users group by name having count(*) > 1', true) },
   { name: 'api-that-migrates-under-a-lock', ...migrating(true) },
   { name: 'api-whose-migrations-collide', fails: 'start', ...migrating(false) },
+  { name: 'sql-bank-at-read-committed', ...sql('bank', 'read committed', 'read-committed') },
+  { name: 'sql-that-promises-too-much', fails: 'isolation', ...sql('list-append', 'read committed', 'serializable') },
 ];

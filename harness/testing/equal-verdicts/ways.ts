@@ -19,11 +19,11 @@ const test = (project: Project, ...flags: string[]) =>
   project.harness(['test', ...flagsOf(project), '--no-shrink', ...flags]);
 
 /** The systems promise nothing about faults. */
-const campaign = (project: Project) =>
+const campaign = (project: Project, ...flags: string[]) =>
   project.harness([
     ...['campaign', ...flagsOf(project), '--runs', '2', '--jobs', '2', '--effort', '1', '--most-kept', '1'],
     ...['--nemesis', 'none', '--rate', '100', '--concurrency', '4', '--op-timeout', '5'],
-    ...['--key-count', '5', '--ops-per-key', '200'],
+    ...['--key-count', '5', '--ops-per-key', '200', ...flags],
   ]);
 
 /** `call` is an expression that calls the library, with `options` for the time limit. */
@@ -79,6 +79,7 @@ const way = (name: string, { setting = {}, run = test, ...rest }: Parts): Way =>
   },
 });
 
+const isServer = ({ data }: System): boolean => data.local !== undefined;
 const hasPostgres = ({ postgres }: System): boolean => postgres !== undefined;
 
 /** Also makes sure that a faulty system fails for its own reason. */
@@ -107,7 +108,7 @@ export const WAYS: readonly Way[] = [
   way('library with a file', { run: library("run('./target.ts', options)") }),
   way('library with an object', {
     // The simulation loads the functions of a service only from a file.
-    fits: ({ code, data }) => code === undefined || data.local === undefined,
+    fits: ({ code, data }) => code === undefined || (data.local ?? data.services) === undefined,
     setting: JAVASCRIPT,
     run: library("run((await import('./target.mjs')).default, options)"),
   }),
@@ -124,6 +125,22 @@ export const WAYS: readonly Way[] = [
   }),
   way('--fail-fast', { run: (project) => test(project, '--fail-fast') }),
   way('campaign', { setting: JAVASCRIPT, run: campaign }),
+  way('real runs side by side', {
+    fits: isServer,
+    setting: JAVASCRIPT,
+    run: (project) => campaign(project, '--env', 'local'),
+  }),
+  way('search of the library in real time', {
+    fits: isServer,
+    run: library(
+      "search('./target.ts', { ...options, env: 'local', runs: 2, jobs: 2, nemesis: 'none', rate: 100, concurrency: '4', opTimeoutSeconds: 5, keyCount: 5, opsPerKey: 200 })",
+    ),
+  }),
+  way('scenario', {
+    fits: isServer,
+    setting: { fields: { scenarios: { hiccup: ['pause:n1', 'wait 0.1', 'heal all'] } } },
+    run: (project) => test(project, '--nemesis', 'hiccup@0.1'),
+  }),
   way('check', { run: checkElsewhere(test) }),
   way('check without the target file', { run: checkElsewhere(test, removeTarget), fits: (one) => !one.hasOwnCheckers }),
   way('check of an old plan', { run: checkElsewhere(test, makeOld) }),
