@@ -3,6 +3,7 @@
  * same time, even all of them: a service keeps all that it has written, and a program what it has synced. So a correct
  * system loses availability for a while but no data.
  */
+import type { NodeId } from '../targets/runtime.ts';
 import { inTurns, isStop, nodesOf } from './decision.ts';
 import type { Nemesis } from './nemesis.ts';
 import { type BuiltInFamily, ofNodes, outages } from './traits.ts';
@@ -19,6 +20,11 @@ export const kill: BuiltInFamily<'process'> = {
   classics: (system) => [{ name: 'kill all', nemesis: 'kill:all', length: 'brief' }, ...outages('kill', system)],
   of: bySpec('kill', killNemesis),
 };
+
+/** Kills this node. Episodes choose the moment themselves. */
+export const killOf = (node: NodeId): Nemesis<'process'> => killNemesis(KILL, [node]);
+
+export const KILL = 'kill';
 
 export const killText = (nodes: readonly string[]) =>
   ofNodes(nodes, ['is killed', 'are killed'], ['is restarted', 'are restarted']);

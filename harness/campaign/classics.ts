@@ -1,5 +1,5 @@
 /**
- * The runs with which each entry of a campaign begins: one without faults, and one for each simple fault that has broken
+ * The runs with which each entry of a campaign begins: one with episodes if it can, one without faults, and one for each simple fault that has broken
  * many systems. The nemeses say which faults these are. This file gives them their length and load, and leaves out those
  * that the entry does not allow. As in ways.ts, a change after a release needs a new `DRAWS_VERSION`.
  */
@@ -10,6 +10,7 @@ import { UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
+import { DEFAULTS, EPISODES_BY_DEFAULT } from '../plan/plan.ts';
 import { type Amount, choices, DRAWS_WITHOUT_CLASSICS, type Entry, isRealTime, range } from './entry.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
@@ -47,6 +48,9 @@ const IN_REAL_TIME: Sizes = {
   outage: { seconds: choices(40), decisions: 2, rate: 5 },
 };
 
+/** Only episodes in real time have a time limit. A client has to wait while the statements of the others pass. */
+const OF_EPISODES: Size = { seconds: choices(DEFAULTS.timeLimitSeconds), decisions: 1, rate: 1 };
+
 const PREFIX = 'classic: ';
 
 /** The name of the classic, such as `kill all`, if a run was drawn in this way. */
@@ -67,6 +71,7 @@ function possibleWays(entry: Entry, target: Target): readonly Way[] {
   const sizes = isRealTime(entry) ? IN_REAL_TIME : isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
   const offered = offeredClassics(entry, target);
   const ways = [
+    { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
     wayOf(entry, sizes.calm, { name: 'no fault' }),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),

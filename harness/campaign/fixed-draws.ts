@@ -6,7 +6,7 @@ import { randomOf } from '../core/random.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { listedNodes, optionsIn } from '../environments/options.ts';
 import { nodesInZones } from '../environments/zones.ts';
-import { defaultEnvironment, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, defaultEnvironment, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { drawRun } from './campaign.ts';
 import { survives } from './drawn-faults.ts';
@@ -44,7 +44,9 @@ export class FixedDraws {
     this.entry = entry;
     // A fixed nemesis would replace the faults of the classics.
     const draws = { version: DRAWS_WITHOUT_CLASSICS, fixed: entry.draws?.fixed ?? [] } as const;
-    this.#entries = [{ ...entry, usesAllMinutes: true, ...(options.nemesis !== undefined && { draws }) }];
+    this.#entries = [
+      { ...entry, usesAllMinutes: true, ...((options.nemesis ?? DEFAULTS.nemesis) !== DEFAULTS.nemesis && { draws }) },
+    ];
   }
 
   /** An endless sequence. Without fixed options, it is that of `harness campaign` with this target and seed. */
@@ -116,6 +118,7 @@ function requestOf(target: Target, fixed: FixedOptions): EntryRequest {
   return {
     env: [env],
     options: optionsIn(fixed),
+    ...(fixed.nemesis === DEFAULTS.nemesis && { nemesis: [DEFAULTS.nemesis] }),
     ...(fabric !== undefined && { fabric }),
     ...(workload !== undefined && { workload: [workload] }),
     ...(settings && { settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, [value]])) }),

@@ -300,6 +300,7 @@ const isRecordShape = object({
   reached: listOf(from0),
   under: listOf(text),
   without: optional(listOf(text)),
+  episodes: optional(listOf(text)),
   run: orNull(text),
   atMs: number,
 } satisfies Fields<RunRecord>);

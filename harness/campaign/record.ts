@@ -36,6 +36,8 @@ export interface RunRecord extends RunNumber {
   readonly faults: number;
   /** Families of nemeses whose faults had an effect. */
   readonly bit: readonly string[];
+  /** What its episodes have tried, in lines of text. */
+  readonly episodes?: readonly string[];
   /** Why the run is not valid; null if it is. */
   readonly cause: Cause | null;
   /** The situations that were reached, as indexes into the target's list. */
@@ -79,6 +81,7 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
     bit: effectiveFamilies(outcome),
+    ...(outcome.episodes && { episodes: outcome.episodes }),
     cause: causeOf(outcome, doubtsIn(outcome, way)),
     reached: reached.map(({ index }) => index),
     under: reached.flatMap(({ index, families }) => families.map((family) => `${index}/${family}`)),

@@ -7,6 +7,7 @@
 
 import { familyOf } from '../../nemesis/decision.ts';
 import { resolveNemesis, traitsOf } from '../../nemesis/index.ts';
+import { KILL } from '../../nemesis/kill.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -121,6 +122,13 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     failFast: true,
     seed: random.int(2 ** 31),
   };
+  if (way.episodes !== undefined) {
+    // What does not apply to episodes keeps its default, and so stays out of the replay line.
+    const { rate, keyCount, opsPerKey } = DEFAULTS;
+    const unused = { rate, keyCount, opsPerKey, failoverSeconds: undefined, readBack: undefined, failFast: false };
+    const faults = mayDraw(entry, variant, KILL) ? KILL : DEFAULTS.nemesis;
+    return planOf({ ...drawn, ...unused, nemesis: faults, episodes: way.episodes });
+  }
   return planOf(withRoomForScenario(drawn, { entry, target, variant }));
 }
 

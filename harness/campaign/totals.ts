@@ -28,6 +28,8 @@ export interface Totals {
   readonly targets: { readonly [target: string]: TargetTotals };
   /** The runs by the way in which they were drawn. Empty for campaigns of 0.2.0 and earlier. */
   readonly ways: { readonly [way: string]: TargetTotals };
+  /** What the episodes have tried, in lines of text such as `all 6 orders of pay and pay`. */
+  readonly episodes: readonly string[];
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
@@ -98,6 +100,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     faults: sum(({ faults }) => faults),
     targets: totalsBy(simulated, ({ target }) => target),
     ways: totalsBy(records, ({ way, lane }) => (way !== undefined && lane === 'real' ? `${way}${IN_REAL_TIME}` : way)),
+    episodes: episodesIn(records),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried,
@@ -107,6 +110,13 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     coverage: coverageOf(campaign, simulated),
     missing,
   };
+}
+
+function episodesIn(records: readonly RunRecord[]): readonly string[] {
+  const runs = records.filter(({ episodes }) => episodes !== undefined);
+  return runs.flatMap(({ episodes = [], target, env }) =>
+    episodes.map((line) => (runs.length === 1 ? line : `${target} in ${env}: ${line}`)),
+  );
 }
 
 /** The verdict of the whole campaign. Finding a planted bug is a success; any other violation is a failure. */

@@ -38,6 +38,8 @@ export interface Way {
   readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
   /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. */
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
+  /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
+  readonly episodes?: number;
   /** Its runs may be too small for a checker to have anything to judge. */
   readonly isSmall?: true;
 }

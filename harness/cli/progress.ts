@@ -72,7 +72,10 @@ export class Progress {
 export function runProgress(progress: Progress): (at: RunProgress) => void {
   return (at) => {
     progress.writeJson(at);
-    const { phase, nowSeconds, totalSeconds, operations } = at;
+    const { phase, nowSeconds, totalSeconds, operations, spent } = at;
+    if (spent !== undefined && phase === 'running') {
+      return progress.update(`trying orders of statements, ${operations.toLocaleString('en-US')} requests`, spent, 1);
+    }
     const text = `${phase} ${nowSeconds.toFixed(0)} s, ${operations.toLocaleString('en-US')} operations`;
     progress.update(text, nowSeconds, totalSeconds);
   };

@@ -30,6 +30,11 @@ export interface RunValues {
   readonly rate: number;
   /** Seconds of load and faults. */
   readonly timeLimitSeconds: number;
+  /**
+   * For targets with `requests`: in place of random load and faults, the run tries orders of the statements of two or three
+   * requests, and kills between them, in at most this many episodes. Left out: it has none.
+   */
+  readonly episodes?: number;
   /** The number of keys in use at the same time. */
   readonly keyCount: number;
   /** Operations on a key before a new key replaces it. */
@@ -233,6 +238,16 @@ export const RUN_OPTIONS = {
     label: 'Time limit in seconds',
     fixesLoad: true,
     only: ['form', 'hunts'],
+  },
+  episodes: {
+    flag: 'episodes',
+    kind: 'number',
+    range: COUNT,
+    group: 'Load',
+    describe:
+      'In place of random load: try every order of the statements of two or three requests, in at most this many episodes',
+    fixesLoad: true,
+    only: [],
   },
   keyCount: {
     flag: 'key-count',

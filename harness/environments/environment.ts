@@ -22,6 +22,7 @@ import type {
 } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
+import type { Gate } from './gate/gate.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
@@ -33,6 +34,8 @@ export interface Environment {
   /** Whether it can run services, not only programs. */
   readonly runsServices?: boolean;
   readonly runsOnlyServices?: boolean;
+  /** @internal Whether it can put a gate in front of the built-in databases. */
+  readonly offersGate?: boolean;
   /** Fault kinds that it offers only with an option, each with what to do. */
   readonly offersOnRequest?: { readonly [kind in FaultKind]?: string };
   /** Returns the environment with these options, if `offers` or `probe` depend on them. */
@@ -73,6 +76,8 @@ export interface DeployRequest extends GivenOptions {
   beforeStart?(cluster: Cluster): void;
   /** Starts the replicas of named services one after the other. Default: at once. */
   readonly inTurn?: { readonly service: string; readonly gapMs: number } | undefined;
+  /** @internal Asks for `Cluster.gate`. */
+  readonly needsGate?: boolean | undefined;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
   /** Receives each line of a node's log, without the newline. */
@@ -186,6 +191,10 @@ export interface Cluster {
   openClient?(name: NodeId, opening: ClientOpening): AnyClient;
   /** Reads the databases and the API inside the simulation, in place of `Service.inspector`. */
   readonly inspector?: Inspector | undefined;
+  /** @internal All connections from nodes to the built-in databases pass it. Present if the request needs it. */
+  readonly gate?: Gate | undefined;
+  /** @internal Whether all nodes of a service answer as they did after their start. Present with `gate`. */
+  isReady?(): Promise<boolean>;
   /** Carries out the target's own faults in the simulation. */
   readonly simulatedAccess?: SimulatedAccess | undefined;
   /** Reports errors of these clients outside of operations, until the returned function is called. */

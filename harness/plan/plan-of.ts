@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import { RUN_VERSION } from '../../histories/store.ts';
 import { nodesNamedBy, parseNemeses } from '../../nemesis/index.ts';
+import { KILL } from '../../nemesis/kill.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { NamedService } from '../../targets/named-service.ts';
@@ -27,11 +28,14 @@ import { environments } from '../environments/index.ts';
 import { type Protocol, protocolOf, speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { type EnvironmentOptions, optionsIn, refuseForeignOptions, withoutOptions } from '../environments/options.ts';
 import { linksBetweenZones, zonesOf, zonesText } from '../environments/zones.ts';
+import { API_WORKLOAD } from '../workloads/api/index.ts';
 import { type AnyWorkload, allowsReaders } from '../workloads/workload.ts';
 import {
   DEFAULTS,
   defaultFailover,
+  EPISODE_CLIENTS,
   FAULTS_VERSION,
+  hasEpisodes,
   nodeNames,
   type PlanOptions,
   readsBackByDefault,
@@ -79,11 +83,12 @@ export function planOf(options: PlanOptions): TestPlan {
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
-    concurrency: threadsOf(options.concurrency, options.nodes),
+    concurrency: hasEpisodes(options) ? EPISODE_CLIENTS : threadsOf(options.concurrency, options.nodes),
     bug,
     ...(Object.keys(limits).length === 0 ? {} : { limits }),
     ...latencyOf(target, environment, options.latencyMs),
     ...levelOf(workload, options.level),
+    ...episodesOf(workload, { target, environment, options }),
     ...readerShareOf(workload, options.readerShare),
     ...failoverOf(environment, options.failoverSeconds),
     ...((options.readBack ?? readsBackByDefault(isOwn, environment.name)) && { readBack: true }),
@@ -103,6 +108,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     latencyMs,
     level,
     readerShare,
+    episodes,
     failoverSeconds,
     readBack,
     zones,
@@ -144,7 +150,7 @@ function checkedEnvironment(target: Target, options: PlanOptions): Environment {
   if (options.rttMs !== undefined && !environment.offers.has('network')) {
     throw new UserError(`--rtt delays messages, which environment ${environment.name} cannot do: leave it out`);
   }
-  if (options.reproduction !== undefined && environment.name !== DEFAULTS.env) {
+  if (options.reproduction !== undefined && !hasEpisodes(options) && environment.name !== DEFAULTS.env) {
     throw new UserError(`a reproduction runs only in environment ${DEFAULTS.env}, not in ${environment.name}`);
   }
   refuseServiceInSimulation(target, environment);
@@ -233,6 +239,26 @@ function levelOf({ name, hasLevels }: AnyWorkload, level: string | undefined): P
   const known = lookUp('isolation level', Object.fromEntries(levelNames.map((one) => [one, one])), level);
   if (hasLevels) return { level: known };
   throw new UserError(`--level judges transactions, which workload ${name} does not have: leave it out`);
+}
+
+/** Why this workload cannot have episodes here, as a clause. Undefined if it can. */
+export function obstacleToEpisodes(workload: string, target: Target, environment: Environment): string | undefined {
+  if (workload !== API_WORKLOAD) return `they need the requests of a target file, and not workload ${workload}`;
+  if (!target.services?.some(({ use }) => use !== undefined)) {
+    return `they need a service such as db: postgres or cache: redis, which ${target.name} does not have`;
+  }
+  return environment.offersGate ? undefined : `environment ${environment.name} cannot hold statements`;
+}
+
+function episodesOf({ name }: AnyWorkload, { target, environment, options }: Parts): Pick<TestPlan, 'episodes'> {
+  const { episodes, nemesis, reproduction } = options;
+  if (!hasEpisodes(options)) return {};
+  const obstacle = obstacleToEpisodes(name, target, environment);
+  if (obstacle !== undefined) throw new UserError(`episodes are not possible, because ${obstacle}: test without them`);
+  if (![DEFAULTS.nemesis, KILL].includes(nemesis) && reproduction === undefined) {
+    throw new UserError(`episodes cannot have the faults of --nemesis ${nemesis}: choose ${KILL}, or leave it out`);
+  }
+  return episodes === undefined ? {} : { episodes };
 }
 
 function readerShareOf(workload: AnyWorkload, readerShare: number | undefined): Pick<TestPlan, 'readerShare'> {

@@ -137,5 +137,15 @@ export function threadsOf(text: string, nodes: number): number {
   );
 }
 
+/** Whether requests race at a gate, in place of load and faults by the clock. */
+export const hasEpisodes = ({ episodes, reproduction }: Pick<PlanOptions, 'episodes' | 'reproduction'>): boolean =>
+  episodes !== undefined || reproduction?.episodes !== undefined;
+
+/** For the first run of a campaign, and for a replay. They take about as long as five other runs. */
+export const EPISODES_BY_DEFAULT = 500;
+
+/** The clients that episodes need. */
+export const EPISODE_CLIENTS = 3;
+
 /** A plan that follows a reproduction. */
 export type ReproductionPlan = TestPlan & { readonly reproduction: Reproduction };

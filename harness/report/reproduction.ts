@@ -1,6 +1,7 @@
 /** Formats reports about reproductions: how small shrinking made one, and whether it still fails in the same way. */
 
 import { count, number } from '../core/wording.ts';
+import { episodeLines } from '../episodes/verdict.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Size } from '../plan/reproduction/reproduction.ts';
@@ -10,7 +11,8 @@ import type { Shrunk } from '../search/shrink.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, table } from './layout.ts';
 
 /** Describes a reproduction by its content. The rates and limits of the plan do not apply to it. */
-export function sizeText({ operations, faults, messages, nodes, clients, seconds }: Size): string {
+export function sizeText({ operations, faults, messages, nodes, clients, seconds }: Size, episodes = 0): string {
+  if (episodes > 0) return `a reproduction of ${count(episodes, 'episodes')} with ${count(operations, 'operations')}`;
   const parts = [count(operations, 'operations'), count(faults, 'faults'), count(messages, 'message events')];
   return `a reproduction of ${parts.join(', ')}: ${count(nodes, 'nodes')}, ${count(clients, 'clients')}, ${number(seconds)} s`;
 }
@@ -38,10 +40,11 @@ function answerOf({ valid, reproduction, nearby }: TestResult): string {
   return nearby === undefined ? 'yes, it fails in the same way' : 'yes, with other timing it fails in the same way';
 }
 
-function nearbyLines({ schedules, seeds, foundBy, file, other }: Nearby, canvas: Canvas): readonly string[] {
+function nearbyLines({ schedules, seeds, episodes, foundBy, file, other }: Nearby, canvas: Canvas): readonly string[] {
   const tried = [
     'the exact schedule',
-    `${count(schedules, 'schedules')} near it`,
+    ...(episodes === undefined ? [] : episodeLines(episodes, { hasAdvice: false })),
+    ...(schedules === 0 && episodes !== undefined ? [] : [`${count(schedules, 'schedules')} near it`]),
     ...(seeds === 0 ? [] : [`${count(seeds, 'seeds')} of the original test`]),
   ].join(', ');
   return [

@@ -121,7 +121,7 @@ function headline(result: TestResult, canvas: Canvas): string {
   const when = `after ${duration(virtualMs)} of ${duration(limitMs)}`;
   const early = interrupted
     ? `, interrupted ${when}; only this part was judged`
-    : plan.failFast && virtualMs < limitMs
+    : plan.failFast && virtualMs < limitMs && plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
   return lines(paragraph(`${verdict}${early}`, canvas.width), paragraph(planText(plan), canvas.width));
@@ -138,15 +138,18 @@ export function planParts(plan: TestPlan, seeds = `seed ${plan.seed}`): readonly
     ...chosenSettings(plan).map(([name, value]) => `${name} ${value}`),
     ...(plan.protocol && plan.latencyMs ? [`latency ${number(plan.latencyMs)} ms`] : []),
     ...(plan.bug === null ? [] : [`planted bug ${plan.bug}`]),
-    ...(plan.reproduction === undefined ? drawnText(plan) : [sizeText(sizeOf(plan.reproduction))]),
+    ...(plan.reproduction === undefined
+      ? drawnText(plan)
+      : [sizeText(sizeOf(plan.reproduction), plan.reproduction.episodes?.length)]),
     ...otherOptions(plan),
   ];
 }
 
-const drawnText = ({ nodes, concurrency, rate, timeLimitSeconds, ...zones }: TestPlan): readonly string[] => [
+const drawnText = ({ nodes, concurrency, rate, timeLimitSeconds, episodes, ...zones }: TestPlan): readonly string[] => [
   `${count(nodes, 'nodes')}${zonesText(zones)}`,
-  count(concurrency, 'clients'),
-  `${number(rate)} operations/s for ${number(timeLimitSeconds)} s`,
+  ...(episodes === undefined
+    ? [count(concurrency, 'clients'), `${number(rate)} operations/s for ${number(timeLimitSeconds)} s`]
+    : [`at most ${count(episodes, 'episodes')}`]),
 ];
 
 function zonesText({ zones, rttMs }: Pick<TestPlan, 'zones' | 'rttMs'>): string {

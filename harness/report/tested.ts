@@ -2,6 +2,7 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number } from '../core/wording.ts';
+import { episodeLines } from '../episodes/verdict.ts';
 import { hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
 import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
@@ -20,12 +21,16 @@ export function testedRows(tested: Tested, mark = (text: string): string => text
   const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
   const rows: readonly Row[] = [
     ...answerRows(answers),
+    ...episodeRows(tested.episodes && episodeLines(tested.episodes)),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],
     ['Not tried', missed.join('; ')],
   ];
   return rows.filter(([, text]) => text !== '');
 }
+
+export const episodeRows = (lines: readonly string[] = []): readonly Row[] =>
+  lines.map((line, at) => [at === 0 ? 'Episodes' : '', line]);
 
 const SHOWN_FORMS = 4;
 

@@ -12,7 +12,7 @@ import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
+import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
 import { refuseImpossible } from './impossible.ts';
@@ -75,6 +75,7 @@ export async function deploy<T>(
     console: options.console,
     fabric,
     neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
+    needsGate: hasEpisodes(plan),
     killLosesWrites: plan.faultsVersion === undefined,
     beforeStart: (cluster) => supportedFaults(cluster, test),
     ...optionsIn(plan),

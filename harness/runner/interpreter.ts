@@ -108,6 +108,13 @@ export class Interpreter {
     });
   }
 
+  /** Invokes one operation on a free thread, outside of any generator. Resolves when its completion is recorded. */
+  perform(thread: number, invocation: Invocation): Promise<Outcome['type']> {
+    this.#mayLeave = true;
+    this.#workers.time = this.#options.clock.now();
+    return this.#dispatch(thread, invocation);
+  }
+
   /** Invokes no more operations; those in progress may still complete. */
   stop(): void {
     this.#generator = undefined;
@@ -221,7 +228,7 @@ export class Interpreter {
         return;
       }
       this.#generator = next.rest;
-      this.#dispatch(thread, op);
+      this.#dispatch(thread, op).catch((error: unknown) => this.#fail(error));
     }
   }
 
@@ -280,16 +287,17 @@ export class Interpreter {
     return this.#options.recovery?.movedTo(thread) ?? failover.home(thread);
   }
 
-  #dispatch(thread: Thread, invocation: Invocation): void {
+  #dispatch(thread: Thread, invocation: Invocation): Promise<Outcome['type']> {
     if (thread === 'nemesis') throw new Error('the nemesis is not driven by the interpreter');
     this.#moveClient(thread);
     const process = this.#workers.process(thread) as number;
     this.#workers.begin(thread);
     const call: Call = { process, invocation, invokedAtNs: this.#workers.time, thread };
-    void this.#send(call);
+    const outcome = this.#send(call);
     const event = { type: 'invoke' as const, thread, time: this.#workers.time, op: invocation };
     this.#generator = this.#generator?.update(this.#workers, event);
     this.#watch(call);
+    return outcome;
   }
 
   /** Replaces the client of a free thread if its node has become silent, or if its home answers again. */
@@ -317,18 +325,16 @@ export class Interpreter {
   }
 
   /** Resolves when the operation has completed. */
-  #send(call: Call): Promise<void> {
+  #send(call: Call): Promise<Outcome['type']> {
     const { process, invocation } = call;
     const { f, value } = invocation;
     this.#openOperations++;
     this.#options.recorder.record({ process, type: 'invoke', f, value });
-    return this.#perform(process, invocation).then(
-      (outcome) => {
-        this.#completions.push({ call, outcome });
-        this.#step();
-      },
-      (error: unknown) => this.#fail(error),
-    );
+    return this.#perform(process, invocation).then((outcome) => {
+      this.#completions.push({ call, outcome });
+      this.#step();
+      return outcome.type;
+    });
   }
 
   async #perform(process: number, invocation: Invocation): Promise<Outcome> {

@@ -22,7 +22,8 @@ import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
-import { nodeNames } from '../plan/plan.ts';
+import { episodesChecker } from '../episodes/verdict.ts';
+import { hasEpisodes, nodeNames } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
@@ -85,7 +86,7 @@ export async function judgeRun(
   };
   const valid = mergeValidity(Object.values(checkers).map((verdict) => verdict.valid));
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
-  const stopsEarly = plan.failFast || (report !== undefined && hasLostNode(plan, report));
+  const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
   const isStopped = stopsEarly && valid === false && hasEndedEarly(test, history);
   return {
     valid,
@@ -171,6 +172,7 @@ function undecidedRun(history: readonly Op[], checkers: JudgedRun['checkers']): 
 
 function generalCheckers(test: Test): readonly AnyChecker[] {
   const { plan, nemeses, workload } = test;
+  if (plan.episodes !== undefined) return [episodesChecker, exceptions, livenessOf(test)];
   return [
     statsWith({ ...plan, kindOf: workload.kindOf, reads: workload.independent?.reads }),
     availabilityOf(test),
@@ -198,6 +200,7 @@ function availabilityOf(test: Test): AnyChecker {
  * if it heals the cluster.
  */
 function reproductionCheckers(test: Test): readonly AnyChecker[] {
+  if (test.plan.episodes !== undefined) return [episodesChecker, exceptions];
   return [exceptions, ...(test.plan.reproduction?.healAtMs === undefined ? [] : [livenessOf(test)])];
 }
 

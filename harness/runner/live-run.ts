@@ -13,12 +13,15 @@ import { nsToMs, secondsToNs } from '../core/time.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
+import { hasEpisodes } from '../plan/plan.ts';
+import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, contactsOf } from './contacts.ts';
 import type { Coverage } from './coverage.ts';
 import type { Deployment } from './deployment.ts';
+import { runEpisodes } from './episode-phases.ts';
 import { FailFast } from './fail-fast.ts';
 import { Failover } from './failover.ts';
 import { HiddenEvents } from './hidden-run.ts';
@@ -74,6 +77,9 @@ export class LiveRun {
   readonly #memory = new MemoryWatch();
   #isOutOfMemory = false;
   #isStoppedByChecker = false;
+  readonly #misfits: Mismatch[] = [];
+  /** The share of its episodes that the run has made. */
+  #spent: number | undefined;
 
   constructor(
     test: Test,
@@ -92,8 +98,9 @@ export class LiveRun {
     this.#logs = logs;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
-    this.#failFast =
-      plan.failFast && !options.runsToEnd ? new FailFast(test, cluster, () => logs.verdicts()) : undefined;
+    // Episodes end at their first violation by themselves.
+    const stopsEarly = plan.failFast && !options.runsToEnd && !hasEpisodes(plan);
+    this.#failFast = stopsEarly ? new FailFast(test, cluster, () => logs.verdicts()) : undefined;
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
@@ -112,7 +119,7 @@ export class LiveRun {
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
     const companion = this.#openCompanion();
     this.#companion = companion;
-    const failover = script === undefined ? failoverOf(test) : undefined;
+    const failover = script === undefined && !hasEpisodes(plan) ? failoverOf(test) : undefined;
     this.#interpreter = new Interpreter({
       clock,
       recorder: this.#recorder,
@@ -156,11 +163,14 @@ export class LiveRun {
       onlyChecker: this.#options.judging?.only,
       record: (f, value) => this.#recorder.record({ process: 'nemesis', type: 'info', f, value }),
       onViolation: () => this.#failFast?.noteViolation(),
-      fail: (error) => {
-        this.#failure ??= { error };
-        this.#interrupt();
-      },
+      fail: (error) => this.#fail(error),
+      hasEpisodes: hasEpisodes(plan),
     });
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#interrupt();
   }
 
   get history() {
@@ -176,7 +186,7 @@ export class LiveRun {
   }
 
   get mismatches() {
-    return this.#script?.mismatches(this.history);
+    return this.#script && [...this.#script.mismatches(this.history), ...this.#misfits];
   }
 
   /** Whether the run ended early, because its history was about to fill the heap. */
@@ -199,6 +209,7 @@ export class LiveRun {
       nowSeconds: this.elapsedMs / 1000,
       totalSeconds: this.#test.plan.timeLimitSeconds,
       operations: this.#recorder.invocations,
+      ...(this.#spent !== undefined && { spent: this.#spent }),
     };
   }
 
@@ -318,6 +329,18 @@ export class LiveRun {
       },
     };
     this.#companion?.start();
+    if (hasEpisodes(context.plan)) {
+      return runEpisodes({
+        ...context,
+        cluster: this.#cluster,
+        inspector: this.#inspector,
+        misfits: this.#misfits,
+        onProgress: (spent) => {
+          this.#spent = spent;
+        },
+        fail: (error) => this.#fail(error),
+      });
+    }
     return this.#script === undefined ? runGeneratedPhases(context) : runScript(context, this.#script);
   }
 

@@ -56,6 +56,15 @@ export class NemesisLoop {
     }
   }
 
+  /** Injects one fault outside of the schedule, and ends it at once. */
+  async injectAndEnd(nemesis: Nemesis): Promise<void> {
+    const { cluster, random } = this.#options;
+    const start = nemesis.next(cluster.view(), undefined, random);
+    for (const op of [start, nemesis.next(cluster.view(), start, random)]) {
+      await this.#inject({ timeNs: cluster.clock.now(), nemesis, decide: () => op });
+    }
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#triggered.stop();

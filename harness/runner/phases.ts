@@ -53,9 +53,13 @@ function recordRecoveryOver({ recorder, latenessMs }: RunContext): void {
  * has no recovery phase.
  */
 export async function runGeneratedPhases(context: RunContext): Promise<void> {
-  const { nemeses } = context;
   // Wait for both, even if one throws, because the faults must be healed after both have ended.
-  const outcomes = await Promise.allSettled([injectFaults(context), applyLoad(context)]);
+  await healAndRecover(context, await Promise.allSettled([injectFaults(context), applyLoad(context)]));
+}
+
+/** Throws the first error among the `outcomes` of the phases before, after the healing. */
+export async function healAndRecover(context: RunContext, outcomes: PromiseSettledResult<void>[] = []): Promise<void> {
+  const { nemeses } = context;
   context.enter('healing');
   outcomes.push(...(await Promise.allSettled([nemeses.heal(context.isInterrupted)])));
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;

@@ -1,6 +1,7 @@
 /** The result of a run, as results.json stores it and reports read it. */
 
 import type { Validity, Verdict } from '../../checkers/checker.ts';
+import type { TriedEpisodes } from '../../histories/episodes.ts';
 import type { MadeWith } from '../core/versions.ts';
 import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -100,6 +101,8 @@ export interface Nearby {
   /** The number of runs with other schedules, and with the original test. */
   readonly schedules: number;
   readonly seeds: number;
+  /** The orders of statements or the kills that were tried, if its requests race at a database. */
+  readonly episodes?: TriedEpisodes;
   /** Set if the last of these runs failed. The result is then the one of that run, and `file` is its reproduction. */
   readonly foundBy?: 'schedule' | 'seed';
   readonly file?: string | undefined;

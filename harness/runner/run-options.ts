@@ -50,6 +50,8 @@ export interface RunProgress {
   readonly nowSeconds: number;
   readonly totalSeconds: number;
   readonly operations: number;
+  /** In a run with episodes: the share of them that it has made, from 0 to 1. The times then say nothing. */
+  readonly spent?: number;
 }
 
 /** A part of the deployment that may take long, such as pulling an image. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether a failure is repaired. It is not enough that its exact schedule passes, so this module searches near
- * it: other schedules of the same events, and the original test with other seeds. The search stores nothing. Its limits
+ * it: all orders of its statements or other schedules of the same events, and the original test with other seeds. The search stores nothing. Its limits
  * are counts, so it finds the same on every machine.
  */
 
@@ -24,6 +24,7 @@ import { failsAs } from '../runner/failure.ts';
 import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
+import { type AllOrders, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
@@ -65,9 +66,21 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const { failure } = plan.reproduction;
   const { target } = options;
   const search = new NearbySearch(failure, options);
+  const orders = await tryAllOrders(plan, options, (spent) => options.onProgress?.({ runs: 0, spent }));
+  search.orders = orders;
+  if (orders?.found !== undefined) return { nearby: search.nearby, found: orders.found };
+  if (plan.reproduction.episodes !== undefined) {
+    const doubt = interruption(options) ?? (orders === undefined ? misfitDoubt(exact.result) : orders.doubt);
+    return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
+  }
+  const original = originalPlan(plan, target);
+  if (orders?.isExhaustive) {
+    const found = original && (await search.amongSeeds(original));
+    const doubt = found === undefined ? interruption(options) : undefined;
+    return { nearby: search.nearby, ...(found && { found }), ...(doubt !== undefined && { doubt }) };
+  }
   const { pace, broken } = await tryCalmly(plan, exact, options);
   const random = randomOf(plan.seed).fork('nearby');
-  const original = originalPlan(plan, target);
   const found =
     (await search.among('schedule', (index) => variationOf({ plan, target }, pace, random.fork(String(index))))) ??
     (original && (await search.amongSeeds(original)));
@@ -191,6 +204,8 @@ type Part = keyof typeof LIMITS;
 class NearbySearch {
   /** The first valid schedule in which all recorded events have applied. */
   passing: TestPlan | undefined;
+  /** If all orders were tried, other seeds get only their fewest runs. */
+  orders: AllOrders | undefined;
   readonly #failure: Failure;
   readonly #options: NearbyOptions;
   readonly #runs = { schedule: 0, seed: 0 };
@@ -203,11 +218,13 @@ class NearbySearch {
   }
 
   get nearby(): Nearby {
+    const foundBy = this.orders?.found ? 'schedule' : this.#foundBy;
     return {
       failure: this.#failure,
       schedules: this.#runs.schedule,
       seeds: this.#runs.seed,
-      ...(this.#foundBy && { foundBy: this.#foundBy }),
+      ...(this.orders?.tried && { episodes: this.orders.tried }),
+      ...(foundBy && { foundBy }),
       ...(this.#other && { other: this.#other }),
     };
   }
@@ -219,7 +236,7 @@ class NearbySearch {
   /** Returns the first plan that fails. */
   async among(part: Part, planAt: (index: number) => TestPlan): Promise<TestPlan | undefined> {
     const { target, signal, onProgress } = this.#options;
-    const limit = LIMITS[part];
+    const limit = this.orders?.isExhaustive ? { ...LIMITS[part], runs: LIMITS[part].fewest } : LIMITS[part];
     let events = 0;
     const run = (plan: TestPlan) => this.#run(plan, part).then((result) => result && outcomeWith(result));
     function* tasks() {

@@ -8,6 +8,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
+import { episodeLines } from '../episodes/verdict.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Situations } from '../runner/coverage.ts';
 import { measuresOf } from '../runner/limits.ts';
@@ -37,6 +38,8 @@ export interface RunOutcome {
   readonly wallMs: number;
   /** Processor time of the process that made the run, with its threads, and on Linux with the servers that it started. */
   readonly cpuMs?: number;
+  /** What its episodes have tried, in lines of text. */
+  readonly episodes?: readonly string[];
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
   readonly result?: TestResult;
 }
@@ -174,7 +177,14 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
   const summary = { operations, ops, measures, nemesis, situations, faults, virtualMs, wallMs };
-  return { valid, problems, ...(levels && { levels }), ...summary };
+  const episodes = valid === false ? undefined : result.tested?.episodes;
+  return {
+    valid,
+    problems,
+    ...(levels && { levels }),
+    ...(episodes && { episodes: episodeLines(episodes) }),
+    ...summary,
+  };
 }
 
 /** The outcome of a run that was made outside of a pool. */

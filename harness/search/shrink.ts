@@ -10,7 +10,8 @@ import type { Op } from '../../histories/op.ts';
 import { isService } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { hideReversibly } from '../core/secrets.ts';
-import { nodeNames, type ReproductionPlan } from '../plan/plan.ts';
+import { type FailedEpisodes, failedEpisodesIn } from '../episodes/reproduction.ts';
+import { DEFAULTS, nodeNames, type ReproductionPlan } from '../plan/plan.ts';
 import {
   type Failure,
   msOf,
@@ -22,6 +23,7 @@ import {
   type ScriptedOperation,
   type Size,
   sizeOf,
+  threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { contactOf } from '../runner/contacts.ts';
@@ -221,8 +223,10 @@ function finalPlan({ best, result, reproduction }: Search): ReproductionPlan {
  * must be judged.
  */
 export function toReproductionPlan(context: Targeted, history: readonly Op[], failure: Failure): ReproductionPlan {
-  const { plan } = context;
+  const { episodes: _, ...plan } = context.plan;
   const nodes = nodeNames(plan);
+  const failed = failedEpisodesIn(history);
+  if (failed !== undefined) return ofEpisodes({ ...context, plan }, failed, failure);
   const healing = healingTime(history);
   // Clients that followers refused at the end have moved, and their answers name the node.
   const moved = new Map(
@@ -243,6 +247,28 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
     untilMs: msOf(history.findLast((op) => !isRuleEvent(op))?.time ?? 0) + MARGIN_MS,
   };
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
+}
+
+/** Each client keeps its number, also after a request with an unknown outcome. */
+function ofEpisodes(context: Targeted, { invocations, episodes }: FailedEpisodes, failure: Failure): ReproductionPlan {
+  const { plan } = context;
+  const threads = plan.reproduction === undefined ? plan.concurrency : threadCount(plan.reproduction);
+  const operations = invocations
+    .flatMap((op) => toOperation(op, (client) => contactOf(context, client)))
+    .map((operation) => ({ ...operation, atMs: 0, client: operation.client % threads }));
+  const reproduction: Reproduction = {
+    version: REPRODUCTION_VERSION,
+    failure,
+    nodes: nodeNames(plan),
+    timing: { messages: 'constant', syncs: 'constant' },
+    operations,
+    faults: [],
+    messages: [],
+    episodes,
+    untilMs: 0,
+  };
+  const nemesis = episodes.some(({ kill }) => kill !== undefined) ? plan.nemesis : DEFAULTS.nemesis;
+  return { ...plan, nemesis, failFast: false, reproduction };
 }
 
 function toOperation(

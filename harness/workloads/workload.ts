@@ -6,7 +6,7 @@ import type { AnyChecker, Checker } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
-import type { Inspector } from '../../targets/api-definition.ts';
+import type { ApiRequests, Inspector } from '../../targets/api-definition.ts';
 import type { AnyClient } from '../../targets/client.ts';
 import type { Runtime, Timer } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
@@ -85,6 +85,8 @@ export interface Companion {
   mustWait(invocation: Invocation): boolean;
   /** The load begins. */
   start(): void;
+  /** @internal For episodes: checks between two of them. With `isPatient`, it waits as `finish` does. */
+  findsViolation?(options: { readonly isPatient: boolean }): Promise<boolean>;
   /** All faults are healed, and all operations have ended. The run lasts until the promise resolves. */
   finish(): Promise<void>;
   /** The run ends now, even if `finish` has not resolved. */
@@ -101,6 +103,8 @@ export interface CompanionHost {
   readonly inspector: Inspector;
   /** Set if only this checker will judge the run. */
   readonly onlyChecker: string | undefined;
+  /** @internal Then the companion asks the system only when it is told to, because its questions would join the race. */
+  readonly hasEpisodes?: boolean;
   /** Adds an event that belongs to no client. */
   record(f: string, value: Json): void;
   /** What was recorded makes the run invalid, so `--fail-fast` can end it. */
@@ -152,6 +156,8 @@ export interface AnyWorkload {
   readonly settings?: { readonly [name: string]: Setting };
   /** @internal Says why the values of these settings do not work together. */
   refuse?(settings: Settings): string | undefined;
+  /** @internal The named requests, from which episodes are made. */
+  readonly requests?: ApiRequests;
   companion?(host: CompanionHost): Companion;
   /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
   adjust?(checker: AnyChecker, options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'>): AnyChecker;

@@ -177,7 +177,11 @@ async function runAgain(
   return guardedRun({ plan, ...options }, async () => {
     if (reproduction !== undefined) {
       const onSearch = ({ runs: tried, spent }: { runs: number; spent: number }): void =>
-        progress.update(`searching near it: ${number(tried)} runs`, spent, 1);
+        progress.update(
+          tried === 0 ? 'trying all orders of its statements' : `searching near it: ${number(tried)} runs`,
+          spent,
+          1,
+        );
       return replayReproduction(
         { ...plan, reproduction },
         { ...options, target, isExact, onSearch, onExactRun: onRepeated },

@@ -22,6 +22,7 @@ export const sim: Environment = {
     'event',
     'timing',
   ] as const),
+  offersGate: true,
   probe: async () => ({ ok: true, detail: 'works everywhere' }),
   async deploy(request) {
     if (request.program.kind === 'program') return new SimCluster(request);

@@ -3,6 +3,7 @@
  * the field that is wrong.
  */
 
+import type { Episode, EpisodeKill } from '../../../histories/episodes.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
@@ -36,6 +37,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     'operations',
     'faults',
     'messages',
+    'episodes',
     'healAtMs',
     'untilMs',
     'version',
@@ -50,6 +52,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     operations: fields.list('operations').map(operationIn),
     faults: fields.list('faults').map(faultIn),
     messages: fields.list('messages').map(messageIn),
+    ...(fields.has('episodes') && { episodes: episodesIn(fields) }),
     ...(healAtMs === undefined ? {} : { healAtMs }),
     untilMs: fields.time('untilMs'),
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
@@ -88,6 +91,42 @@ function operationIn(fields: JsonReader): ScriptedOperation {
   };
 }
 
+/** The requests of each episode follow each other in `operations`, after those of the episode before. */
+function episodesIn(reproduction: JsonReader): readonly Episode[] {
+  const operations = reproduction.list('operations');
+  let free = 0;
+  return reproduction.list('episodes').map((fields) => {
+    fields.allowOnly('requests', 'order', 'kill');
+    const clients = new Set<number>();
+    const requests = fields.list('requests').map((one, at) => {
+      const place = one.asPlace(free, at === 0 ? operations.length - 1 : Math.min(free, operations.length - 1));
+      free = place + 1;
+      clients.add(operations[place]?.wholeNumber('client') ?? 0);
+      return place;
+    });
+    if (requests.length === 0 || clients.size < requests.length) {
+      throw fields.field('requests').error('the places of operations of different clients');
+    }
+    const order = fields.list('order').map((step) => {
+      step.allowOnly('request', 'statement');
+      return { request: step.field('request').asPlace(0, requests.length - 1), statement: step.text('statement') };
+    });
+    return { requests, order, ...(fields.has('kill') && { kill: killIn(fields.field('kill')) }) };
+  });
+}
+
+function killIn(fields: JsonReader): EpisodeKill {
+  fields.allowOnly('service', 'statement', 'isEmpty', 'time');
+  const isEmpty = fields.json('isEmpty');
+  if (typeof isEmpty !== 'boolean') throw fields.field('isEmpty').error('true or false');
+  return {
+    service: fields.text('service'),
+    statement: fields.text('statement'),
+    isEmpty,
+    time: fields.wholeNumber('time'),
+  };
+}
+
 function faultIn(fields: JsonReader): ScriptedFault {
   fields.allowOnly('atMs', 'f', 'value');
   return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value') };
@@ -122,7 +161,7 @@ class JsonReader {
 
   field(name: string): JsonReader {
     const json = this.#json;
-    if (typeof json !== 'object' || json === null || Array.isArray(json)) throw this.#error('an object');
+    if (typeof json !== 'object' || json === null || Array.isArray(json)) throw this.error('an object');
     return new JsonReader((json as { readonly [name: string]: Json | undefined })[name], `${this.#path}.${name}`);
   }
 
@@ -140,13 +179,21 @@ class JsonReader {
 
   list(name: string): readonly JsonReader[] {
     const field = this.field(name);
-    if (!Array.isArray(field.#json)) throw field.#error('a list');
+    if (!Array.isArray(field.#json)) throw field.error('a list');
     return (field.#json as readonly Json[]).map((one, index) => new JsonReader(one, `${field.#path}[${index}]`));
   }
 
   asText(): string {
-    if (typeof this.#json !== 'string') throw this.#error('text');
+    if (typeof this.#json !== 'string') throw this.error('text');
     return this.#json;
+  }
+
+  asPlace(low: number, high: number): number {
+    const place = this.#json;
+    if (typeof place === 'number' && Number.isInteger(place) && place >= low && place <= high) return place;
+    throw this.error(
+      low > high ? 'nothing more' : low === high ? String(low) : `a whole number from ${low} to ${high}`,
+    );
   }
 
   text(name: string): string {
@@ -160,13 +207,13 @@ class JsonReader {
 
   json(name: string): Json {
     const field = this.field(name);
-    if (field.#json === undefined) throw field.#error('a value');
+    if (field.#json === undefined) throw field.error('a value');
     return field.#json;
   }
 
   number(name: string): number {
     const field = this.field(name);
-    if (typeof field.#json !== 'number') throw field.#error('a number');
+    if (typeof field.#json !== 'number') throw field.error('a number');
     return field.#json;
   }
 
@@ -174,7 +221,7 @@ class JsonReader {
   time(name: string): number {
     const ms = this.number(name);
     if (ms >= 0 && ms <= 1e9) return ms;
-    throw this.field(name).#error('milliseconds from 0 to 1e9');
+    throw this.field(name).error('milliseconds from 0 to 1e9');
   }
 
   optionalTime(name: string): number | undefined {
@@ -184,17 +231,17 @@ class JsonReader {
   wholeNumber(name: string): number {
     const number = this.number(name);
     if (Number.isSafeInteger(number) && number >= 0 && number < 1_000_000) return number;
-    throw this.field(name).#error('a whole number from 0 to 999999');
+    throw this.field(name).error('a whole number from 0 to 999999');
   }
 
   oneOf<T extends string>(name: string, known: readonly T[]): T {
     const text = this.text(name);
     const found = known.find((value) => value === text);
-    if (found === undefined) throw this.field(name).#error(known.join(' or '));
+    if (found === undefined) throw this.field(name).error(known.join(' or '));
     return found;
   }
 
-  #error(expected: string): UserError {
+  error(expected: string): UserError {
     return new UserError(`${this.#path}: expected ${expected}, got ${excerptOf(this.#json)}`);
   }
 }

@@ -4,6 +4,7 @@
  * values, such as election timeouts, from the seed of the plan. A reproduction is part of a plan, and runs only in the
  * simulation.
  */
+import type { Episode } from '../../../histories/episodes.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 
@@ -17,6 +18,11 @@ export interface Reproduction {
   readonly operations: readonly ScriptedOperation[];
   readonly faults: readonly ScriptedFault[];
   readonly messages: readonly MessageEvent[];
+  /**
+   * With these, times do not count. The operations are sent one after the other, except those of an episode, whose
+   * statements reach the databases in its order. Such a reproduction also runs on real processes.
+   */
+  readonly episodes?: readonly Episode[] | undefined;
   /**
    * When all faults are healed. Set if the failure is about recovery: operations after this time show whether the
    * cluster recovers.
@@ -123,7 +129,9 @@ export function formatReproduction({ reproduction, ...plan }: { readonly reprodu
 
 function formattedValue(value: Json): string {
   if (!Array.isArray(value) || value.every((one) => typeof one !== 'object')) return stringifyJson(value);
-  return `[\n${value.map((one) => `      ${stringifyJson(one)}`).join(',\n')}\n    ]`;
+  // The steps of an episode are events, too. A quote within a text is escaped, so this matches no text.
+  const lineOf = (one: Json): string => stringifyJson(one).replaceAll(/\{"request":\d+,"statement":/g, '\n        $&');
+  return `[\n${value.map((one) => `      ${'order' in Object(one) ? lineOf(one) : stringifyJson(one)}`).join(',\n')}\n    ]`;
 }
 
 /** A recorded event that could not be applied, because the code has changed since the recording. */
@@ -144,10 +152,10 @@ export interface Size {
   readonly seconds: number;
 }
 
-export function sizeOf({ operations, faults, messages, nodes, untilMs }: Reproduction): Size {
+export function sizeOf({ operations, faults, messages, nodes, untilMs, episodes = [] }: Reproduction): Size {
   return {
     operations: operations.length,
-    faults: faults.length,
+    faults: faults.length + episodes.filter(({ kill }) => kill !== undefined).length,
     messages: messages.length,
     nodes: nodes.length,
     clients: new Set(operations.map(({ client }) => client)).size,

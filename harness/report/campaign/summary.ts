@@ -13,6 +13,7 @@ import { count, duration, number, shellWord, speed } from '../../core/wording.ts
 import { hasCause } from '../../explain/cause-search.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table, verdictWord } from '../layout.ts';
+import { episodeRows, rowLines } from '../tested.ts';
 
 export interface CampaignReport {
   readonly campaign: Campaign;
@@ -34,6 +35,7 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     headline(report, canvas),
     '',
     labelled('Runs', runsText(totals), canvas),
+    ...rowLines(episodeRows(totals.episodes), canvas),
     ...waysLines(totals, canvas),
     labelled(
       'Faults',

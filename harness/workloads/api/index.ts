@@ -42,6 +42,7 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
       if (checker.name === 'liveness') return withRefusalsAsService(checker, shapes, options);
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
+    requests,
     companion: (host) => companionOf(shapes, rules, host),
   };
 }
@@ -62,6 +63,7 @@ function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[
     mustWait: ({ value }) =>
       isRequestInput(value) && Object.values(value.uses ?? {}).some((request) => ledger.isAwaited(request)),
     start: () => watch.start(),
+    findsViolation: (options) => watch.findsViolation(options),
     finish: () => watch.finish(),
     stop: () => watch.stop(),
   };

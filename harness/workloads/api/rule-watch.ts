@@ -34,8 +34,16 @@ interface Watched {
   skipped: number;
   dueNs: number;
   /** The fewest rows that a rule `in the end` has found, and when. */
-  best?: { readonly count: number; readonly atNs: number };
+  best?: { readonly count: number; readonly atNs: number } | undefined;
 }
+
+interface Judging {
+  readonly endNs: number;
+  /** The rules that are still tried. */
+  readonly open: ReadonlySet<Watched>;
+}
+
+const isViolation = ({ outcome }: RuleOutcome): boolean => outcome === 'broken' || outcome === 'missed';
 
 const isAlways = ({ when }: NamedRule): boolean => when !== 'in the end';
 
@@ -50,6 +58,7 @@ export class RuleWatch {
   #endNs: number | undefined;
   #wakeUp = (): void => undefined;
   #isStopped = false;
+  #isViolated = false;
 
   constructor(rules: readonly NamedRule[], shapes: readonly RequestShape[], ledger: Ledger, host: CompanionHost) {
     this.#host = host;
@@ -69,25 +78,41 @@ export class RuleWatch {
   }
 
   async finish(): Promise<void> {
-    const { clock, onlyChecker } = this.#host;
-    const endNs = clock.now();
+    const endNs = this.#host.clock.now();
     this.#endNs = endNs;
     this.#wakeUp();
     await this.#underLoad;
+    await this.#judge(endNs, () => true);
+  }
+
+  /** Between two episodes. It decides only rules that are violated. Without patience, it looks once at those of `always`. */
+  async findsViolation({ isPatient }: { readonly isPatient: boolean }): Promise<boolean> {
+    await this.#underLoad;
+    if (isPatient) await this.#judge(this.#host.clock.now(), isViolation);
+    else for (const watched of this.#undecided) if (isAlways(watched.rule)) await this.#checkUnderLoad(watched);
+    return this.#isViolated;
+  }
+
+  /** Tries each rule until it has an outcome, as after a last request at `endNs`. */
+  async #judge(endNs: number, decides: (outcome: RuleOutcome) => boolean): Promise<void> {
+    const { clock, onlyChecker } = this.#host;
     // A search asks for one verdict, and other rules may wait long.
     for (const watched of this.#undecided) {
       if (onlyChecker !== undefined && checkerOfRule(watched.rule.name) !== onlyChecker)
         this.#undecided.delete(watched);
     }
-    while (this.#undecided.size > 0 && !this.#isStopped) {
+    const open = new Set(this.#undecided);
+    for (const watched of open) watched.best = undefined;
+    while (open.size > 0 && !this.#isStopped) {
       const deadlines: number[] = [];
-      for (const watched of this.#undecided) {
+      for (const watched of open) {
         const result = await this.#evaluate(watched);
         const next = isAlways(watched.rule)
-          ? this.#judgeAlways(watched, result, endNs)
+          ? this.#judgeAlways(watched, result, { endNs, open })
           : this.#judgeInTheEnd(watched, result, endNs);
         if (typeof next === 'number') deadlines.push(next);
-        else this.#decide(watched, await this.#reviewed(watched, result, next));
+        else if (open.delete(watched) && decides(next))
+          this.#decide(watched, await this.#reviewed(watched, result, next), endNs);
       }
       const pauseNs = Math.max(msToNs(MIN_PAUSE_MS), Math.round((clock.now() - endNs) * PAUSE_SHARE));
       if (deadlines.length > 0) await this.#sleepUntil(Math.min(clock.now() + pauseNs, ...deadlines));
@@ -97,7 +122,7 @@ export class RuleWatch {
   async #watchLoad(): Promise<void> {
     const { clock } = this.#host;
     await this.#refuseMistakes();
-    while (!this.#isStopped && this.#endNs === undefined) {
+    while (!this.#isStopped && this.#endNs === undefined && !this.#host.hasEpisodes) {
       const always = [...this.#undecided].filter(({ rule }) => isAlways(rule));
       if (always.length === 0) return;
       for (const watched of always) {
@@ -139,7 +164,7 @@ export class RuleWatch {
   }
 
   /** Returns the outcome, or the time until which the rule is tried again. */
-  #judgeAlways({ rule }: Watched, result: Evaluation, endNs: number): RuleOutcome | number {
+  #judgeAlways({ rule }: Watched, result: Evaluation, { endNs, open }: Judging): RuleOutcome | number {
     const watchedUntilNs = endNs + secondsToNs(rule.within ?? this.#backgroundSeconds());
     const nowNs = this.#host.clock.now();
     if ('problem' in result) {
@@ -148,7 +173,7 @@ export class RuleWatch {
     }
     if (result.count > 0) return rowsOf('broken', result);
     if (nowNs < watchedUntilNs) return watchedUntilNs;
-    const isWorking = rule.within === undefined && [...this.#undecided].some((other) => !isAlways(other.rule));
+    const isWorking = rule.within === undefined && [...open].some((other) => !isAlways(other.rule));
     return isWorking ? Number.POSITIVE_INFINITY : { outcome: 'held' };
   }
 
@@ -222,11 +247,12 @@ export class RuleWatch {
     });
   }
 
-  #decide(watched: Watched, outcome: RuleOutcome): void {
+  #decide(watched: Watched, outcome: RuleOutcome, endNs = this.#endNs): void {
     this.#undecided.delete(watched);
     if (this.#isStopped) return;
     const { rule, checks, skipped } = watched;
-    const waited = this.#endNs === undefined ? {} : { waitedMs: nsToMs(this.#host.clock.now() - this.#endNs) };
+    const waited = endNs === undefined ? {} : { waitedMs: nsToMs(this.#host.clock.now() - endNs) };
+    this.#isViolated ||= isViolation(outcome);
     const result: RuleResult = { rule: rule.name, ...outcome, checks, skipped, ...waited };
     this.#host.record(RULE_EVENT, result);
     if (outcome.outcome === 'broken') this.#host.onViolation();

@@ -16,6 +16,7 @@ import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
 import { loopbackComplaint } from '../../executables.ts';
+import { Gate } from '../../gate/gate.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
@@ -52,6 +53,7 @@ interface ClusterParts {
   readonly unknownHosts: ReadonlySet<string>;
   readonly supervisor: Supervisor;
   readonly migrated: Migrated | undefined;
+  readonly gate: Gate | undefined;
 }
 
 /** A cluster makes the migrations and notes the files that they use, or goes on after them, or does neither. */
@@ -65,6 +67,7 @@ const errorOfStart = (error: unknown): unknown =>
 
 export class ServiceCluster extends SimCluster {
   readonly simulatedAccess: SimulatedAccess;
+  readonly gate: Gate | undefined;
   /** Its connections end with the thread of the clients. */
   readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
   unavailableFaults: { readonly version?: string; readonly twins?: string };
@@ -106,7 +109,9 @@ export class ServiceCluster extends SimCluster {
     const unknownHosts = new Set(migrated?.unknownHosts);
     const systems = new HostSystems(nodes, request.killLosesWrites !== true);
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
-    const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer });
+    const gate = request.needsGate ? new Gate() : undefined;
+    const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
+    const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer, gate, nodeAt });
     const service = new SimulatedService({
       service: program,
       nodes,
@@ -131,15 +136,16 @@ export class ServiceCluster extends SimCluster {
     };
     return new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated },
+      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate },
     );
   }
 
   private constructor(
     request: DeployRequest,
-    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated }: ClusterParts,
+    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate }: ClusterParts,
   ) {
     super(request, (incarnation) => service.start(incarnation), { supervisor });
+    this.gate = gate;
     this.#supervisor = supervisor;
     this.#servers = servers;
     this.#migrated = migrated;
@@ -214,6 +220,10 @@ export class ServiceCluster extends SimCluster {
       send: (request) => session.exchange(request),
     });
     return { invoke: (invocation) => client.invoke(invocation), close: () => session.close() };
+  }
+
+  async isReady(): Promise<boolean> {
+    return (await this.#clientThread.complaint()) === undefined;
   }
 
   watchErrors(listener: (error: ClientError) => void): () => void {

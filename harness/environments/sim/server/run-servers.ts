@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
+import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
 import type { ProcessEvent } from '../process/protocol.ts';
 import type { ProcessEnvironment } from '../process/simulated-process.ts';
@@ -49,6 +50,9 @@ interface Options {
   readonly saved?: ReadonlyMap<NodeId, SavedServer> | undefined;
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   readonly turnLimitMs?: number | undefined;
+  readonly gate?: Gate | undefined;
+  /** Undefined for the address of a client, or of the harness. */
+  nodeAt?(address: string): NodeId | undefined;
 }
 
 export class RunServers {
@@ -110,16 +114,22 @@ export class RunServers {
     this.#options.onServer?.(name, [...versions].join(' and '));
     const hash = this.#answers.get(node) ?? this.#options.saved?.get(node)?.answers.copy() ?? createHash('sha256');
     this.#answers.set(node, hash);
+    const protocol = step.server === 'redis' ? 'redis' : 'postgres';
+    const { gate, nodeAt } = this.#options;
     const server = new SimulatedServer(
       {
         name,
-        protocol: step.server === 'redis' ? 'redis' : 'postgres',
+        protocol,
         keeper,
         launch: { ...directory.launchOf(step, program), processId },
         directory: files.directory,
         turnLimitMs: this.#options.turnLimitMs ?? TURN_LIMIT_MS,
         random,
         answered: (connection, bytes) => hash.update(`${connection} ${bytes.length} `).update(bytes),
+        gateFor(address, pipes) {
+          const from = nodeAt?.(address);
+          return from === undefined ? undefined : gate?.open({ from, server: node, protocol }, pipes);
+        },
       },
       environment,
     );

@@ -8,6 +8,8 @@ import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_US } from '../../../core/time.ts';
 import type { SyncedFile } from '../../disk-faults.ts';
+import type { Connection as GateConnection, Pipes } from '../../gate/gate.ts';
+import { bufferOf } from '../../wire/postgres-frames.ts';
 import type { Incarnation } from '../host.ts';
 import { ProcessConnections } from '../process/process-connections.ts';
 import type { ProcessEvent } from '../process/protocol.ts';
@@ -48,6 +50,8 @@ export interface ServerOptions {
   readonly turnLimitMs: number;
   readonly random: Random;
   answered(connection: number, bytes: Uint8Array): void;
+  /** Undefined if the connections from this address have no gate. */
+  gateFor(address: string, pipes: Pipes): GateConnection | undefined;
 }
 
 interface ServerProcess {
@@ -67,6 +71,7 @@ interface Connection {
   /** Events that the server has not got. If there are any, their turn is scheduled. */
   events: ProcessEvent[];
   isEncrypted: boolean;
+  readonly gate: GateConnection | undefined;
 }
 
 export class SimulatedServer {
@@ -108,10 +113,31 @@ export class SimulatedServer {
     }
     const [kind, socket] = event;
     if (typeof socket !== 'number') throw new Error(`a server cannot handle the event ${kind}`);
-    if (kind === 'accepted')
-      this.#connections.set(socket, { socket, reader: this.#first, events: [], isEncrypted: false });
+    if (kind === 'accepted') {
+      const gate = this.#options.gateFor(event[3].remote.address, {
+        toServer: (bytes) => this.#receive(socket, ['data', socket, bytes]),
+        toClient: (bytes) => this.#send(socket, bytes),
+      });
+      this.#connections.set(socket, { socket, reader: this.#first, events: [], isEncrypted: false, gate });
+    }
+    const gate = this.#connections.get(socket)?.gate;
+    if (gate !== undefined && kind === 'data') gate.fromClient(bufferOf(event[2]));
+    else if (gate !== undefined && kind === 'ended') gate.finish(() => this.#receive(socket, event));
+    else this.#receive(socket, event);
+  }
+
+  #receive(socket: number, event: ProcessEvent): void {
     const connection = this.#connections.get(socket);
     if (connection?.events.push(event) === 1) this.#schedule(connection, REQUEST_NS[this.#options.protocol]);
+  }
+
+  #send(socket: number, bytes: Buffer): void {
+    this.#incarnation.handleAfter(ANSWER_NS, () => this.#sockets.apply(['send', socket, bytes]));
+  }
+
+  #forget(socket: number): void {
+    this.#connections.get(socket)?.gate?.close();
+    this.#connections.delete(socket);
   }
 
   /** Asks the server to end when its clients have gone. */
@@ -171,7 +197,7 @@ export class SimulatedServer {
     else if (event[0] === 'drained') keeper.send({ kind: 'resume', id: event[1] });
     else if (event[0] === 'failed') {
       keeper.send({ kind: 'close', id: event[1] });
-      this.#connections.delete(event[1]);
+      this.#forget(event[1]);
       this.#sockets.apply(['close', event[1]]);
     }
   }
@@ -222,7 +248,8 @@ export class SimulatedServer {
         this.#options.answered(socket, bytes);
         this.#environment.record?.({ kind: 'write', socket, bytes, request: undefined, frames: [] });
       }
-      this.#incarnation.handleAfter(ANSWER_NS, () => this.#sockets.apply(['send', socket, bytes]));
+      if (connection.gate === undefined) this.#send(socket, bytes);
+      else connection.gate.fromServer(bytes);
     }
   }
 
@@ -256,7 +283,7 @@ export class SimulatedServer {
         this.#incarnation.handleAfter(ANSWER_NS, () => this.#sockets.apply(['drain', id]));
         return;
       case 'close':
-        this.#connections.delete(id);
+        this.#forget(id);
         this.#incarnation.handleAfter(ANSWER_NS, () => this.#sockets.apply(['close', id]));
         return;
       case 'printed':

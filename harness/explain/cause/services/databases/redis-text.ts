@@ -1,9 +1,9 @@
 /** Puts the commands of Redis and their replies into one short line each. */
 import { createHash } from 'node:crypto';
 import { count } from '../../../../core/wording.ts';
+import { itemsOf, type RespValue } from '../../../../environments/wire/resp.ts';
 import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
-import { itemsOf, type RespValue } from './resp.ts';
 
 /** The texts of scripts, by their SHA-1. */
 export type Scripts = ReadonlyMap<string, string>;

@@ -2,10 +2,11 @@
  * Pairs the commands on a connection to Redis with their replies. Each command has one reply, in order, except within
  * MULTI, for subscriptions, and after CLIENT REPLY. Messages of channels come in between.
  */
+
+import { itemsOf, leavesOf, type RespValue, respValues } from '../../../../environments/wire/resp.ts';
 import { HIDDEN } from '../passwords.ts';
 import type { Conversation, WireResult, WireStatement } from './conversation.ts';
 import { commandText, isError, isPasswordKey, replyText, type Scripts, shaOf } from './redis-text.ts';
-import { itemsOf, leavesOf, type RespValue, respValues } from './resp.ts';
 
 const SETUP = new Set(['AUTH', 'HELLO', 'CLIENT', 'INFO', 'PING', 'SELECT', 'QUIT', 'COMMAND', 'READONLY', 'SCRIPT']);
 const SUBSCRIPTION = /^([PS]?)(UN)?SUBSCRIBE$/;

@@ -1,0 +1,171 @@
+/**
+ * Stands between services and their databases, and holds statements or their answers when its listener says so. It gets
+ * bytes and gives bytes, so it is the same in the simulation and in a proxy. It decides nothing, and has no timer.
+ */
+import type { NodeId } from '../../../targets/runtime.ts';
+import type { Command, Cut, Cutter } from './cutter.ts';
+import { PostgresCutter } from './postgres-cutter.ts';
+import { RedisCutter } from './redis-cutter.ts';
+
+export interface Route {
+  /** The node that has opened the connection. */
+  readonly from: NodeId;
+  readonly server: NodeId;
+  readonly protocol: 'postgres' | 'redis';
+}
+
+/** Where the bytes go that have passed. */
+export interface Pipes {
+  toServer(bytes: Buffer): void;
+  toClient(bytes: Buffer): void;
+}
+
+export interface Statement extends Cut {
+  readonly connection: Connection;
+  /** Whether its answer had no row, or was nil or 0. Undefined until it is answered. */
+  isEmpty?: boolean;
+}
+
+export interface GateListener {
+  /** Gets each statement, also one that is no boundary. Returns whether it is held until `pass`. */
+  arrived(statement: Statement): boolean;
+  /** Returns whether the end of its answer, and all after it, is held until `deliver`. */
+  answered(statement: Statement): boolean;
+  closed(connection: Connection): void;
+}
+
+export class Gate {
+  /** Sentences without a full stop about connections whose statements have passed unseen. */
+  readonly obstacles = new Set<string>();
+  readonly #connections = new Set<Connection>();
+  #listener: GateListener | undefined;
+
+  /** Without a listener, all passes. What the last one has held passes now. */
+  listen(listener: GateListener | undefined): void {
+    this.#listener = listener;
+    for (const connection of this.#connections) connection.release();
+  }
+
+  open(route: Route, pipes: Pipes): Connection {
+    const connection: Connection = new Connection(route, pipes, {
+      arrived: (statement) => this.#listener?.arrived(statement) ?? false,
+      answered: (statement) => this.#listener?.answered(statement) ?? false,
+      closed: () => {
+        if (this.#connections.delete(connection)) this.#listener?.closed(connection);
+      },
+      obstructed: (why) => this.obstacles.add(`a connection from ${route.from} to ${route.server} ${why}`),
+    });
+    this.#connections.add(connection);
+    return connection;
+  }
+}
+
+interface Owner extends GateListener {
+  obstructed(why: string): void;
+}
+
+/** Keeps the order of its bytes in both directions, so what comes after a held statement waits, too. */
+export class Connection {
+  readonly route: Route;
+  /** What has passed since the server was last outside of a transaction. Each transaction has a new list. */
+  transaction: Command[] = [];
+  readonly #pipes: Pipes;
+  readonly #owner: Owner;
+  readonly #cutter: Cutter;
+  readonly #waiting: Statement[] = [];
+  readonly #held = new Set<Statement>();
+  readonly #unanswered = new Map<Cut, Statement>();
+  #heldAnswers: Buffer[] | undefined;
+  #onPassed: (() => void) | undefined;
+
+  constructor(route: Route, pipes: Pipes, owner: Owner) {
+    this.route = route;
+    this.#pipes = pipes;
+    this.#owner = owner;
+    this.#cutter = route.protocol === 'postgres' ? new PostgresCutter() : new RedisCutter();
+  }
+
+  get session(): Pick<Cutter, 'backend' | 'isInTransaction' | 'settings'> {
+    return this.#cutter;
+  }
+
+  fromClient(bytes: Buffer): void {
+    for (const cut of this.#cutter.fromClient(bytes)) {
+      const statement = { ...cut, connection: this };
+      this.#waiting.push(statement);
+      if (cut.commands.length > 0) {
+        this.#unanswered.set(cut, statement);
+        if (this.#owner.arrived(statement)) this.#held.add(statement);
+      }
+      this.#flush();
+    }
+    if (this.#cutter.obstacle !== undefined) this.#owner.obstructed(this.#cutter.obstacle);
+  }
+
+  fromServer(bytes: Buffer): void {
+    for (const { cut, isEmpty } of this.#cutter.fromServer(bytes)) {
+      const statement = this.#unanswered.get(cut);
+      if (statement === undefined) continue;
+      this.#unanswered.delete(cut);
+      statement.isEmpty = isEmpty;
+      if (this.#owner.answered(statement)) this.#heldAnswers ??= [];
+      const isIdle = !this.#cutter.isInTransaction && [...this.#unanswered.values()].every((one) => this.#waits(one));
+      if (isIdle) this.transaction = [];
+    }
+    if (this.#heldAnswers === undefined) this.#pipes.toClient(bytes);
+    else this.#heldAnswers.push(bytes);
+  }
+
+  /** Whether the server would run this held statement at once. */
+  isNext(statement: Statement): boolean {
+    const isBusy = [...this.#unanswered.values()].some((one) => one.isBoundary && !this.#waits(one));
+    return this.#waiting[0] === statement && !isBusy;
+  }
+
+  pass(statement: Statement): void {
+    this.#held.delete(statement);
+    this.#flush();
+  }
+
+  /** Gives the client the answers that were held. */
+  deliver(): void {
+    const held = this.#heldAnswers ?? [];
+    this.#heldAnswers = undefined;
+    for (const bytes of held) this.#pipes.toClient(bytes);
+  }
+
+  release(): void {
+    this.#held.clear();
+    this.deliver();
+    this.#flush();
+  }
+
+  /** The client has sent its last byte. `end` tells the server so, after all that still waits. */
+  finish(end: () => void): void {
+    this.#onPassed = end;
+    this.#flush();
+  }
+
+  /** The server has closed the connection, or it is broken. Statements that wait are lost. */
+  close(): void {
+    this.#waiting.length = 0;
+    this.deliver();
+    this.#owner.closed(this);
+  }
+
+  #waits(statement: Statement): boolean {
+    return this.#waiting.includes(statement);
+  }
+
+  #flush(): void {
+    for (let next = this.#waiting[0]; next !== undefined && !this.#held.has(next); next = this.#waiting[0]) {
+      this.#waiting.shift();
+      if (this.route.protocol === 'postgres') this.transaction.push(...next.commands);
+      if (next.bytes.length > 0) this.#pipes.toServer(next.bytes);
+    }
+    if (this.#waiting.length > 0) return;
+    const end = this.#onPassed;
+    this.#onPassed = undefined;
+    end?.();
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Plays the episodes of a reproduction. Statements are recognized by their labels, because a new cluster sends some that a
+ * warm one did not, and changed code sends others.
+ */
+import { isRequestInput } from '../../histories/api-requests.ts';
+import type { Episode, EpisodeStep } from '../../histories/episodes.ts';
+import { joinNames } from '../core/wording.ts';
+import type { Mismatch, Reproduction, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
+import { type Exploration, sendInTurn } from './explorer.ts';
+import { playKill } from './kill.ts';
+import { type Step, stepOf } from './orders.ts';
+import { type Chooser, type Habits, Race } from './race.ts';
+import { Referee } from './referee.ts';
+import type { Request, Stage } from './stage.ts';
+
+/** For a worker to send the statement of a kill. */
+const AFTERMATH_MS = 10_000;
+
+/** The order says who goes next, so nothing has to be learnt first. */
+const habitsFor = (order: readonly EpisodeStep[]): Habits => ({
+  pauseMs: () => 0,
+  durationMs: () => order.length * 100,
+  overlaps: () => true,
+  isBackground: () => false,
+});
+
+/** `misfits` gets what could not be followed. Resolves with whether a violation was found. */
+export async function follow(stage: Stage, reproduction: Reproduction, misfits: Mismatch[]): Promise<boolean> {
+  const { operations, episodes = [] } = reproduction;
+  const referee = new Referee(stage);
+  let next = 0;
+  for (const { requests: places, order, kill } of episodes) {
+    const racing = requestsAt(operations, places);
+    const event = `the episode of ${joinNames(racing.map(({ f }) => f))}`;
+    const before = await sendInTurn(stage, operations.slice(next, Math.min(...places)).flatMap(requestOf));
+    next = Math.max(...places) + 1;
+    const [first] = racing;
+    if (before === undefined || first === undefined)
+      misfits.push({ event, why: 'a request before it did not succeed' });
+    else if (kill === undefined) {
+      const chooser = new Following(order);
+      const known = { habits: habitsFor(order), footprints: { of: async () => 'all' as const } };
+      const raced = await new Race(stage, known, racing).run(chooser);
+      const [missed] = chooser.missed;
+      if (missed !== undefined) misfits.push({ event, why: `${missed.statement} did not come in its turn` });
+      await referee.after({ before, requests: raced.requests, order: raced.order });
+    } else {
+      const { request, isHit } = await playKill(stage, first, kill, AFTERMATH_MS);
+      if (!isHit) misfits.push({ event, why: `${kill.service} did not send ${kill.statement}` });
+      await referee.after({ before, requests: [request], order, ...(isHit && { kill }) });
+    }
+    await referee.afterRound();
+    if (referee.hasFound || stage.isOver()) break;
+  }
+  return referee.hasFound;
+}
+
+class Following implements Chooser {
+  readonly #left: EpisodeStep[];
+  readonly #missed: EpisodeStep[] = [];
+
+  constructor(order: readonly EpisodeStep[]) {
+    this.#left = [...order];
+  }
+
+  get missed(): readonly EpisodeStep[] {
+    return [...this.#missed, ...this.#left];
+  }
+
+  awaited(): number | undefined {
+    return this.#left[0]?.request;
+  }
+
+  choose(offered: readonly Step[]): Step {
+    for (let planned = this.#left[0]; planned !== undefined; planned = this.#left[0]) {
+      const step = offered.find(({ actor }) => actor === planned.request);
+      const isPlanned = ({ request, statement }: EpisodeStep) => request === step?.actor && statement === step.label;
+      // A statement that the order does not have runs when its request has the turn.
+      if (step !== undefined && !this.#left.some(isPlanned)) return step;
+      this.#left.shift();
+      if (step !== undefined && isPlanned(planned)) return step;
+      this.#missed.push(planned);
+    }
+    return stepOf(offered, undefined);
+  }
+}
+
+const requestOf = ({ client, f, value }: ScriptedOperation): Request[] =>
+  isRequestInput(value) ? [{ client, f, value }] : [];
+
+const requestsAt = (operations: readonly ScriptedOperation[], places: Episode['requests']): readonly Request[] =>
+  places.flatMap((place) => operations.slice(place, place + 1)).flatMap(requestOf);
+
+const MAX_RACING = 3;
+
+/**
+ * What to enumerate for a reproduction that has passed. In one of a random run, the requests race whose answers no other
+ * one uses. Undefined if there are too many of them, or if the failure needed a fault at a chosen time.
+ */
+export function groupIn({ operations, episodes = [], faults, messages }: Reproduction): Exploration['only'] {
+  const all = operations.flatMap(requestOf);
+  if (all.length < operations.length || episodes.length > 1 || faults.length + messages.length > 0) return undefined;
+  const used = new Set(all.flatMap(({ value }) => Object.values(value.uses ?? {})));
+  const [episode] = episodes;
+  const places = episode?.requests ?? all.flatMap(({ value }, at) => (used.has(value.request) ? [] : [at]));
+  const racing = requestsAt(operations, places);
+  const kind = episode?.kill === undefined ? 'orders' : 'kills';
+  const clients = new Set(racing.map(({ client }) => client));
+  if (kind === 'orders' && (racing.length < 2 || racing.length > MAX_RACING || clients.size < racing.length))
+    return undefined;
+  const before = all.filter((_, at) => !places.includes(at));
+  return { kind, group: { name: joinNames(racing.map(({ f }) => f)), before, racing } };
+}

@@ -1,0 +1,35 @@
+/** What a statement touches, and whether the order of two statements can matter. */
+
+/** The names stand for tables, keys and locks, each with its server. */
+export interface Touched {
+  readonly reads: ReadonlySet<string>;
+  /** Changed or locked by a transaction that is still open. A plain read does not notice that. */
+  readonly locks: ReadonlySet<string>;
+  /** Changed or unlocked for all others. */
+  readonly writes: ReadonlySet<string>;
+}
+
+/** `all` is for what is not understood. It conflicts with every statement. */
+export type Footprint = Touched | 'all';
+
+export function conflict(a: Footprint, b: Footprint): boolean {
+  if (a === 'all' || b === 'all') return true;
+  return disturbs(a, b) || disturbs(b, a) || meet(a.locks, b.locks);
+}
+
+const disturbs = ({ writes }: Touched, other: Touched): boolean =>
+  meet(writes, other.reads) || meet(writes, other.locks) || meet(writes, other.writes);
+
+function meet(some: ReadonlySet<string>, others: ReadonlySet<string>): boolean {
+  for (const name of some) if (others.has(name)) return true;
+  return false;
+}
+
+export function together(footprints: readonly Footprint[]): Footprint {
+  const known = footprints.filter((one) => one !== 'all');
+  if (known.length < footprints.length) return 'all';
+  const all = (field: keyof Touched) => new Set(known.flatMap((one) => [...one[field]]));
+  return { reads: all('reads'), locks: all('locks'), writes: all('writes') };
+}
+
+export const mayWrite = (footprint: Footprint): boolean => footprint === 'all' || footprint.writes.size > 0;

@@ -1,0 +1,168 @@
+/**
+ * Chooses which requests meet in episodes. A group is a pattern of requests, of which each episode sends a copy with new
+ * numbers and new keys. Its other inputs stay, so that the same order of statements can be reached again.
+ */
+import type { RequestInput } from '../../histories/api-requests.ts';
+import { stringifyJson } from '../core/json.ts';
+import type { Random } from '../core/random.ts';
+import { joinNames } from '../core/wording.ts';
+import { Inputs } from '../workloads/api/inputs.ts';
+import { type RequestShape, usedBy } from '../workloads/api/shapes.ts';
+import type { Request } from './stage.ts';
+
+export interface Group {
+  /** Such as `pay and refund`. */
+  readonly name: string;
+  /** They make the objects, one after the other. */
+  readonly before: readonly Request[];
+  readonly racing: readonly Request[];
+}
+
+/**
+ * `same`: on one object or key. `copy`: one request, sent twice. `meeting`: on objects of their own that have a key in
+ * common, as two carts with one coupon. `apart`: they can collide only on what all requests share.
+ */
+export type Relation = 'same' | 'copy' | 'meeting' | 'apart';
+
+const SUFFIXES = { same: '', copy: '', meeting: ' with one key', apart: ' on different objects' };
+
+export class Groups {
+  /** For a request that a fresh object refuses, the request that has to come first, as a capture before a refund. */
+  readonly preparers = new Map<RequestShape, RequestShape>();
+  readonly #shapes: readonly RequestShape[];
+  readonly #inputs: Inputs;
+  readonly #random: Random;
+
+  constructor(shapes: readonly RequestShape[], random: Random) {
+    this.#shapes = shapes;
+    this.#inputs = new Inputs(shapes);
+    this.#random = random;
+  }
+
+  /** The requests that may prepare an object for this one. */
+  related(shape: RequestShape): readonly RequestShape[] {
+    const isBefore = (other: RequestShape): boolean => this.#shapes.indexOf(other) < this.#shapes.indexOf(shape);
+    const needed = usedBy(shape, this.#shapes);
+    return this.#shapes
+      .filter((other) => other !== shape && !needed.includes(other) && this.#share([shape, other]))
+      .filter((other) => !usedBy(other, this.#shapes).includes(shape) && this.preparers.get(other) !== shape)
+      .sort((a, b) => Number(isBefore(b)) - Number(isBefore(a)));
+  }
+
+  /** All groups of this size in which the requests have this relation. */
+  all(size: number, relation: Relation): readonly Group[] {
+    return multisets(this.#shapes, size)
+      .filter((members) => this.#fits(members, relation))
+      .map((members) => this.of(members, relation));
+  }
+
+  of(members: readonly RequestShape[], relation: Relation): Group {
+    const before: Request[] = [];
+    let numbers = 0;
+    const draft = (shape: RequestShape, scope: Scope, client: number): Request => {
+      const first = this.preparers.get(shape);
+      if (first !== undefined) make(first, scope);
+      const uses = Object.fromEntries(shape.uses.map((name) => [name, make(this.#shapeNamed(name), scope)]));
+      const request = ++numbers;
+      // Equal requests get equal values from lists and ranges, so that they meet on a seat or an account.
+      const random = this.#random.fork(relation === 'apart' ? `${shape.name}/${scope.key}` : shape.name);
+      const inputs = this.#inputs.draw(shape, { request, random, keyOf: () => scope.key });
+      return { client, f: shape.name, value: { request, inputs, ...(shape.uses.length > 0 && { uses }) } };
+    };
+    const make = (shape: RequestShape, scope: Scope): number => {
+      const known = scope.made.get(shape);
+      if (known !== undefined) return known;
+      const request = draft(shape, scope, 0);
+      before.push(request);
+      scope.made.set(shape, request.value.request);
+      return request.value.request;
+    };
+    const common = { key: 0, made: new Map() };
+    const racing: Request[] = [];
+    for (const [client, shape] of members.entries()) {
+      const own = { key: relation === 'apart' ? client : 0, made: new Map() };
+      const [original] = relation === 'copy' ? racing : [];
+      racing.push(original ? { ...original, client } : draft(shape, relation === 'same' ? common : own, client));
+    }
+    const hasTwin = relation === 'copy' && this.#fits(members, 'same');
+    const names = joinNames(members.map(({ name }, at) => (hasTwin && at > 0 ? 'its copy' : name)));
+    return { name: `${names}${SUFFIXES[relation]}`, before, racing };
+  }
+
+  /** A copy of the pattern whose requests have the numbers from `first` on, and keys that no request had. */
+  fresh({ name, before, racing }: Group, first: number): Group {
+    const numbers = [...new Set([...before, ...racing].map(({ value }) => value.request))];
+    const numberOf = (old: number): number => first + numbers.indexOf(old);
+    const keys = new Map<string, number>();
+    const renew = ({ client, f, value: { request: old, inputs, uses } }: Request): Request => {
+      const [shape, request] = [this.#shapeNamed(f), numberOf(old)];
+      const keyOf = (pool: string): number => {
+        const key = stringifyJson([pool, inputs[pool] ?? null]);
+        keys.set(key, keys.get(key) ?? request);
+        return keys.get(key) ?? request;
+      };
+      const drawn = Object.entries(this.#inputs.draw(shape, { request, random: this.#random.fork('new'), keyOf }));
+      const renewed = drawn.filter(([input]) => isNewEachTime(shape, input) || !(input in inputs));
+      const value: RequestInput = {
+        request,
+        inputs: { ...inputs, ...Object.fromEntries(renewed) },
+        ...(uses && { uses: Object.fromEntries(Object.entries(uses).map(([used, one]) => [used, numberOf(one)])) }),
+      };
+      return { client, f, value };
+    };
+    return { name, before: before.map(renew), racing: racing.map(renew) };
+  }
+
+  #fits(members: readonly RequestShape[], relation: Relation): boolean {
+    const [first] = members;
+    if (first === undefined) return false;
+    const isCopied = members.every((one) => one === first) && Boolean(first.definition.twice || first.definition.retry);
+    if (relation === 'copy') return isCopied;
+    if (relation === 'apart') return true;
+    if (relation === 'meeting') {
+      // A key that the first request of a chain has would make the objects the same.
+      const keysOf = (shape: RequestShape): readonly string[] =>
+        this.#chainOf(shape).flatMap((one) => (one.uses.length === 0 ? [] : sharedInputs(one)));
+      return haveOneInCommon(members.map(keysOf));
+    }
+    const isLikeCopy = isCopied && ![...first.inputs.values()].some((kind) => kind === 'unique' || kind === 'uuid');
+    return !isLikeCopy && this.#share(members);
+  }
+
+  #share(members: readonly RequestShape[]): boolean {
+    const objectsOf = (shape: RequestShape): readonly string[] =>
+      this.#chainOf(shape).flatMap((one) => [...one.uses, ...sharedInputs(one)]);
+    return haveOneInCommon(members.map(objectsOf));
+  }
+
+  #chainOf(shape: RequestShape): readonly RequestShape[] {
+    return [...usedBy(shape, this.#shapes), shape];
+  }
+
+  #shapeNamed(name: string): RequestShape {
+    const shape = this.#shapes.find((one) => one.name === name);
+    if (shape === undefined) throw new RangeError(`there is no request ${name}`);
+    return shape;
+  }
+}
+
+/** The requests that have made the objects of one or more members. */
+interface Scope {
+  readonly key: number;
+  readonly made: Map<RequestShape, number>;
+}
+
+const isNewEachTime = ({ inputs }: RequestShape, name: string): boolean =>
+  ['pool', 'unique', 'uuid'].some((kind) => inputs.get(name) === kind);
+
+/** Pools, lists and ranges: two requests can have the same value. */
+const sharedInputs = ({ inputs }: RequestShape): readonly string[] =>
+  [...inputs].flatMap(([name, kind]) => (kind === 'unique' || kind === 'uuid' ? [] : [`input ${name}`]));
+
+const haveOneInCommon = ([first = [], ...others]: readonly (readonly string[])[]): boolean =>
+  first.some((one) => others.every((list) => list.includes(one)));
+
+function multisets<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+  if (size === 0) return [[]];
+  return items.flatMap((item, at) => multisets(items.slice(at), size - 1).map((rest) => [item, ...rest]));
+}

@@ -1,0 +1,174 @@
+/**
+ * Enumerates the orders of the steps of a few actors, with the fewest preemptions first. Of orders that differ only in
+ * steps without a conflict it tries one: source sets and sleep sets as in "Optimal dynamic partial order reduction"
+ * (Abdulla et al. 2014). It learns the steps from the walks, and knows neither databases nor time.
+ */
+import { conflict, type Footprint } from './footprint.ts';
+
+export interface Step {
+  readonly actor: number;
+  /** Equal for the same step in another walk. */
+  readonly label: string;
+  readonly footprint: Footprint;
+}
+
+/** A place at which the next step is chosen. */
+interface Fork {
+  readonly offered: readonly Step[];
+  /** Actors whose step here leads only to orders that another branch has. */
+  readonly asleep: ReadonlySet<number>;
+  /** The actors of its branches, in the order in which they were added. */
+  readonly branches: number[];
+  readonly via: Branch | undefined;
+}
+
+interface Branch {
+  readonly fork: Fork;
+  readonly step: Step;
+  readonly preemptions: number;
+}
+
+/** `repeated`: another branch has an equivalent order. `strayed`: the actors did not offer what they had offered before. */
+export type WalkEnd = 'new' | 'repeated' | 'strayed';
+
+export interface Walk {
+  /** `offered` is not empty, and has one step for each actor at most, in the order of the actors. */
+  choose(offered: readonly Step[]): Step;
+  /** With `isWhole: false`, the actors were stopped or have ended in another way than the chooser knows. */
+  end(options?: { readonly isWhole: boolean }): WalkEnd;
+}
+
+/** A stray step, such as a poll that fell into the walk, seldom comes again. */
+const ATTEMPTS = 3;
+
+export class Orders {
+  /** The walks that ended with `new`. */
+  tried = 0;
+  /** The branches that were given up. */
+  strayed = 0;
+  /** By their preemptions, and then by age. `undefined` stands for the first walk. */
+  readonly #open: (Branch | undefined)[] = [undefined];
+  #attempts = 0;
+
+  /** The branches that are known and not yet walked. */
+  get left(): number {
+    return this.#open.length;
+  }
+
+  /** Needs `left > 0`, and the end of the walk before it. */
+  next(): Walk {
+    const planned = pathTo(this.#open[0]);
+    const path: Branch[] = [];
+    let state: WalkEnd = 'new';
+    let last: Step | undefined;
+    const choose = (offered: readonly Step[]): Step => {
+      const known = state === 'new' ? planned[path.length] : undefined;
+      if (known !== undefined && !isSameOffer(known.fork.offered, offered)) state = 'strayed';
+      const branch = state === 'new' ? (known ?? firstBranch(offered, path.at(-1))) : undefined;
+      if (branch !== undefined) path.push(branch);
+      else if (state === 'new') state = 'repeated';
+      last = stepOf(offered, (branch?.step ?? last)?.actor);
+      return last;
+    };
+    const end = ({ isWhole } = { isWhole: true }): WalkEnd => {
+      if (!isWhole || path.length < planned.length) state = 'strayed';
+      if (state === 'strayed' && ++this.#attempts < ATTEMPTS) return state;
+      this.#open.shift();
+      this.#attempts = 0;
+      if (state === 'strayed') this.strayed++;
+      else this.#reverseRaces(path, Math.max(0, planned.length - 1));
+      if (state === 'new') this.tried++;
+      return state;
+    };
+    return { choose, end };
+  }
+
+  /** Two steps race if they conflict, and no other step stands between them. Those before `from` are done already. */
+  #reverseRaces(path: readonly Branch[], from: number): void {
+    /** For each step and each actor, the place of that actor's last step that must come before it, or is it. */
+    const clocks: Map<number, number>[] = [];
+    for (const [at, { step }] of path.entries()) {
+      const clock = new Map<number, number>();
+      const rivals: number[] = [];
+      for (let before = at - 1; before >= 0; before--) {
+        const other = path[before]?.step;
+        if (other === undefined || (clock.get(other.actor) ?? -1) >= before) continue;
+        if (other.actor !== step.actor && !conflict(other.footprint, step.footprint)) continue;
+        if (other.actor !== step.actor && at >= from) rivals.push(before);
+        for (const [actor, place] of clocks[before] ?? []) clock.set(actor, Math.max(place, clock.get(actor) ?? -1));
+      }
+      clocks.push(clock.set(step.actor, at));
+      for (const before of rivals) this.#branchAt(path[before], starters(path, clocks, before));
+    }
+  }
+
+  /** One of these actors must go first at the fork. If none was ready there, any other may lead to it. */
+  #branchAt(branch: Branch | undefined, actors: readonly number[]): void {
+    if (branch === undefined) throw new RangeError('a race has a step that the walk has not');
+    const { fork } = branch;
+    const ready = fork.offered.filter(({ actor }) => actors.includes(actor));
+    const isCovered = ({ actor }: Step): boolean => fork.branches.includes(actor) || fork.asleep.has(actor);
+    if (ready.some(isCovered)) return;
+    for (const step of ready.length > 0 ? ready.slice(0, 1) : fork.offered.filter((one) => !isCovered(one))) {
+      const added = addBranch(fork, step);
+      const place = this.#open.findLastIndex((one) => (one?.preemptions ?? 0) <= added.preemptions);
+      this.#open.splice(place + 1, 0, added);
+    }
+  }
+}
+
+/** The actors that can begin an order in which the last step of `clocks` comes before the step at `before`. */
+function starters(path: readonly Branch[], clocks: readonly ReadonlyMap<number, number>[], before: number): number[] {
+  const rival = path[before]?.step.actor ?? -1;
+  const last = clocks.length - 1;
+  /** The first place of each actor among the steps that can move ahead. */
+  const firsts = new Map<number, number>();
+  const actors: number[] = [];
+  for (let at = before + 1; at <= last; at++) {
+    const [actor, clock] = [path[at]?.step.actor, clocks[at]];
+    if (actor === undefined || clock === undefined || firsts.has(actor)) continue;
+    if (at < last && (clock.get(rival) ?? -1) >= before) continue;
+    if (![...firsts].some(([other, first]) => (clock.get(other) ?? -1) >= first)) actors.push(actor);
+    firsts.set(actor, at);
+  }
+  return actors;
+}
+
+/** Stays with the actor of the step before, if it can. Undefined if all actors are asleep. */
+function firstBranch(offered: readonly Step[], via: Branch | undefined): Branch | undefined {
+  const fork = { offered, asleep: asleepAfter(via), branches: [], via };
+  const awake = offered.filter(({ actor }) => !fork.asleep.has(actor));
+  return awake.length === 0 ? undefined : addBranch(fork, stepOf(awake, via?.step.actor));
+}
+
+function addBranch(fork: Fork, step: Step): Branch {
+  const { via, offered, branches } = fork;
+  const isPreempted = via?.step.actor !== step.actor && offered.some(({ actor }) => actor === via?.step.actor);
+  branches.push(step.actor);
+  return { fork, step, preemptions: (via?.preemptions ?? 0) + Number(isPreempted) };
+}
+
+function asleepAfter(via: Branch | undefined): ReadonlySet<number> {
+  if (via === undefined) return new Set();
+  const { fork, step } = via;
+  const earlier = new Set([...fork.asleep, ...fork.branches.slice(0, fork.branches.indexOf(step.actor))]);
+  const sleepers = fork.offered.filter((one) => earlier.has(one.actor) && !conflict(one.footprint, step.footprint));
+  return new Set(sleepers.map(({ actor }) => actor));
+}
+
+function pathTo(last: Branch | undefined): readonly Branch[] {
+  const path: Branch[] = [];
+  for (let branch = last; branch !== undefined; branch = branch.fork.via) path.push(branch);
+  return path.reverse();
+}
+
+/** The step of this actor, or else the first one. */
+export function stepOf(offered: readonly Step[], actor: number | undefined): Step {
+  const step = offered.find((one) => one.actor === actor) ?? offered[0];
+  if (step === undefined) throw new RangeError('no step is offered');
+  return step;
+}
+
+const isSameOffer = (known: readonly Step[], offered: readonly Step[]): boolean =>
+  known.length === offered.length &&
+  known.every(({ actor, label }, at) => actor === offered[at]?.actor && label === offered[at].label);

@@ -1,0 +1,331 @@
+/**
+ * Sends a few requests, and lets their statements pass the gate one at a time, in the order that a chooser gives.
+ *
+ * Only one request runs at any time, so a statement belongs to the request that ran last. To keep it so, the answer to a
+ * statement that has waited for a lock is held until the request that freed the lock has come to rest. If a statement is
+ * taken for that of another request, the order is still one that the system can have by itself.
+ */
+import type { EpisodeStep } from '../../histories/episodes.ts';
+import { nsToMs } from '../core/time.ts';
+import type { Command } from '../environments/gate/cutter.ts';
+import type { Connection, GateListener, Statement } from '../environments/gate/gate.ts';
+import { type Footprint, together } from './footprint.ts';
+import type { Footprints } from './footprints.ts';
+import { isSentAgain, labelOf } from './labels.ts';
+import type { Step } from './orders.ts';
+import { type Request, type Stage, serviceOf, Waiter } from './stage.ts';
+
+/** What is known of the requests from runs without a rival. */
+export interface Habits {
+  /** The longest time in which this request sent nothing and waited for no database. */
+  pauseMs(name: string): number;
+  durationMs(name: string): number;
+  /** Whether it sends several statements at once, or some after its answer. */
+  overlaps(name: string): boolean;
+  /** Whether a service also sends this statement without a request. */
+  isBackground(statement: Statement): boolean;
+}
+
+export interface Chooser {
+  choose(offered: readonly Step[]): Step;
+  /** The actor that should go next, if that is known. The race waits longer for it. */
+  awaited?(): number | undefined;
+}
+
+export interface Raced {
+  /** The indexes of the invocations. */
+  readonly requests: readonly number[];
+  readonly order: readonly EpisodeStep[];
+  /** Of all steps together. */
+  readonly footprint: Footprint;
+  /** False if the gate was opened before the requests had ended. */
+  readonly isWhole: boolean;
+  /** A request was neither ready nor waiting for a lock when a step was chosen, so some orders were out of reach. */
+  readonly hasWaitedElsewhere: boolean;
+}
+
+/**
+ * `patience`: for the next statement of a request, beside its own pauses. `quiet`: for a further one at the same time.
+ * `lock`: for an answer, before the server is asked whether it waits for a lock.
+ */
+const WAIT_MS = {
+  simulated: { patience: 100, quiet: 10, lock: 20 },
+  real: { patience: 500, quiet: 5, lock: 3 },
+};
+/** For a slow statement, and for the actor that a reproduction names. */
+const LONG_WAIT_MS = 2_000;
+/** Nothing may be held longer than this, beside the time of the requests. Otherwise a lock with a lifetime would expire. */
+const HOLD_MS = 1_000;
+/** For anything at all to happen, such as the end of a deadlock. */
+const STANDSTILL_MS = 15_000;
+const MAX_STEPS = 2_000;
+/** With this many equal statements in a row, a request polls for what another one has to do. */
+const SPINS = 2;
+const BLOCKING_COMMAND = /^(?:B[LRZ][A-Z]+|XREAD(?:GROUP)?|WAIT(?:AOF)?)$/i;
+
+interface Pending {
+  readonly statement: Statement;
+  readonly label: string;
+  readonly sinceNs: number;
+  /** `blocked`: it waits for a lock. `unblocked`: its answer is held. */
+  state: 'held' | 'running' | 'blocked' | 'unblocked';
+  footprint?: Footprint;
+}
+
+interface Actor {
+  readonly request: Request;
+  isSent: boolean;
+  isAnswered: boolean;
+  /** Its statements that it has no answer to. */
+  pending: Pending[];
+  /** It has sent a statement since it was last let go on. */
+  hasMoved: boolean;
+  last?: Statement;
+}
+
+export class Race implements GateListener {
+  readonly #stage: Stage;
+  readonly #habits: Habits;
+  readonly #footprints: Footprints;
+  readonly #waiter: Waiter;
+  readonly #waitMs: (typeof WAIT_MS)['real'];
+  readonly #actors: readonly Actor[];
+  /** Null for a transaction in the background. */
+  readonly #owners = new WeakMap<readonly Command[], Actor | null>();
+  readonly #steps: { readonly actor: Actor; readonly pending: Pending }[] = [];
+  #running: Actor | undefined;
+  #hasWaitedElsewhere = false;
+
+  constructor(stage: Stage, known: { habits: Habits; footprints: Footprints }, requests: readonly Request[]) {
+    this.#stage = stage;
+    this.#habits = known.habits;
+    this.#footprints = known.footprints;
+    this.#waiter = new Waiter(stage.clock);
+    this.#waitMs = WAIT_MS[stage.isReal ? 'real' : 'simulated'];
+    this.#actors = requests.map((request) => ({
+      request,
+      isSent: false,
+      isAnswered: false,
+      pending: [],
+      hasMoved: false,
+    }));
+  }
+
+  async run(chooser: Chooser): Promise<Raced> {
+    const { gate } = this.#stage;
+    const [requests, outcomes]: [number[], Promise<unknown>[]] = [[], []];
+    let isWhole = false;
+    gate.listen(this);
+    try {
+      for (const actor of this.#actors) {
+        const { index, outcome } = this.#stage.send(actor.request);
+        requests.push(index);
+        outcomes.push(outcome.then(() => this.#change(() => Object.assign(actor, { isAnswered: true }))));
+        actor.isSent = true;
+        await this.#letRun(actor, () => undefined);
+      }
+      isWhole = await this.#takeSteps(chooser);
+    } finally {
+      gate.listen(undefined);
+    }
+    await Promise.all(outcomes);
+    return {
+      requests,
+      order: this.#steps.map(({ actor, pending }) => ({
+        request: this.#actors.indexOf(actor),
+        statement: pending.label,
+      })),
+      footprint: together(this.#steps.map(({ pending }) => pending.footprint ?? 'all')),
+      isWhole,
+      hasWaitedElsewhere: this.#hasWaitedElsewhere,
+    };
+  }
+
+  arrived(statement: Statement): boolean {
+    if (!statement.isBoundary) return false;
+    const actor = this.#ownerOf(statement);
+    this.#owners.set(statement.connection.transaction, actor ?? null);
+    if (actor === undefined || isSentAgain(statement, actor.last)) return false;
+    this.#change(() => {
+      actor.pending.push({ statement, label: labelOf(statement), sinceNs: this.#stage.clock.now(), state: 'held' });
+      actor.hasMoved = true;
+    });
+    return true;
+  }
+
+  answered(statement: Statement): boolean {
+    const pending = this.#all().find((one) => one.statement === statement);
+    if (pending?.state === 'blocked') this.#change(() => Object.assign(pending, { state: 'unblocked' }));
+    // Also for a statement in the background, behind which a held one may have waited.
+    else this.#forget((one) => one === pending);
+    return pending?.state === 'unblocked';
+  }
+
+  closed(connection: Connection): void {
+    this.#forget(({ statement }) => statement.connection === connection);
+  }
+
+  #ownerOf(statement: Statement): Actor | undefined {
+    const { transaction, session, route } = statement.connection;
+    const owner = session.isInTransaction ? this.#owners.get(transaction) : undefined;
+    if (owner !== undefined) return owner ?? undefined;
+    if (this.#habits.isBackground(statement)) return undefined;
+    const near = this.#actors.filter((actor) => actor.isSent && this.#mayServe(route.from, actor));
+    const running = near.find((actor) => actor === this.#running);
+    if (running?.hasMoved === false) return running;
+    return near.find(isElsewhere) ?? running ?? near.find(({ isAnswered }) => !isAnswered);
+  }
+
+  /** A request may reach other services, but no worker, and no other replica of its own service. */
+  #mayServe(node: string, { request }: Actor): boolean {
+    const [service, contact] = [serviceOf(this.#stage, node), this.#stage.contactOf(request.client)];
+    return service?.nodes.includes(contact) ? node === contact : service?.role !== 'worker';
+  }
+
+  /** Returns whether all requests have ended. */
+  async #takeSteps(chooser: Chooser): Promise<boolean> {
+    const hasEnded = (): boolean => this.#actors.every(({ isAnswered, pending }) => isAnswered && pending.length === 0);
+    const isUnblocked = (): boolean => this.#all().some(({ state }) => state === 'unblocked');
+    while (this.#steps.length < MAX_STEPS && !this.#stage.isOver()) {
+      this.#running = undefined;
+      const canGoOn = (): boolean => hasEnded() || isUnblocked() || this.#actors.some(nextOf);
+      if (!(await this.#waiter.until(canGoOn, STANDSTILL_MS))) return false;
+      if (hasEnded()) return true;
+      const awaited = this.#actors[chooser.awaited?.() ?? -1];
+      if (awaited !== undefined) await this.#waiter.until(() => !isElsewhere(awaited), LONG_WAIT_MS);
+      if (!isUnblocked()) await this.#takeStep(chooser);
+      await this.#resumeUnblocked();
+    }
+    return false;
+  }
+
+  async #takeStep(chooser: Chooser): Promise<void> {
+    const ready = this.#fair(this.#actors.flatMap((actor) => nextOf(actor) ?? []));
+    if (ready.length === 0) return;
+    this.#hasWaitedElsewhere ||= this.#actors.some(isElsewhere);
+    // A statement that waits for a lock takes effect in the step that frees it.
+    const blocked = this.#all().flatMap(({ state, footprint = 'all' }) => (state === 'blocked' ? [footprint] : []));
+    const offered: Step[] = [];
+    for (const { actor, pending } of ready) {
+      const { statement, label } = pending;
+      pending.footprint ??= await this.#footprints.of(statement, [...statement.connection.transaction]);
+      offered.push({ actor: this.#actors.indexOf(actor), label, footprint: together([pending.footprint, ...blocked]) });
+    }
+    const step = ready[offered.indexOf(chooser.choose(offered))];
+    if (step === undefined) throw new RangeError('the chosen step was not offered');
+    const { actor, pending } = step;
+    this.#steps.push(step);
+    actor.last = pending.statement;
+    pending.state = 'running';
+    await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
+  }
+
+  /** Leaves out a request that polls, and all others if one was held too long. Without that, a walk might never end. */
+  #fair<T extends { readonly actor: Actor; readonly pending: Pending }>(ready: readonly T[]): readonly T[] {
+    const ownMs = this.#actors.reduce((sum, { request }) => sum + this.#habits.durationMs(request.f), 0);
+    // Each step of a race takes longer than it does without a gate.
+    const limitMs = HOLD_MS + 3 * ownMs + this.#steps.length * this.#waitMs.quiet;
+    const overdue = ready.filter(({ pending }) => nsToMs(this.#stage.clock.now() - pending.sinceNs) > limitMs);
+    if (overdue.length > 0 && overdue.length < ready.length) {
+      this.#hasWaitedElsewhere = true;
+      return overdue;
+    }
+    const latest = this.#steps.slice(-SPINS);
+    const spins = ({ actor, pending }: T): boolean =>
+      latest.length === SPINS &&
+      latest.every((one) => one.actor === actor && one.pending.statement.bytes.equals(pending.statement.bytes));
+    if (ready.length === 1 || !ready.some(spins)) return ready;
+    this.#hasWaitedElsewhere = true;
+    return ready.filter((one) => !spins(one));
+  }
+
+  /** Lets a request run until it has sent its next statement, has its answer, or waits. */
+  async #letRun(actor: Actor, begin: () => void, passed?: Pending): Promise<void> {
+    const { f } = actor.request;
+    [this.#running, actor.hasMoved] = [actor, false];
+    begin();
+    if (passed !== undefined && (await this.#waitsForLock(passed, this.#waitMs.lock))) {
+      passed.state = 'blocked';
+      return;
+    }
+    const hasRested = (): boolean => actor.isAnswered || actor.pending.length > 0;
+    await this.#waiter.until(hasRested, this.#waitMs.patience + 2 * this.#habits.pauseMs(f));
+    const isCrowded = this.#actors.some((other) => other !== actor && isElsewhere(other));
+    if (isCrowded || this.#habits.overlaps(f)) await this.#waiter.sleep(this.#waitMs.quiet);
+    // Its last act has woken a request in the same process, which waited for a mutex or a connection.
+    const woken = actor.isAnswered && actor.pending.find(({ state }) => state === 'held');
+    const owner = woken && this.#actors.find((one) => isElsewhere(one) && this.#mayServe(fromOf(woken), one));
+    if (!woken || !owner) return;
+    actor.pending = actor.pending.filter((one) => one !== woken);
+    owner.pending.push(woken);
+    this.#owners.set(woken.statement.connection.transaction, owner);
+  }
+
+  /** Resolves when the statement is answered, or when it is certain that it waits. */
+  async #waitsForLock(pending: Pending, firstWaitMs: number): Promise<boolean> {
+    const isAnswered = (): boolean => pending.state === 'unblocked' || !this.#all().includes(pending);
+    let waitMs = firstWaitMs;
+    for (let allMs = 0; allMs < LONG_WAIT_MS; allMs += waitMs, waitMs = 2 * waitMs || this.#waitMs.lock) {
+      if (await this.#waiter.until(isAnswered, waitMs)) return false;
+      if (await this.#isBlocked(pending.statement)) return !isAnswered();
+    }
+    this.#hasWaitedElsewhere ||= !isAnswered();
+    return !isAnswered();
+  }
+
+  /** As in PostgreSQL's isolationtester. Redis has no locks, but commands that wait for data. */
+  async #isBlocked({ connection: { route, session }, commands }: Statement): Promise<boolean> {
+    if (route.protocol === 'redis') {
+      if (!BLOCKING_COMMAND.test(commands[0]?.[0] ?? '')) return false;
+      await this.#waiter.sleep(this.#waitMs.quiet);
+      return true;
+    }
+    const reply = await this.#stage.inspector.ask({
+      kind: 'sql',
+      database: serviceOf(this.#stage, route.server)?.name,
+      query: "select where pg_blocking_pids($1) || pg_safe_snapshot_blocking_pids($1) <> '{}'",
+      values: [session.backend ?? 0],
+    });
+    return 'value' in reply && Array.isArray(reply.value) && reply.value.length > 0;
+  }
+
+  /** Lets the requests go on whose locks are free now, one after the other. Each may free further ones. */
+  async #resumeUnblocked(): Promise<void> {
+    for (;;) {
+      for (const pending of this.#all()) if (pending.state === 'blocked') await this.#waitsForLock(pending, 0);
+      const actor = this.#actors.find(({ pending }) => pending.some(({ state }) => state === 'unblocked'));
+      const freed = actor?.pending.find(({ state }) => state === 'unblocked');
+      if (actor === undefined || freed === undefined) return;
+      this.#forget((one) => one === freed);
+      await this.#letRun(actor, () => freed.statement.connection.deliver());
+    }
+  }
+
+  #all(): readonly Pending[] {
+    return this.#actors.flatMap(({ pending }) => pending);
+  }
+
+  #forget(isOver: (pending: Pending) => boolean): void {
+    this.#change(() => {
+      for (const actor of this.#actors) actor.pending = actor.pending.filter((one) => !isOver(one));
+    });
+  }
+
+  #change(change: () => void): void {
+    change();
+    this.#waiter.notify();
+  }
+}
+
+const fromOf = ({ statement }: Pending): string => statement.connection.route.from;
+
+/** It sleeps, computes, or waits for something other than a database. */
+const isElsewhere = ({ isSent, isAnswered, pending }: Actor): boolean => isSent && !isAnswered && pending.length === 0;
+
+/** Statements that a request sends at once arrive in any order, so their labels decide. */
+function nextOf(actor: Actor): { readonly actor: Actor; readonly pending: Pending } | undefined {
+  const [pending] = actor.pending
+    .filter(({ state, statement }) => state === 'held' && statement.connection.isNext(statement))
+    .sort((a, b) => Number(a.label > b.label) - Number(a.label < b.label));
+  return pending && { actor, pending };
+}

@@ -1,0 +1,83 @@
+/** What episodes need of a run. The runner provides it, so nothing in this folder knows the environment. */
+import type { RequestOps } from '../../histories/api-requests.ts';
+import type { Invocation, Op } from '../../histories/op.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
+import type { NamedService } from '../../targets/named-service.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import type { Json } from '../core/json.ts';
+import type { Random } from '../core/random.ts';
+import { msToNs } from '../core/time.ts';
+import type { RunClock } from '../environments/environment.ts';
+import type { Gate } from '../environments/gate/gate.ts';
+import type { RequestShape } from '../workloads/api/shapes.ts';
+
+/** A request, and the client that sends it. */
+export interface Request extends Invocation<RequestOps> {
+  readonly client: number;
+}
+
+export interface Sending {
+  /** The index of its invocation in the history. */
+  readonly index: number;
+  readonly outcome: Promise<'ok' | 'fail' | 'info'>;
+}
+
+export interface Stage {
+  readonly gate: Gate;
+  readonly clock: RunClock;
+  /** Waiting costs time, and the machine can be late. */
+  readonly isReal: boolean;
+  readonly inspector: Inspector;
+  readonly history: readonly Op[];
+  readonly random: Random;
+  readonly shapes: readonly RequestShape[];
+  readonly services: readonly NamedService[];
+  contactOf(client: number): NodeId;
+  /** A client sends one request at a time. */
+  send(request: Request): Sending;
+  /** Resolves when the node serves again. */
+  killAndRestart(node: NodeId): Promise<void>;
+  /** Checks the rules. With `isPatient`, it waits for work in the background as the end of a run does. */
+  findsViolation(options: { readonly isPatient: boolean }): Promise<boolean>;
+  record(f: string, value: Json): void;
+  /** The run was interrupted, or cannot go on. */
+  isOver(): boolean;
+}
+
+export const serviceOf = ({ services }: Stage, node: NodeId): NamedService | undefined =>
+  services.find(({ nodes }) => nodes.includes(node));
+
+/** Lets one task wait for conditions. Whoever changes what they depend on calls `notify`. */
+export class Waiter {
+  readonly #clock: RunClock;
+  #wakeUp = (): void => undefined;
+
+  constructor(clock: RunClock) {
+    this.#clock = clock;
+  }
+
+  notify(): void {
+    this.#wakeUp();
+  }
+
+  /** Resolves with whether the condition came to hold in time. */
+  async until(holds: () => boolean, limitMs: number): Promise<boolean> {
+    if (holds()) return true;
+    let isLate = limitMs <= 0;
+    const timer = this.#clock.at(this.#clock.now() + msToNs(limitMs), () => {
+      isLate = true;
+      this.notify();
+    });
+    while (!isLate && !holds()) {
+      await new Promise<void>((resolve) => {
+        this.#wakeUp = resolve;
+      });
+    }
+    timer.cancel();
+    return holds();
+  }
+
+  async sleep(ms: number): Promise<void> {
+    await this.until(() => false, ms);
+  }
+}

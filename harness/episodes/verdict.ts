@@ -1,0 +1,53 @@
+/** Says what the episodes of a run have proved. Violations are the matter of the rules. */
+import type { AnyChecker } from '../../checkers/checker.ts';
+import { type TriedEpisodes, type TriedGroup, triedIn } from '../../histories/episodes.ts';
+import { count, number } from '../core/wording.ts';
+
+export const EPISODES = 'episodes';
+
+export const episodesChecker: AnyChecker = {
+  name: EPISODES,
+  summary: 'Requests have raced in chosen orders of their statements.',
+  async check(history) {
+    const tried = triedIn(history);
+    if (tried === undefined)
+      return { valid: 'unknown', because: 'The run ended before its episodes did: run it again.' };
+    const evidence = { tried };
+    if (tried.groups.some((group) => group.tried > 0)) return { valid: true, evidence };
+    const why = tried.obstacles[0] ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
+    return { valid: 'unknown', because: `No order of statements was tried, because ${why}.`, evidence };
+  },
+};
+
+export const isComplete = ({ left, strayed, doubt }: TriedGroup, { obstacles }: TriedEpisodes): boolean =>
+  left === 0 && strayed === 0 && doubt === undefined && obstacles.length === 0;
+
+const MAX_LINES = 12;
+
+/** One line for each group, such as `all 6 orders of pay and pay`, and then what was left out. */
+export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: true }): readonly string[] {
+  const { groups, groupsLeft, obstacles } = tried;
+  const complete = groups.filter((group) => isComplete(group, tried));
+  // Those with a gap matter most, so they are never among the hidden ones while a complete one is shown.
+  const hidden = [...groups.filter((group) => !complete.includes(group)), ...complete].slice(MAX_LINES);
+  const whole = hidden.filter((group) => complete.includes(group)).length;
+  const hasGaps = groupsLeft > 0 || groups.some(({ left, doubt }) => left > 0 && doubt === undefined);
+  return [
+    ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
+    ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
+    ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun`]),
+    ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
+    ...(hasGaps && hasAdvice ? ['harness test with a higher --episodes tries more'] : []),
+  ];
+}
+
+function lineOf({ name, kind, tried, left, strayed, doubt }: TriedGroup, isWhole: boolean): string {
+  const what = `${count(tried, kind)} ${kind === 'orders' ? 'of' : 'in'} ${name}`;
+  if (isWhole) return tried === 1 ? what.replace('1', 'the only') : `all ${what}`;
+  const gaps = [
+    ...(left === 0 ? [] : [`${kind === 'orders' ? 'at least ' : ''}${number(left)} left`]),
+    ...(strayed === 0 ? [] : [`${number(strayed)} more did not go as planned`]),
+    ...(doubt === undefined ? [] : [doubt]),
+  ];
+  return gaps.length === 0 ? what : `${what} (${gaps.join('; ')})`;
+}

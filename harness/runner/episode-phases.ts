@@ -1,0 +1,90 @@
+/** The phases of a run with episodes. It gives harness/episodes the parts of the run that it needs. */
+import { KILL, killOf } from '../../nemesis/kill.ts';
+import type { Inspector } from '../../targets/api-definition.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { randomOf } from '../core/random.ts';
+import { secondsToNs } from '../core/time.ts';
+import type { Cluster } from '../environments/environment.ts';
+import { explore } from '../episodes/explorer.ts';
+import { follow, groupIn } from '../episodes/follow.ts';
+import { type Stage, Waiter } from '../episodes/stage.ts';
+import { DEFAULTS } from '../plan/plan.ts';
+import type { Mismatch } from '../plan/reproduction/reproduction.ts';
+import { shapesOf } from '../workloads/api/shapes.ts';
+import { healAndRecover, type RunContext } from './phases.ts';
+
+export interface EpisodeContext extends RunContext {
+  readonly cluster: Cluster;
+  readonly inspector: Inspector | undefined;
+  /** Gets what a reproduction could not follow. */
+  readonly misfits: Mismatch[];
+  onProgress(spent: number): void;
+  /** Ends the run with this error. */
+  fail(error: unknown): void;
+}
+
+/** After a violation the run ends at once. Otherwise it ends as any other run does. */
+export async function runEpisodes(context: EpisodeContext): Promise<void> {
+  const { plan, companion, misfits, onProgress } = context;
+  const { episodes: budget, reproduction } = plan;
+  const stage = stageOf(context);
+  const hasFound =
+    budget === undefined
+      ? reproduction !== undefined && (await follow(stage, reproduction, misfits))
+      : await explore(stage, {
+          budget,
+          hasKills: plan.nemesis === KILL,
+          only: reproduction && groupIn(reproduction),
+          onProgress,
+        });
+  if (hasFound) return;
+  if (reproduction === undefined) await healAndRecover(context);
+  else if (!context.isInterrupted()) await companion?.finish();
+}
+
+function stageOf(context: EpisodeContext): Stage {
+  const { plan, workload, cluster, clock, inspector, companion, recorder, interpreter } = context;
+  const [{ gate }, { requests }, { services }] = [cluster, workload, plan];
+  if (!(gate && requests && services && inspector && companion?.findsViolation)) {
+    throw new Error('the plan has episodes, but the run has no gate or no requests');
+  }
+  const isReal = plan.env !== DEFAULTS.env;
+  // Virtual time is free, and rules may wait for much of it.
+  const endNs =
+    isReal && !plan.reproduction ? clock.now() + secondsToNs(plan.timeLimitSeconds) : Number.POSITIVE_INFINITY;
+  return {
+    gate,
+    clock,
+    isReal,
+    inspector,
+    shapes: shapesOf(requests),
+    services,
+    history: recorder.history,
+    random: randomOf(plan.seed).fork('episodes'),
+    contactOf: (client) => context.load.contactOf?.(client) ?? '',
+    send({ client, f, value }) {
+      const index = recorder.history.length;
+      const outcome = interpreter.perform(client, { f, value }).catch((error: unknown) => {
+        context.fail(error);
+        return 'info' as const;
+      });
+      return { index, outcome };
+    },
+    killAndRestart: (node) => killAndRestart(context, node),
+    findsViolation: companion.findsViolation.bind(companion),
+    record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),
+    isOver: () => context.isInterrupted() || context.hasFailed() || clock.now() >= endNs,
+  };
+}
+
+const READY_POLL_MS = 100;
+
+/** A node that does not come back fails the next requests, and the end of the run tells that. */
+async function killAndRestart(context: EpisodeContext, node: NodeId): Promise<void> {
+  const { nemeses, cluster, clock, plan } = context;
+  await nemeses.injectAndEnd(killOf(node));
+  const endNs = clock.now() + secondsToNs(plan.recoverySeconds);
+  const waiter = new Waiter(clock);
+  do await waiter.sleep(READY_POLL_MS);
+  while ((await cluster.isReady?.()) === false && clock.now() < endNs && !context.isInterrupted());
+}

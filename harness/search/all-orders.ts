@@ -1,0 +1,56 @@
+/** Tries all orders of the statements of a reproduction that has passed, or all its kills, in one cluster. */
+import type { TriedEpisodes } from '../../histories/episodes.ts';
+import type { Op } from '../../histories/op.ts';
+import { environmentOf } from '../definitions/names.ts';
+import { groupIn } from '../episodes/follow.ts';
+import { isComplete } from '../episodes/verdict.ts';
+import { EPISODE_CLIENTS, EPISODES_BY_DEFAULT, type ReproductionPlan } from '../plan/plan.ts';
+import { obstacleToEpisodes } from '../plan/plan-of.ts';
+import { tryRun } from '../runner/run.ts';
+import type { Trying } from '../runner/run-options.ts';
+import { succeededIn } from '../workloads/api/recovery.ts';
+
+export interface AllOrders {
+  readonly tried: TriedEpisodes | undefined;
+  /** The plan of the run, if it has failed. */
+  readonly found?: ReproductionPlan;
+  /** Why it does not show a repair. */
+  readonly doubt?: string;
+  /** No order is left, and there was more than one. So other timing can show nothing new. */
+  readonly isExhaustive: boolean;
+}
+
+/** Undefined if the reproduction is no race of a few requests at a database, and after an abort. */
+export async function tryAllOrders(
+  plan: ReproductionPlan,
+  trying: Trying,
+  onSpent: (spent: number) => void,
+): Promise<AllOrders | undefined> {
+  const { target } = trying;
+  const only = groupIn(plan.reproduction);
+  const obstacle = obstacleToEpisodes(plan.workload, target, environmentOf(target, plan.env, plan));
+  if (only === undefined || obstacle !== undefined) return undefined;
+  const { healAtMs: _, ...reproduction } = plan.reproduction;
+  const all = { ...plan, reproduction, episodes: EPISODES_BY_DEFAULT, concurrency: EPISODE_CLIENTS };
+  let history: readonly Op[] = [];
+  const result = await tryRun(all, trying, {
+    onProgress: ({ spent = 0 }) => onSpent(spent),
+    onHistory(recorded) {
+      history = recorded;
+    },
+  });
+  if (result === undefined) return undefined;
+  const tried = result.tested?.episodes;
+  if (result.valid === false) return { tried, found: all, isExhaustive: false };
+  const working = succeededIn(history);
+  const broken = [...only.group.before, ...only.group.racing].find(({ f }) => !working.has(f));
+  const [group] = tried?.groups ?? [];
+  const why = broken
+    ? `The request ${broken.f} no longer succeeds, even without a rival.`
+    : Object.values(result.checkers).find((verdict) => verdict.valid === 'unknown')?.because;
+  if (why !== undefined || tried === undefined || !group?.tried) {
+    const doubt = `${why ?? 'No episode went as planned.'} So the run does not show whether the failure is repaired.`;
+    return { tried, doubt, isExhaustive: false };
+  }
+  return { tried, isExhaustive: isComplete(group, tried) && group.tried > 1 };
+}
