@@ -167,7 +167,7 @@ export class Race implements GateListener {
 
   #ownerOf(statement: Statement): Actor | undefined {
     const { transaction, session, route } = statement.connection;
-    const owner = session.isInTransaction ? this.#owners.get(transaction) : undefined;
+    const owner = session.isInTransaction || statement.isSecondHalf ? this.#owners.get(transaction) : undefined;
     if (owner !== undefined) return owner ?? undefined;
     if (this.#habits.isBackground(statement)) return undefined;
     const near = this.#actors.filter((actor) => actor.isSent && this.#mayServe(route.from, actor));

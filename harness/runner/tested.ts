@@ -4,7 +4,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
-import { type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
+import { failedIn, type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
 import { beginsFault, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
@@ -36,7 +36,7 @@ export interface Tested {
   readonly unseen?: readonly string[];
   /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
   readonly answers?: { readonly [request: string]: { readonly [form: string]: number } };
-  /** For a run with episodes: the orders and kills that it has tried. */
+  /** For a run with episodes that have found no violation: the orders and kills that it has tried. */
   readonly episodes?: TriedEpisodes;
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
@@ -79,7 +79,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     history,
     new Map(withSteps(test.nemeses).map((one) => [one.name, one.bitesBesidePower ?? one.bites])),
   );
-  const [served, episodes] = [servedIn(verdicts), triedIn(history)];
+  const [served, episodes] = [servedIn(verdicts), failedIn(history) ? undefined : triedIn(history)];
   const isBlind = leaderChanges === undefined && Object.keys(faults).some(needsLeader);
   return {
     faults,

@@ -177,7 +177,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
   const summary = { operations, ops, measures, nemesis, situations, faults, virtualMs, wallMs };
-  const episodes = valid === false ? undefined : result.tested?.episodes;
+  const episodes = result.tested?.episodes;
   return {
     valid,
     problems,

@@ -13,6 +13,8 @@ const ENCRYPTION = [5679, 5680];
 const PRIVATE_VERBS = new Set(['', 'BEGIN', 'SET', 'RESET', 'SHOW', 'SAVEPOINT', 'RELEASE', 'DEALLOCATE']);
 const OF_TRANSACTION = /^\s*set\s+(?:local|transaction|constraints)\b/i;
 
+const FLUSH = Buffer.from('H\0\0\0\x04', 'latin1');
+
 interface Awaited {
   readonly cut: Cut;
   /** For a cut that ends with Flush: its Executes without an answer. Otherwise the answer ends with ReadyForQuery. */
@@ -44,7 +46,7 @@ export class PostgresCutter implements Cutter {
       for (const frame of this.obstacle === undefined ? framesOf(all) : []) {
         pending.push(frame);
         if (frame.type !== '' && CONTINUES.includes(frame.type)) continue;
-        cuts.push(this.#cutOf(pending, frame, all.subarray(start, frame.end)));
+        cuts.push(...this.#cutsOf(pending, frame, all.subarray(start, frame.end)));
         [start, pending] = [frame.end, []];
       }
     } catch (error) {
@@ -67,8 +69,22 @@ export class PostgresCutter implements Cutter {
     return frames.flatMap((frame) => this.#answerIn(frame) ?? []);
   }
 
-  #cutOf(frames: readonly Frame[], { type, body }: Frame, bytes: Buffer): Cut {
+  /**
+   * Outside of a transaction, Sync commits. Two `insert ... where not exists` both insert if both run before either commits,
+   * so the Sync of such a statement is a boundary of its own. A Flush in its place makes the server answer the rest.
+   */
+  #cutsOf(frames: readonly Frame[], last: Frame, bytes: Buffer): readonly Cut[] {
     const commands = frames.flatMap((frame) => this.#commandsIn(frame));
+    const isAlone = last.type === 'S' && !this.isInTransaction && this.#awaited.length === 0;
+    if (!isAlone || !commands.some(([sql = '']) => readsToWrite(sql))) return [this.#cutOf(commands, last, bytes)];
+    const sync = bytes.length - FLUSH.length;
+    return [
+      this.#cutOf(commands, { type: 'H', body: last.body }, Buffer.concat([bytes.subarray(0, sync), FLUSH])),
+      Object.assign(this.#cutOf([['commit']], last, bytes.subarray(sync)), { isSecondHalf: true as const }),
+    ];
+  }
+
+  #cutOf(commands: readonly Command[], { type, body }: Pick<Frame, 'type' | 'body'>, bytes: Buffer): Cut {
     const cut = { bytes, commands, isBoundary: commands.some(isBoundary) };
     const awaited = { cut, endsWithSync: type === 'S', isEmpty: true };
     if (type === '') {
@@ -111,9 +127,20 @@ export class PostgresCutter implements Cutter {
       return { cut: first.cut, isEmpty: false };
     }
     if (first.executes !== undefined && 'CIs'.includes(type)) first.executes--;
+    // Until the next Sync, there is an implicit transaction.
+    this.isInTransaction ||= first.executes === 0;
     const isComplete = first.executes === undefined ? type === 'Z' : first.executes === 0 || type === 'E';
     return isComplete || type === 'G' ? this.#awaited.shift() : undefined;
   }
+}
+
+/** A write with a subquery or a join, or a call of a function or procedure, which may have both. */
+function readsToWrite(sql: string): boolean {
+  const verb = verbOf(sql);
+  if (verb === 'SELECT') return /^\W*select\s+(?:\*\s+from\s+)?[\w".]+\s*\(\s*\$/i.test(sql);
+  if (verb === 'WITH') return /\b(?:insert|update|delete)\b/i.test(sql);
+  if (verb === 'UPDATE' || verb === 'INSERT') return /\b(?:select|from)\b/i.test(sql);
+  return verb === 'DELETE' ? /\b(?:select|using)\b/i.test(sql) : verb === 'MERGE';
 }
 
 function isBoundary([sql = '']: Command): boolean {

@@ -83,8 +83,8 @@ const isServer = ({ data }: System): boolean => data.local !== undefined;
 const hasPostgres = ({ postgres }: System): boolean => postgres !== undefined;
 
 /** Also makes sure that a faulty system fails for its own reason. */
-async function testWithReason(project: Project): Promise<Outcome> {
-  const outcome = await test(project, '--json');
+async function testWithReason(project: Project, ...flags: string[]): Promise<Outcome> {
+  const outcome = await test(project, '--json', ...flags);
   if (outcome.verdict !== 'invalid') return outcome;
   const checkers = Object.entries<{ valid: unknown }>(JSON.parse(outcome.out).checkers);
   const refusing = checkers.filter(([, { valid }]) => valid === false).map(([name]) => name);
@@ -135,6 +135,10 @@ export const WAYS: readonly Way[] = [
     run: library(
       "search('./target.ts', { ...options, env: 'local', runs: 2, jobs: 2, nemesis: 'none', rate: 100, concurrency: '4', opTimeoutSeconds: 5, keyCount: 5, opsPerKey: 200 })",
     ),
+  }),
+  way('episodes', {
+    fits: (system) => hasPostgres(system) && system.data.requests !== undefined,
+    run: (project) => testWithReason(project, '--episodes', '100', '--nemesis', 'kill'),
   }),
   way('scenario', {
     fits: isServer,
