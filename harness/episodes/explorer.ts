@@ -17,7 +17,7 @@ import { playKill } from './kill.ts';
 import { Orders } from './orders.ts';
 import { Race } from './race.ts';
 import { Referee } from './referee.ts';
-import { type Request, type Stage, Waiter } from './stage.ts';
+import { type Request, type Stage, sendInTurn } from './stage.ts';
 import { Survey } from './survey.ts';
 
 /** The round in which groups begin. */
@@ -33,8 +33,6 @@ const KILLS_ROUND = 2;
 const FIRST_TURN = { orders: 4, kills: 2 };
 /** An episode counts once for each so many statements, and a restart as so many episodes. */
 const COST = { statements: 10, kill: 10 };
-/** A request may need a worker to have finished with its object. */
-const PREPARE_AGAIN_MS = [0, 1_000, 4_000];
 
 /** One group in the rounds. */
 interface Line {
@@ -218,20 +216,3 @@ class Explorer {
 }
 
 const UNPREPARED = 'a request before them did not succeed';
-
-/** Resolves with the indexes of their invocations, or with undefined if one does not succeed. */
-export async function sendInTurn(stage: Stage, requests: readonly Request[]): Promise<readonly number[] | undefined> {
-  const waiter = new Waiter(stage.clock);
-  const indexes: number[] = [];
-  for (const [at, request] of requests.entries()) {
-    // Only a refusal may be followed by the same request, and the first one has no object to wait for.
-    for (const waitMs of at === 0 ? [0] : PREPARE_AGAIN_MS) {
-      await waiter.sleep(waitMs);
-      const { index, outcome } = stage.send(request);
-      if ((await outcome) === 'ok') indexes.push(index);
-      if ((await outcome) !== 'fail') break;
-    }
-    if (indexes.length <= at) return undefined;
-  }
-  return indexes;
-}

@@ -6,12 +6,12 @@ import { isRequestInput } from '../../histories/api-requests.ts';
 import type { Episode, EpisodeStep } from '../../histories/episodes.ts';
 import { joinNames } from '../core/wording.ts';
 import type { Mismatch, Reproduction, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
-import { type Exploration, sendInTurn } from './explorer.ts';
+import type { Exploration } from './explorer.ts';
+import { Following } from './following.ts';
 import { playKill } from './kill.ts';
-import { type Step, stepOf } from './orders.ts';
-import { type Chooser, type Habits, Race } from './race.ts';
+import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
-import type { Request, Stage } from './stage.ts';
+import { type Request, type Stage, sendInTurn } from './stage.ts';
 
 /** For a worker to send the statement of a kill. */
 const AFTERMATH_MS = 10_000;
@@ -53,36 +53,6 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
     if (referee.hasFound || stage.isOver()) break;
   }
   return referee.hasFound;
-}
-
-class Following implements Chooser {
-  readonly #left: EpisodeStep[];
-  readonly #missed: EpisodeStep[] = [];
-
-  constructor(order: readonly EpisodeStep[]) {
-    this.#left = [...order];
-  }
-
-  get missed(): readonly EpisodeStep[] {
-    return [...this.#missed, ...this.#left];
-  }
-
-  awaited(): number | undefined {
-    return this.#left[0]?.request;
-  }
-
-  choose(offered: readonly Step[]): Step {
-    for (let planned = this.#left[0]; planned !== undefined; planned = this.#left[0]) {
-      const step = offered.find(({ actor }) => actor === planned.request);
-      const isPlanned = ({ request, statement }: EpisodeStep) => request === step?.actor && statement === step.label;
-      // A statement that the order does not have runs when its request has the turn.
-      if (step !== undefined && !this.#left.some(isPlanned)) return step;
-      this.#left.shift();
-      if (step !== undefined && isPlanned(planned)) return step;
-      this.#missed.push(planned);
-    }
-    return stepOf(offered, undefined);
-  }
 }
 
 const requestOf = ({ client, f, value }: ScriptedOperation): Request[] =>

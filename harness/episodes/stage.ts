@@ -81,3 +81,23 @@ export class Waiter {
     await this.until(() => false, ms);
   }
 }
+
+/** A request may need a worker to have finished with its object. */
+const PREPARE_AGAIN_MS = [0, 1_000, 4_000];
+
+/** Resolves with the indexes of their invocations, or with undefined if one does not succeed. */
+export async function sendInTurn(stage: Stage, requests: readonly Request[]): Promise<readonly number[] | undefined> {
+  const waiter = new Waiter(stage.clock);
+  const indexes: number[] = [];
+  for (const [at, request] of requests.entries()) {
+    // Only a refusal may be followed by the same request, and the first one has no object to wait for.
+    for (const waitMs of at === 0 ? [0] : PREPARE_AGAIN_MS) {
+      await waiter.sleep(waitMs);
+      const { index, outcome } = stage.send(request);
+      if ((await outcome) === 'ok') indexes.push(index);
+      if ((await outcome) !== 'fail') break;
+    }
+    if (indexes.length <= at) return undefined;
+  }
+  return indexes;
+}
