@@ -1,5 +1,7 @@
 /** The order, the limits and the placement of runs. Most runs are fake, because only their order matters. */
-import { expect, test, vi } from 'vitest';
+import { ChildProcess } from 'node:child_process';
+import { devNull } from 'node:os';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -7,7 +9,7 @@ import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { planWith } from '../testing/runner.ts';
 import { type EngineOptions, runMany, type Task } from './engine.ts';
 import { messageOf, outcomeIn, type RunOutcome, type RunPool, unjudgedOutcome } from './run-pool.ts';
-import { inheritedFlags } from './workers.ts';
+import { inheritedFlags, Workers } from './workers.ts';
 
 const tiny = planWith({ nodes: 1, timeLimitSeconds: 0.2 });
 const outcomeOf = ({ seed }: TestPlan): RunOutcome => ({ ...unjudgedOutcome('made', 'No.'), operations: seed * 7 });
@@ -140,4 +142,17 @@ test.each([
 test('workers inherit loaders and limits, but not what would run something else', () => {
   const kept = ['--max-old-space-size=99', '--import', 'tsx', '--conditions=x'];
   expect(inheritedFlags(['--inspect=9', '-e', 'code', ...kept, '--input-type=module', '--test'])).toEqual(kept);
+});
+
+test('a worker that answers while it is closed keeps the program alive until it has ended', async () => {
+  const unref = vi.spyOn(ChildProcess.prototype, 'unref');
+  onTestFinished(() => unref.mockRestore());
+  const workers = new Workers(devNull, 1);
+  const answer = workers.ask('request');
+  await Promise.resolve();
+  const child = unref.mock.contexts[0] as ChildProcess;
+  const closed = workers.close();
+  child.emit('message', 'late');
+  await closed;
+  expect([await answer, unref.mock.calls.length]).toEqual([undefined, 1]);
 });

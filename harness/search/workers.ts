@@ -136,7 +136,8 @@ class Worker<Request, Answer> {
     child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#passOn(text));
     child.on('message', (answer) => {
       this.#jobs.shift()?.resolve(answer as Answer);
-      if (this.#jobs.length === 0) this.#keepAlive(false);
+      // An answer can arrive after the kill. The program would then end without a word, while it waits for the worker's end.
+      if (this.#jobs.length === 0 && !child.killed) this.#keepAlive(false);
       onAnswer();
     });
     const end = new Promise<string>((resolve) => {
