@@ -54,6 +54,11 @@ describe('refuses', () => {
       { origin: { ...exerciseOrigin, name: 'brokenTarget' } },
       /^node n[12] crashed during its start: it ended unexpectedly \(exit code 1\): .*cannot start/s,
     ],
+    [
+      'to wait for an interrupted start',
+      { program: service({}), signal: AbortSignal.abort() },
+      /start was interrupted/,
+    ],
     ['a missing module', { origin: { ...exerciseOrigin, module: 'nowhere' } }, /^node n[12] crashed .*nowhere/s],
     ['an unknown fabric', { fabric: 'token-ring' }, /^unknown fabric token-ring; available: netns/],
     [
