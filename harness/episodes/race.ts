@@ -61,6 +61,7 @@ const STANDSTILL_MS = 15_000;
 const MAX_STEPS = 2_000;
 /** With this many equal statements in a row, a request polls for what another one has to do. */
 const SPINS = 2;
+const START = '(start)';
 const BLOCKING_COMMAND = /^(?:B[LRZ][A-Z]+|XREAD(?:GROUP)?|WAIT(?:AOF)?)$/i;
 
 interface Pending {
@@ -74,6 +75,8 @@ interface Pending {
 
 interface Actor {
   readonly request: Request;
+  /** The index of its invocation. */
+  index?: number;
   isSent: boolean;
   isAnswered: boolean;
   /** Its statements that it has no answer to. */
@@ -93,6 +96,8 @@ export class Race implements GateListener {
   /** Null for a transaction in the background. */
   readonly #owners = new WeakMap<readonly Command[], Actor | null>();
   readonly #steps: { readonly actor: Actor; readonly pending: Pending }[] = [];
+  readonly #order: EpisodeStep[] = [];
+  readonly #outcomes: Promise<unknown>[] = [];
   #running: Actor | undefined;
   #hasWaitedElsewhere = false;
 
@@ -113,32 +118,43 @@ export class Race implements GateListener {
 
   async run(chooser: Chooser): Promise<Raced> {
     const { gate } = this.#stage;
-    const [requests, outcomes]: [number[], Promise<unknown>[]] = [[], []];
     let isWhole = false;
     gate.listen(this);
     try {
       for (const actor of this.#actors) {
-        const { index, outcome } = this.#stage.send(actor.request);
-        requests.push(index);
-        outcomes.push(outcome.then(() => this.#change(() => Object.assign(actor, { isAnswered: true }))));
-        actor.isSent = true;
-        await this.#letRun(actor, () => undefined);
+        if (!this.#sharesProcess(actor)) await this.#letRun(actor, () => this.#send(actor));
       }
       isWhole = await this.#takeSteps(chooser);
     } finally {
       gate.listen(undefined);
     }
-    await Promise.all(outcomes);
+    for (const actor of this.#actors) if (!actor.isSent) this.#send(actor);
+    await Promise.all(this.#outcomes);
     return {
-      requests,
-      order: this.#steps.map(({ actor, pending }) => ({
-        request: this.#actors.indexOf(actor),
-        statement: pending.label,
-      })),
+      requests: this.#actors.flatMap(({ index }) => index ?? []),
+      order: this.#order,
       footprint: together(this.#steps.map(({ pending }) => pending.footprint ?? 'all')),
       isWhole,
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };
+  }
+
+  #send(actor: Actor): void {
+    const { index, outcome } = this.#stage.send(actor.request);
+    this.#outcomes.push(outcome.then(() => this.#change(() => Object.assign(actor, { isAnswered: true }))));
+    [actor.index, actor.isSent] = [index, true];
+  }
+
+  /**
+   * Then its start is a step, too. Statements on one connection cannot overtake each other, and most processes have one
+   * connection to Redis: only a later start lets the other request get ahead.
+   */
+  #sharesProcess(actor: Actor): boolean {
+    return this.#actors.some((other) => other !== actor && this.#contactOf(other) === this.#contactOf(actor));
+  }
+
+  #contactOf({ request }: Actor): string {
+    return this.#stage.contactOf(request.client);
   }
 
   arrived(statement: Statement): boolean {
@@ -188,7 +204,8 @@ export class Race implements GateListener {
     const isUnblocked = (): boolean => this.#all().some(({ state }) => state === 'unblocked');
     while (this.#steps.length < MAX_STEPS && !this.#stage.isOver()) {
       this.#running = undefined;
-      const canGoOn = (): boolean => hasEnded() || isUnblocked() || this.#actors.some(nextOf);
+      const canGoOn = (): boolean =>
+        hasEnded() || isUnblocked() || this.#actors.some((one) => !one.isSent || nextOf(one));
       if (!(await this.#waiter.until(canGoOn, STANDSTILL_MS))) return false;
       if (hasEnded()) return true;
       const awaited = this.#actors[chooser.awaited?.() ?? -1];
@@ -201,23 +218,45 @@ export class Race implements GateListener {
 
   async #takeStep(chooser: Chooser): Promise<void> {
     const ready = this.#fair(this.#actors.flatMap((actor) => nextOf(actor) ?? []));
-    if (ready.length === 0) return;
+    const unsent = this.#actors.filter(({ isSent }) => !isSent);
+    if (ready.length + unsent.length === 0) return;
     this.#hasWaitedElsewhere ||= this.#actors.some(isElsewhere);
     // A statement that waits for a lock takes effect in the step that frees it.
     const blocked = this.#all().flatMap(({ state, footprint = 'all' }) => (state === 'blocked' ? [footprint] : []));
-    const offered: Step[] = [];
+    const offered = unsent.map(
+      (actor): Step => ({
+        actor: this.#actors.indexOf(actor),
+        label: START,
+        footprint: this.#queueOf(actor, 'writes'),
+      }),
+    );
     for (const { actor, pending } of ready) {
       const { statement, label } = pending;
+      const isQueued = statement.connection.route.protocol === 'redis';
       pending.footprint ??= await this.#footprints.of(statement, [...statement.connection.transaction]);
-      offered.push({ actor: this.#actors.indexOf(actor), label, footprint: together([pending.footprint, ...blocked]) });
+      offered.push({
+        actor: this.#actors.indexOf(actor),
+        label,
+        footprint: together([pending.footprint, ...blocked, ...(isQueued ? [this.#queueOf(actor, 'reads')] : [])]),
+      });
     }
-    const step = ready[offered.indexOf(chooser.choose(offered))];
+    const chosen = chooser.choose(offered.sort((a, b) => a.actor - b.actor));
+    this.#order.push({ request: chosen.actor, statement: chosen.label });
+    const starting = unsent.find((actor) => actor === this.#actors[chosen.actor]);
+    if (starting !== undefined) return this.#letRun(starting, () => this.#send(starting));
+    const step = ready.find(({ actor }) => actor === this.#actors[chosen.actor]);
     if (step === undefined) throw new RangeError('the chosen step was not offered');
     const { actor, pending } = step;
     this.#steps.push(step);
     actor.last = pending.statement;
     pending.state = 'running';
     await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
+  }
+
+  /** The place of a request in the queues of its process, as a footprint. */
+  #queueOf(actor: Actor, use: 'reads' | 'writes'): Footprint {
+    const none = new Set<string>();
+    return { reads: none, locks: none, writes: none, [use]: new Set([`queue of ${this.#contactOf(actor)}`]) };
   }
 
   /** Leaves out a request that polls, and all others if one was held too long. Without that, a walk might never end. */

@@ -3,7 +3,7 @@ import { type Episode, failedIn } from '../../histories/episodes.ts';
 import type { Op } from '../../histories/op.ts';
 
 export interface FailedEpisodes {
-  /** Their invocations, in the order of the history. A retry after a kill is not among them, because a replay makes its own. */
+  /** Their invocations. A retry after a kill is not among them, because a replay makes its own. */
   readonly invocations: readonly Op[];
   /** With places in `invocations`. */
   readonly episodes: readonly Episode[];
@@ -15,7 +15,7 @@ export function failedEpisodesIn(history: readonly Op[]): FailedEpisodes | undef
   const indexes = failed.flatMap(({ before, requests }) => [...before, ...requests]);
   const places = new Map(indexes.map((index, place) => [index, place]));
   return {
-    invocations: history.filter(({ index }) => places.has(index)),
+    invocations: indexes.flatMap((index) => history[index] ?? []),
     episodes: failed.map(({ before: _, requests, ...rest }) => ({
       requests: requests.flatMap((index) => places.get(index) ?? []),
       ...rest,
