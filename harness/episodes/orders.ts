@@ -59,15 +59,18 @@ export class Orders {
   next(): Walk {
     const planned = pathTo(this.#open[0]);
     const path: Branch[] = [];
+    /** The steps of `path` as this walk has them. Its plan has those of earlier walks, which used other keys. */
+    const steps: Step[] = [];
     let state: WalkEnd = 'new';
     let last: Step | undefined;
     const choose = (offered: readonly Step[]): Step => {
       const known = state === 'new' ? planned[path.length] : undefined;
       if (known !== undefined && !isSameOffer(known.fork.offered, offered)) state = 'strayed';
-      const branch = state === 'new' ? (known ?? firstBranch(offered, path.at(-1))) : undefined;
+      const branch = state === 'new' ? (known ?? firstBranch(offered, path.at(-1), last)) : undefined;
       if (branch !== undefined) path.push(branch);
       else if (state === 'new') state = 'repeated';
       last = stepOf(offered, (branch?.step ?? last)?.actor);
+      if (branch !== undefined) steps.push(last);
       return last;
     };
     const end = ({ isWhole } = { isWhole: true }): WalkEnd => {
@@ -76,7 +79,7 @@ export class Orders {
       this.#open.shift();
       this.#attempts = 0;
       if (state === 'strayed') this.strayed++;
-      else this.#reverseRaces(path, Math.max(0, planned.length - 1));
+      else this.#reverseRaces(path, steps, Math.max(0, planned.length - 1));
       if (state === 'new') this.tried++;
       return state;
     };
@@ -84,14 +87,14 @@ export class Orders {
   }
 
   /** Two steps race if they conflict, and no other step stands between them. Those before `from` are done already. */
-  #reverseRaces(path: readonly Branch[], from: number): void {
+  #reverseRaces(path: readonly Branch[], steps: readonly Step[], from: number): void {
     /** For each step and each actor, the place of that actor's last step that must come before it, or is it. */
     const clocks: Map<number, number>[] = [];
-    for (const [at, { step }] of path.entries()) {
+    for (const [at, step] of steps.entries()) {
       const clock = new Map<number, number>();
       const rivals: number[] = [];
       for (let before = at - 1; before >= 0; before--) {
-        const other = path[before]?.step;
+        const other = steps[before];
         if (other === undefined || (clock.get(other.actor) ?? -1) >= before) continue;
         if (other.actor !== step.actor && !conflict(other.footprint, step.footprint)) continue;
         if (other.actor !== step.actor && at >= from) rivals.push(before);
@@ -135,8 +138,11 @@ function starters(path: readonly Branch[], clocks: readonly ReadonlyMap<number, 
 }
 
 /** Stays with the actor of the step before, if it can. Undefined if all actors are asleep. */
-function firstBranch(offered: readonly Step[], via: Branch | undefined): Branch | undefined {
-  const fork = { offered, asleep: asleepAfter(via), branches: [], via };
+function firstBranch(offered: readonly Step[], via: Branch | undefined, last: Step | undefined): Branch | undefined {
+  const asleep = asleepAfter(via);
+  // A step that has begun to wait for a lock changes the footprints of the others. Who waits first loses a deadlock.
+  for (const { actor, footprint } of offered) if (last && conflict(footprint, last.footprint)) asleep.delete(actor);
+  const fork = { offered, asleep, branches: [], via };
   const awake = offered.filter(({ actor }) => !fork.asleep.has(actor));
   return awake.length === 0 ? undefined : addBranch(fork, stepOf(awake, via?.step.actor));
 }
@@ -148,7 +154,7 @@ function addBranch(fork: Fork, step: Step): Branch {
   return { fork, step, preemptions: (via?.preemptions ?? 0) + Number(isPreempted) };
 }
 
-function asleepAfter(via: Branch | undefined): ReadonlySet<number> {
+function asleepAfter(via: Branch | undefined): Set<number> {
   if (via === undefined) return new Set();
   const { fork, step } = via;
   const earlier = new Set([...fork.asleep, ...fork.branches.slice(0, fork.branches.indexOf(step.actor))]);

@@ -233,7 +233,8 @@ export class Race implements GateListener {
     for (const { actor, pending } of ready) {
       const { statement, label } = pending;
       const isQueued = statement.connection.route.protocol === 'redis';
-      pending.footprint ??= await this.#footprints.of(statement, [...statement.connection.transaction]);
+      // The step before may have changed the schema.
+      pending.footprint = await this.#footprints.of(statement, [...statement.connection.transaction]);
       offered.push({
         actor: this.#actors.indexOf(actor),
         label,

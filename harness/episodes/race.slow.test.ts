@@ -1,0 +1,184 @@
+/** Races of real drivers at the gate, against a real PostgreSQL and Redis. The oracle of the reduction is the same race without it. */
+import fc from 'fast-check';
+import type { Redis } from 'ioredis';
+import type { Pool } from 'pg';
+import { expect, test } from 'vitest';
+import { type Contest, WITHOUT_REDUCTION, WorldStage } from '../testing/episodes/world-stage.ts';
+import type { Session } from '../testing/sim/server/postgres-scenarios.ts';
+import { reasonWithout } from '../testing/sim/server/servers.ts';
+
+const SCHEMA = `
+  create table x (id int primary key, n int);
+  create table y (id int primary key, n int);
+  create table child (x int references x on delete cascade);
+  create view seen as select n from y;
+  create function copy() returns trigger language plpgsql as $$ begin update y set n = n + 100; return null; end $$;
+  create table watched (n int);
+  create trigger copy after insert on watched execute function copy()`;
+const RESET = 'delete from x; delete from y; insert into x values (1, 0); insert into y values (1, 0)';
+const STATE = 'select (select n from x), (select n from y), (select count(*) from child)';
+
+/** A handler answers with all that it has seen. `$1` is made of that, so a write shows what was read before it. */
+function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly string[])[]): Contest {
+  const handle = async (statements: readonly string[], actor: number) => {
+    const client = await pool.connect();
+    const seen: unknown[] = [];
+    for (const text of statements) {
+      const values = text.includes('$1') ? [3 * (Number(seen.findLast(Number)) || 0) + actor + 1] : [];
+      // With a name, the driver sends the text only once for each connection.
+      const asked = client.query({ text, values, rowMode: 'array', ...(values.length > 0 && { name: text }) });
+      seen.push(
+        ...(await asked.then(
+          ({ rows }) => rows.flat(),
+          ({ code }) => [`error ${code}`],
+        )),
+      );
+    }
+    client.release();
+    return seen;
+  };
+  return {
+    async prepare() {
+      await admin.ask(RESET);
+      return handlers.map((statements, actor) => () => handle(statements, actor));
+    },
+    state: () => admin.ask(STATE),
+  };
+}
+
+/** Fails if the reduction loses an outcome. */
+async function compare(world: WorldStage, contest: Contest) {
+  const [all, reduced] = [await world.enumerate(contest, WITHOUT_REDUCTION), await world.enumerate(contest)];
+  expect([all.strayed, reduced.strayed]).toEqual([0, 0]);
+  expect(reduced.outcomes).toEqual(all.outcomes);
+  return { outcomes: all.outcomes, orders: [all.tried, reduced.tried], hasDoubt: all.hasDoubt };
+}
+
+const [READ, WRITE] = ['select n from x', 'update x set n = $1'];
+const inTransaction = (...statements: readonly string[]) => ['begin', ...statements, 'commit'];
+
+const noPostgres = reasonWithout('postgres');
+test.skipIf(noPostgres)(noPostgres ?? 'locks, deadlocks, snapshots and pools of PostgreSQL', () =>
+  WorldStage.withPostgres(async (world, admin) => {
+    await admin.client.query(SCHEMA);
+    const pool = world.pool(3);
+    const race = (...handlers: (readonly string[])[]) => compare(world, sqlContest(admin, pool, handlers));
+
+    expect(await race([READ, WRITE], [READ, WRITE])).toEqual({
+      outcomes: ['0 | 0 | 1,0,0', '0 | 0 | 2,0,0', '0 | 1 | 5,0,0', '2 | 0 | 7,0,0'],
+      orders: [6, 4],
+      hasDoubt: false,
+    });
+    expect((await race([READ, WRITE], ['select * from seen', 'delete from y'], [READ])).orders).toEqual([30, 2]);
+
+    const locked = inTransaction(`${READ} for update`, WRITE);
+    expect(await race(locked, locked)).toMatchObject({ outcomes: ['0 | 1 | 5,0,0', '2 | 0 | 7,0,0'], hasDoubt: false });
+
+    const crossed = await race(inTransaction(WRITE, 'update y set n = 1'), inTransaction('update y set n = 2', WRITE));
+    expect(crossed.outcomes).toEqual([
+      ' |  | 1,1,0',
+      ' |  | 2,2,0',
+      ' | error 40P01 | 1,1,0',
+      'error 40P01 |  | 2,2,0',
+    ]);
+
+    // The error frees the lock before the rollback does.
+    const probed = await race(inTransaction(WRITE, 'select 1 / 0'), [`${READ} for update nowait`]);
+    expect(probed.outcomes).toEqual(['error 22012 | 0 | 0,0,0', 'error 22012 | error 55P03 | 0,0,0']);
+
+    const snapshot = ['begin isolation level repeatable read', 'select n from y', WRITE, 'commit'];
+    expect((await race(snapshot, [WRITE])).outcomes).toContain('0,error 40001 |  | 2,0,0');
+
+    const created = await race(
+      ['create table late as select 1 n', 'delete from late', 'drop table late'],
+      ['table late'],
+    );
+    expect(created.outcomes).toEqual([' |  | 0,0,0', ' | 1 | 0,0,0', ' | error 42P01 | 0,0,0']);
+
+    // The second request gets the connection only after the first one, so it never stands at the gate beside it.
+    const narrow = await compare(world, sqlContest(admin, world.pool(1), [locked, locked]));
+    expect(narrow).toEqual({ outcomes: ['0 | 1 | 5,0,0'], orders: [1, 1], hasDoubt: true });
+  }),
+);
+
+const binomial = (n: number, k: number): number => (k === 0 ? 1 : (binomial(n - 1, k - 1) * n) / k);
+const RUNS = Number(process.env.HARNESS_SEEDS ?? 2) * 5;
+const twoOf = <T>(handler: fc.Arbitrary<T>) => fc.array(handler, { minLength: 2, maxLength: 2 });
+
+// Each kind of conflict shows between two handlers of two statements and a commit.
+test.skipIf(noPostgres)(noPostgres ?? 'random handlers of PostgreSQL have the same outcomes with reduction', () =>
+  WorldStage.withPostgres(async (world, admin) => {
+    await admin.client.query(SCHEMA);
+    const pool = world.pool(2);
+    const statement = fc.constantFrom(
+      ...[READ, WRITE, `${READ} for update`, `${READ} for share skip locked`, 'select 1 / 0'],
+      ...['select n from seen', 'update y set n = $1', 'insert into watched values (1)'],
+      ...['insert into child values (1)', 'select count(*) from child', 'delete from x'],
+      ...['select pg_try_advisory_xact_lock(1)', 'select pg_advisory_xact_lock(1)'],
+    );
+    const level = fc.constantFrom('', '', 'read committed', 'read committed', 'repeatable read', 'serializable');
+    const handler = fc
+      .tuple(level, fc.array(statement, { minLength: 1, maxLength: 2 }))
+      .map(([one, list]) => (one === '' ? list : [`begin isolation level ${one}`, ...list, 'commit']));
+    const property = fc.asyncProperty(twoOf(handler), async ([a = [], b = []]) => {
+      const { orders } = await compare(world, sqlContest(admin, pool, [a, b]));
+      if (![...a, ...b].includes('commit')) expect(orders[0]).toBe(binomial(a.length + b.length, a.length));
+    });
+    await fc.assert(property, { numRuns: RUNS });
+  }),
+);
+
+type RedisStep = (redis: Redis, key: (name: string) => string, actor: number) => Promise<unknown>;
+
+/** Each episode has new keys. */
+function redisContest(admin: Redis, clients: readonly Redis[], handlers: readonly (readonly RedisStep[])[]): Contest {
+  const handle = async (episode: number, actor: number) => {
+    const seen = [];
+    for (const step of handlers[actor] ?? []) {
+      seen.push(await step(clients[actor] ?? admin, (name) => `${name}:${episode}`, actor));
+    }
+    return JSON.stringify(seen);
+  };
+  return {
+    prepare: async (episode) => handlers.map((_, actor) => () => handle(episode, actor)),
+    state: (episode) => admin.mget(`a:${episode}`, `b:${episode}`),
+  };
+}
+
+/** By the number of their boundaries. */
+const REDIS_STEPS: readonly (readonly [number, RedisStep])[] = [
+  [1, (redis, key) => redis.get(key('a'))],
+  [1, (redis, key) => redis.get(key('b'))],
+  [1, (redis, key, actor) => redis.append(key('a'), actor)],
+  [1, (redis, key, actor) => redis.setnx(key('b'), actor)],
+  [1, (redis, key, actor) => redis.multi().get(key('a')).append(key('b'), actor).exec()],
+  [1, (redis, key, actor) => redis.eval("return redis.call('append', ARGV[1], ARGV[2])", 0, key('a'), actor)],
+  [2, (redis, key, actor) => redis.pipeline().get(key('b')).append(key('a'), actor).exec()],
+  [2, (redis, key, actor) => redis.watch(key('a')).then(() => redis.multi().append(key('b'), actor).exec())],
+];
+
+const noRedis = reasonWithout('redis-server');
+test.skipIf(noRedis)(noRedis ?? 'random handlers of Redis have the same outcomes with reduction', () =>
+  WorldStage.withRedis(async (world, admin) => {
+    const clients = [await world.redis(), await world.redis()];
+    const handler = fc.array(fc.constantFrom(...REDIS_STEPS), { minLength: 1, maxLength: 2 });
+    const property = fc.asyncProperty(twoOf(handler), async (handlers) => {
+      const [a = 0, b = 0] = handlers.map((steps) => steps.reduce((sum, [count]) => sum + count, 0));
+      const contest = redisContest(
+        admin,
+        clients,
+        handlers.map((steps) => steps.map(([, step]) => step)),
+      );
+      expect((await compare(world, contest)).orders[0]).toBe(binomial(a + b, a));
+    });
+    await fc.assert(property, { numRuns: 2 * RUNS });
+
+    const take: RedisStep = async (redis, key) => (await redis.blpop(key('jobs'), 5))?.[1];
+    const give: RedisStep = (redis, key) => redis.rpush(key('jobs'), 'job');
+    expect(await compare(world, redisContest(admin, clients, [[take], [give]]))).toEqual({
+      outcomes: ['["job"] | [1] | ,'],
+      orders: [2, 2],
+      hasDoubt: false,
+    });
+  }),
+);
