@@ -53,7 +53,7 @@ export class PostgresFootprints {
     this.#database = database;
   }
 
-  async of({ commands, connection }: Statement, transaction: readonly Command[]): Promise<Footprint> {
+  async of({ commands, connection, isFirstHalf }: Statement, transaction: readonly Command[]): Promise<Footprint> {
     await this.#refresh();
     const { catalog, parts } = this.#known ?? {};
     const settings = connection.session.settings.join('\n');
@@ -73,7 +73,7 @@ export class PostgresFootprints {
       return 'all';
     }
     const modes = [catalog.defaults, settings, ...[...before, ...own].map(({ setting }) => setting)].join('\n');
-    const footprint = footprintOf({ before, own }, modes, catalog);
+    const footprint = footprintOf({ before, own, isFirstHalf }, modes, catalog);
     if (footprint.locks.has(ADVISORY_LOCKS)) this.#advised.add(connection);
     if (this.#advised.has(connection)) footprint.reads.add(holderOf(ADVISORY_LOCKS));
     return footprint;
@@ -121,8 +121,15 @@ function partsIn([sql = '']: Command, catalog: Catalog): readonly Part[] {
  */
 const holderOf = (name: string): string => `(holder of ${name})`;
 
+interface Parts {
+  /** Of the transaction so far. */
+  readonly before: readonly Part[];
+  readonly own: readonly Part[];
+  readonly isFirstHalf: true | undefined;
+}
+
 /** `modes` has all texts that may choose the isolation level or a timeout. The strictest one counts. */
-function footprintOf(parts: { before: readonly Part[]; own: readonly Part[] }, modes: string, catalog: Catalog) {
+function footprintOf(parts: Parts, modes: string, catalog: Catalog) {
   const [reads, locks, writes] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const add = (set: Set<string>, names: Iterable<string>): void => {
     for (const name of names) set.add(name);
@@ -152,7 +159,7 @@ function footprintOf(parts: { before: readonly Part[]; own: readonly Part[] }, m
     hasSnapshot ||= isOpen && kind === 'query';
     if (kind === 'commit' || kind === 'rollback') [held, isOpen, hasSnapshot] = [[], chains, false];
   }
-  if (!isOpen) settle('commit');
+  if (!isOpen && !parts.isFirstHalf) settle('commit');
   // Which of these transactions fails, and when, depends on the order of all their statements.
   if (/serializable/i.test(modes)) locks.add('(serializable transactions)');
   return { reads, locks, writes };

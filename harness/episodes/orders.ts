@@ -9,7 +9,8 @@ export interface Step {
   readonly actor: number;
   /** Equal for the same step in another walk. */
   readonly label: string;
-  readonly footprint: Footprint;
+  /** It may grow while the step is taken, by a write of something that the offered steps read. */
+  footprint: Footprint;
 }
 
 /** A place at which the next step is chosen. */

@@ -26,7 +26,12 @@ function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly str
     for (const text of statements) {
       const values = text.includes('$1') ? [3 * (Number(seen.findLast(Number)) || 0) + actor + 1] : [];
       // With a name, the driver sends the text only once for each connection.
-      const asked = client.query({ text, values, rowMode: 'array', ...(values.length > 0 && { name: text }) });
+      const asked = client.query({
+        text,
+        values,
+        rowMode: 'array',
+        ...(values.length > 0 && { name: text.slice(-60) }),
+      });
       seen.push(
         ...(await asked.then(
           ({ rows }) => rows.flat(),
@@ -81,6 +86,10 @@ test.skipIf(noPostgres)(noPostgres ?? 'locks, deadlocks, snapshots and pools of 
       ' | error 40P01 | 1,1,0',
       'error 40P01 |  | 2,2,0',
     ]);
+
+    // Each has its implicit commit as a step of its own.
+    const guarded = ['insert into child select $1::int / $1 where not exists (select from child)'];
+    expect((await race(guarded, guarded)).outcomes).toEqual([' |  | 0,0,1', ' |  | 0,0,2']);
 
     // The error frees the lock before the rollback does.
     const probed = await race(inTransaction(WRITE, 'select 1 / 0'), [`${READ} for update nowait`]);
@@ -180,5 +189,17 @@ test.skipIf(noRedis)(noRedis ?? 'random handlers of Redis have the same outcomes
       orders: [2, 2],
       hasDoubt: false,
     });
+  }),
+);
+
+test.skipIf(noRedis)(noRedis ?? 'requests of one process take their places on a shared connection in every order', () =>
+  WorldStage.withRedis(async (world, admin) => {
+    world.replicas = 1;
+    const [shared, ...own] = [await world.redis(), await world.redis(), await world.redis()];
+    const aside: RedisStep = (redis, key, actor) => redis.get(key(`${actor}`));
+    const append: RedisStep = (_, key, actor) => shared.append(key('a'), actor);
+    const handler = [aside, append, aside, append];
+    const { outcomes, hasDoubt } = await compare(world, redisContest(admin, own, [handler, handler]));
+    expect([outcomes.length, hasDoubt]).toEqual([binomial(4, 2), false]);
   }),
 );

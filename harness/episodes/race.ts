@@ -99,6 +99,7 @@ export class Race implements GateListener {
   readonly #order: EpisodeStep[] = [];
   readonly #outcomes: Promise<unknown>[] = [];
   #running: Actor | undefined;
+  #chosen: Step | undefined;
   #hasWaitedElsewhere = false;
 
   constructor(stage: Stage, known: { habits: Habits; footprints: Footprints }, requests: readonly Request[]) {
@@ -162,11 +163,25 @@ export class Race implements GateListener {
     const actor = this.#ownerOf(statement);
     this.#owners.set(statement.connection.transaction, actor ?? null);
     if (actor === undefined || isSentAgain(statement, actor.last)) return false;
+    this.#noteQueue(actor, statement);
     this.#change(() => {
       actor.pending.push({ statement, label: labelOf(statement), sinceNs: this.#stage.clock.now(), state: 'held' });
       actor.hasMoved = true;
     });
     return true;
+  }
+
+  /**
+   * On a shared connection, the step after which a statement is sent decides its place, whatever that step has touched.
+   * That is expected of Redis. With PostgreSQL it shows too late, because only a full pool shares a connection.
+   */
+  #noteQueue(actor: Actor, { connection }: Statement): void {
+    if (connection.route.protocol === 'postgres') {
+      const isAhead = ({ statement }: Pending): boolean => statement.connection === connection;
+      this.#hasWaitedElsewhere ||= this.#actors.some((other) => other !== actor && other.pending.some(isAhead));
+    } else if (this.#chosen !== undefined) {
+      this.#chosen.footprint = together([this.#chosen.footprint, this.#shared('queue', actor, 'writes')]);
+    }
   }
 
   answered(statement: Statement): boolean {
@@ -227,21 +242,21 @@ export class Race implements GateListener {
       (actor): Step => ({
         actor: this.#actors.indexOf(actor),
         label: START,
-        footprint: this.#queueOf(actor, 'writes'),
+        footprint: together([this.#shared('memory', actor, 'writes'), this.#shared('queue', actor, 'reads')]),
       }),
     );
     for (const { actor, pending } of ready) {
       const { statement, label } = pending;
-      const isQueued = statement.connection.route.protocol === 'redis';
       // The step before may have changed the schema.
       pending.footprint = await this.#footprints.of(statement, [...statement.connection.transaction]);
       offered.push({
         actor: this.#actors.indexOf(actor),
         label,
-        footprint: together([pending.footprint, ...blocked, ...(isQueued ? [this.#queueOf(actor, 'reads')] : [])]),
+        footprint: together([pending.footprint, ...blocked, this.#shared('queue', actor, 'reads')]),
       });
     }
     const chosen = chooser.choose(offered.sort((a, b) => a.actor - b.actor));
+    this.#chosen = chosen;
     this.#order.push({ request: chosen.actor, statement: chosen.label });
     const starting = unsent.find((actor) => actor === this.#actors[chosen.actor]);
     if (starting !== undefined) return this.#letRun(starting, () => this.#send(starting));
@@ -254,10 +269,10 @@ export class Race implements GateListener {
     await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
   }
 
-  /** The place of a request in the queues of its process, as a footprint. */
-  #queueOf(actor: Actor, use: 'reads' | 'writes'): Footprint {
+  /** What a request has in common with others in its process, as a footprint. */
+  #shared(what: 'memory' | 'queue', actor: Actor, use: 'reads' | 'writes'): Footprint {
     const none = new Set<string>();
-    return { reads: none, locks: none, writes: none, [use]: new Set([`queue of ${this.#contactOf(actor)}`]) };
+    return { reads: none, locks: none, writes: none, [use]: new Set([`${what} of ${this.#contactOf(actor)}`]) };
   }
 
   /** Leaves out a request that polls, and all others if one was held too long. Without that, a walk might never end. */

@@ -10,6 +10,8 @@ export interface Cut {
   readonly commands: readonly Command[];
   /** False if no other connection can tell when it ran, such as BEGIN. */
   readonly isBoundary: boolean;
+  /** Its implicit commit is the next cut. */
+  readonly isFirstHalf?: true;
   /** It is the implicit commit of the cut before it. */
   readonly isSecondHalf?: true;
 }

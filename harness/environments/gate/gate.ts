@@ -105,10 +105,9 @@ export class Connection {
   fromServer(bytes: Buffer): void {
     for (const { cut, isEmpty } of this.#cutter.fromServer(bytes)) {
       const statement = this.#unanswered.get(cut);
-      if (statement === undefined) continue;
       this.#unanswered.delete(cut);
-      statement.isEmpty = isEmpty;
-      if (this.#owner.answered(statement)) this.#heldAnswers ??= [];
+      if (statement !== undefined) statement.isEmpty = isEmpty;
+      if (statement !== undefined && this.#owner.answered(statement)) this.#heldAnswers ??= [];
       const isIdle = !this.#cutter.isInTransaction && [...this.#unanswered.values()].every((one) => this.#waits(one));
       if (isIdle) this.transaction = [];
     }

@@ -76,10 +76,17 @@ export class PostgresCutter implements Cutter {
   #cutsOf(frames: readonly Frame[], last: Frame, bytes: Buffer): readonly Cut[] {
     const commands = frames.flatMap((frame) => this.#commandsIn(frame));
     const isAlone = last.type === 'S' && !this.isInTransaction && this.#awaited.length === 0;
-    if (!isAlone || !commands.some(([sql = '']) => readsToWrite(sql))) return [this.#cutOf(commands, last, bytes)];
+    const texts = commands.map(([sql = '']) => sql);
+    const isSplit = isAlone && texts.some(readsToWrite) && !texts.some((sql) => verbOf(sql) === 'BEGIN');
+    if (!isSplit) return [this.#cutOf(commands, last, bytes)];
     const sync = bytes.length - FLUSH.length;
+    const first = this.#cutOf(
+      commands,
+      { type: 'H', body: last.body },
+      Buffer.concat([bytes.subarray(0, sync), FLUSH]),
+    );
     return [
-      this.#cutOf(commands, { type: 'H', body: last.body }, Buffer.concat([bytes.subarray(0, sync), FLUSH])),
+      Object.assign(first, { isFirstHalf: true as const }),
       Object.assign(this.#cutOf([['commit']], last, bytes.subarray(sync)), { isSecondHalf: true as const }),
     ];
   }

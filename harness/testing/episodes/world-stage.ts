@@ -30,6 +30,7 @@ export interface Contest {
 export class WorldStage {
   readonly stage: Stage;
   readonly footprints: Footprints;
+  replicas = 3;
   readonly #world: SimulatedWorld;
   readonly #route: Route;
   readonly #history: Op[] = [];
@@ -47,7 +48,7 @@ export class WorldStage {
       inspector: { ask, close: () => undefined },
       history: this.#history,
       services: [],
-      contactOf: (client) => `api${client}`,
+      contactOf: (client) => `api${client % this.replicas}`,
       send: ({ client }) => ({ index: this.noteRequest(), outcome: this.#serve(client) }),
       isOver: () => false,
     } satisfies Partial<Stage> as unknown as Stage;
