@@ -2,7 +2,7 @@
 import { createServer } from 'node:http';
 import { createClient } from 'redis';
 
-const client = createClient({ url: process.env.REDIS_URL }).on('error', () => {});
+const client = createClient({ url: process.env.REDIS_URL, name: process.env.CLIENT_NAME }).on('error', () => {});
 await client.connect();
 const append = {
   command: (id) => client.rPush('log', id),
