@@ -20,6 +20,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     minutes: { type: 'string', default: '5' },
+    'repaired-minutes': { type: 'string' },
     seed: { type: 'string', default: '1' },
     cache: { type: 'string', default: join(homedir(), '.cache', 'consistency-harness-field') },
     results: { type: 'string' },
@@ -30,6 +31,7 @@ const { values, positionals } = parseArgs({
   },
 });
 const [minutes, seed] = [Number(values.minutes), Number(values.seed)];
+const repairedMinutes = Number(values['repaired-minutes'] ?? 2 * minutes);
 const cache = resolve(values.cache);
 const resultsFile = values.results ?? join(cache, 'results.json');
 const bugs = readBugs(fileURLToPath(new URL('../../examples/field', import.meta.url)));
@@ -38,6 +40,7 @@ const namesOf = ({ name, folder }: Bug): string[] => [name, basename(folder)];
 const unknown = positionals.find((name) => !bugs.flatMap(namesOf).includes(name));
 if (unknown !== undefined) refuse(`Unknown bug ${unknown}. Available: ${bugs.map(({ name }) => name).join(', ')}.`);
 if (!(minutes > 0)) refuse(`--minutes must be a number above 0, not ${values.minutes}.`);
+if (!(repairedMinutes > 0)) refuse(`--repaired-minutes must be a number above 0, not ${values['repaired-minutes']}.`);
 if (!Number.isInteger(seed) || seed < 0) refuse(`--seed must be a whole number, not ${values.seed}.`);
 
 mkdirSync(cache, { recursive: true });
@@ -53,7 +56,8 @@ for (const bug of values.table ? [] : chosen) {
 if (!values.install) console.log(tableOf(bugs, readResults()));
 
 async function measure(bug: Bug): Promise<Result> {
-  const measured = `${new Date().toISOString().slice(0, 10)} with --seed ${seed} --minutes ${minutes}`;
+  const shorter = repairedMinutes < 2 * minutes ? ` --repaired-minutes ${repairedMinutes}` : '';
+  const measured = `${new Date().toISOString().slice(0, 10)} with --seed ${seed} --minutes ${minutes}${shorter}`;
   const places = await placesOf(bug);
   if (typeof places === 'string') return { measured, notInstalled: places };
   console.error(`${bug.name}: testing the affected version`);
@@ -62,7 +66,7 @@ async function measure(bug: Bug): Promise<Result> {
   const explained = finding && !values['skip-explanation'] ? await explain(finding, places.affected) : 'not measured';
   console.error(`${bug.name}: testing the repaired version`);
   // The same seed draws the same plans, so the number of runs includes the plan that showed the bug.
-  const enough = { seconds: 2 * affected.seconds, runs: affected.runs };
+  const enough = { seconds: Math.min(2 * affected.seconds, 60 * repairedMinutes), runs: finding ? affected.runs : 0 };
   const repaired = await search(flagsOf(bug, 'repaired'), places.repaired, { seed, minutes: 2 * minutes, enough });
   return { measured, affected, explained, repaired };
 }
