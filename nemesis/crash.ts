@@ -55,6 +55,15 @@ export const crash: BuiltInFamily<Needs> = {
   },
   takesService: true,
   isCostly: true,
+  // A database that dies in a handshake tests how clients reconnect, and a worker that dies between two commands loses jobs.
+  classics: ({ services = [] }) =>
+    services
+      .filter(({ role, use }) => use !== undefined || role === 'worker')
+      .map(({ name, use }) => ({
+        name: `${name} crashes`,
+        nemesis: `crash:kill+${name}`,
+        length: use === undefined ? 'interruption' : 'flapping',
+      })),
   sharpens: { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' },
   // A message is how a node tells others of what it may still lose.
   likelyWord: 'send',

@@ -67,8 +67,11 @@ export interface Classic {
   readonly name: string;
   /** As in `--nemesis`, without an interval. */
   readonly nemesis: string;
-  /** How long it lasts: a few seconds, as long as an election, or longer than most timeouts. */
-  readonly length: 'brief' | 'failover' | 'outage';
+  /**
+   * How long it lasts: a few seconds, as long as an election, or longer than most timeouts. Or a moment: `flapping` comes
+   * several times a second, and `interruption` as often as the start of a Node.js service allows.
+   */
+  readonly length: 'brief' | 'failover' | 'outage' | 'flapping' | 'interruption';
   /** It is used only if no other classic of its name is allowed. */
   readonly isSubstitute?: boolean;
 }

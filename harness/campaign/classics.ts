@@ -20,9 +20,12 @@ interface Size {
   readonly seconds: Amount;
   readonly decisions: number;
   readonly rate: number;
+  /** Its fault hits one of many moments, so one run is not enough. The mix repeats it under this name. */
+  readonly inMix?: string;
 }
 
-type Sizes = { readonly [length in 'calm' | Classic['length']]: Size };
+type ClassicWay = Way & Pick<Size, 'inMix'>;
+type Sizes = { readonly calm: Size; readonly brief: Size } & { readonly [length in Classic['length']]?: Size };
 
 /** In the order of the runs. Together they cost as much as a few tiny runs of the mix. */
 const OF_PROGRAMS: Sizes = {
@@ -37,6 +40,8 @@ const OF_SIMULATED_SERVICES: Sizes = {
   calm: { seconds: choices(2), decisions: 1, rate: 40 },
   brief: { seconds: choices(6), decisions: 4, rate: 30 },
   failover: { seconds: choices(12), decisions: 6, rate: 20 },
+  flapping: { seconds: choices(12), decisions: 40, rate: 10, inMix: 'reconnecting' },
+  interruption: { seconds: choices(12), decisions: 16, rate: 10, inMix: 'interrupting' },
   outage: { seconds: range(60, 240), decisions: 3, rate: 0.5 },
 };
 
@@ -57,17 +62,21 @@ const PREFIX = 'classic: ';
 export const classicOf = (way = ''): string | undefined =>
   way.startsWith(PREFIX) ? way.slice(PREFIX.length) : undefined;
 
-const known = new WeakMap<Entry, readonly Way[]>();
+const known = new WeakMap<Entry, readonly ClassicWay[]>();
 
 /** One way for each run, the short ones first. */
-export function classicsOf(entry: Entry, target: Target): readonly Way[] {
+export function classicsOf(entry: Entry, target: Target): readonly ClassicWay[] {
   if ((entry.draws?.version ?? 0) <= DRAWS_WITHOUT_CLASSICS) return [];
   const ways = known.get(entry) ?? possibleWays(entry, target);
   known.set(entry, ways);
   return ways;
 }
 
-function possibleWays(entry: Entry, target: Target): readonly Way[] {
+/** The classics that the mix repeats. */
+export const repeatedClassics = (entry: Entry, target: Target): readonly Way[] =>
+  classicsOf(entry, target).flatMap((way) => (way.inMix === undefined ? [] : { ...way, name: way.inMix }));
+
+function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const sizes = isRealTime(entry) ? IN_REAL_TIME : isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
   const offered = offeredClassics(entry, target);
   const ways = [
@@ -99,7 +108,11 @@ function offeredClassics(entry: Entry, target: Target): readonly Classic[] {
     .toSorted((a, b) => Number(a.isSubstitute === true) - Number(b.isSubstitute === true));
 }
 
-function wayOf(entry: Entry, size: Size, { name, nemesis }: { readonly name: string; readonly nemesis?: string }): Way {
+function wayOf(
+  entry: Entry,
+  size: Size,
+  { name, nemesis }: { readonly name: string; readonly nemesis?: string },
+): ClassicWay {
   return {
     name: `${PREFIX}${name}`,
     share: 0,
@@ -121,6 +134,7 @@ function wayOf(entry: Entry, size: Size, { name, nemesis }: { readonly name: str
     extremes: 0,
     readBack: 1,
     isSmall: true,
+    ...(size.inMix !== undefined && { inMix: size.inMix }),
   };
 }
 

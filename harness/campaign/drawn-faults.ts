@@ -100,8 +100,9 @@ export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
   return [...entry.nemeses.filter((name) => survives(variant, name)), ...narrower];
 }
 
-/** Whether a nemesis is one of the faults to draw from, or a shape of one. */
+/** Whether a nemesis is one of the faults to draw from, or a shape of one. Faults at events come unless the user names some. */
 export const mayDraw = (entry: Entry, variant: Variant, name: string): boolean =>
+  (traitsOf(name).sharpens !== undefined && !isFixed(entry, 'nemeses') && survives(variant, name)) ||
   faultsOf(entry, variant).some((fault) => name === fault || name.startsWith(`${fault}:`));
 
 /** Whether the variant promises to survive this nemesis. */

@@ -89,6 +89,30 @@ describe('the classics', () => {
     }
   });
 
+  test('crash each database and worker at its events, and the mix repeats that', async () => {
+    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
+    const crashes = (runs: readonly DrawnRun[]) => [
+      ...new Set(runs.flatMap(({ plan, way }) => (/^crash:kill\+(queue|worker)@/.test(plan.nemesis) ? way?.name : []))),
+    ];
+    expect(crashes(runsWith(target, { env: ['sim'] })).sort()).toEqual([
+      'classic: queue crashes',
+      'classic: worker crashes',
+      'interrupting',
+      'reconnecting',
+    ]);
+    const onlyPauses = { ...target, variants: [{ workloads: ['requests'], settings: {}, faults: ['pause'] }] };
+    const released = entriesFor({ env: ['sim'] }, target).map(
+      (entry): Entry => ({ ...entry, draws: { version: 2, fixed: [] } }),
+    );
+    for (const runs of [
+      runsWith(target, { env: ['sim'], nemesis: ['kill'] }),
+      runsWith(onlyPauses, { env: ['sim'] }),
+      runsOf(released, 60, 0, target),
+    ])
+      expect(crashes(runs)).toEqual([]);
+  });
+
   test('are followed by the runs that the same campaign of the last release has', () => {
     const entries = entriesFor({ target: ['raft', 'locks'] });
     const old = entries.map((entry): Entry => ({ ...entry, draws: { version: 2, fixed: [] } }));
@@ -148,7 +172,8 @@ describe('named services', () => {
   const plansFor = async (request: EntryRequest, length: number) => {
     const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
     const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
-    return mixOf(runsWith(target, { env: ['sim'], ...request }, length + 5)).map(({ plan }) => plan);
+    const runs = runsWith(target, { env: ['sim'], ...request }, 2 * length);
+    return runs.flatMap(({ plan, way }) => (way?.onlyFault || classicOf(way?.name) ? [] : plan)).slice(0, length);
   };
 
   test.each(['kill', 'pause'])('get %s of a replica under load in any eight runs in a row', async (family) => {

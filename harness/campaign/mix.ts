@@ -6,6 +6,7 @@ import type { Target } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { repeatedClassics } from './classics.ts';
 import { costOf } from './cost.ts';
 import { type Entry, isFixed, isRealTime } from './entry.ts';
 import { drawPlan } from './swarm.ts';
@@ -15,6 +16,8 @@ import { DURABILITY_WAYS, FIRST_WAY, REAL_WAYS, SERVICE_WAYS, SIMULATED_WAYS, ty
 const SAMPLES = 12;
 /** Its multiples are spread evenly, so every way gets its part of any few runs in a row, also in a shard. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+/** Every fifth run repeats a classic, if one asks for that. It has no share, because restarts are not in the cost. */
+const REPEAT_EVERY = 5;
 /** The first runs are cheap, so that none of them takes a large part of a short campaign. */
 const EARLY_COST = { first: 600, perRun: 20 };
 
@@ -32,7 +35,11 @@ export function drawMixed(
   random: Random,
 ): MixedPlan {
   if (entry.draws === undefined) return { plan: drawPlan(entry, FIRST_WAY, random, target) };
-  const position = (randomOf(run.seed).fork('ways').float() + run.number * GOLDEN_RATIO) % 1;
+  const repeated = repeatedClassics(entry, target);
+  const repeats = repeated.length === 0 ? 0 : Math.floor((run.number + 1) / REPEAT_EVERY);
+  const classic = (run.number + 1) % REPEAT_EVERY === 0 ? repeated[repeats % repeated.length] : undefined;
+  if (classic !== undefined) return { plan: drawPlan(entry, classic, random, target), way: classic };
+  const position = (randomOf(run.seed).fork('ways').float() + (run.number - repeats) * GOLDEN_RATIO) % 1;
   const way = wayAt(position, weightsOf(entry, target));
   const maxCost = isRealTime(entry)
     ? way.maxCost
