@@ -80,7 +80,9 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   const ends = operations.map(({ fromNs, toNs = fromNs }) => toNs);
   const timeNs = ends.length === 0 ? op.time : Math.max(...ends);
   const numbers = [...new Set(witness.requests.map(({ request }) => request))];
-  return { ...violation, witness: { timeNs, requests: numbers }, evidence };
+  // An explanation then prefers the requests that have written the tables of the rule.
+  const guess = witness.match === 'none' && { isGuess: true };
+  return { ...violation, witness: { timeNs, requests: numbers, ...guess }, evidence };
 }
 
 const WHEN = {

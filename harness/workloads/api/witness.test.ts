@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { SentRequest } from '../../../targets/api-definition.ts';
+import { shapesOf } from './shapes.ts';
 import { witnessOf } from './witness.ts';
 
 const sent = (request: number, name: string, id: number | string, earlier = {}) =>
@@ -14,4 +15,26 @@ test.each([
 ])('knows whether the requests of a row are certain if %s', (_, id, requests, isAmbiguous) => {
   const witness = witnessOf({ row: { id }, operations: [], isMissed: false }, requests, []);
   expect(witness).toMatchObject({ requests, isAmbiguous });
+});
+
+const shapes = shapesOf({
+  create: { request: 'POST /plans', body: { name: 'plan of {{user}}' }, inputs: { user: '1..9' } },
+  apply: { request: 'POST /graphql', body: { query: '{ apply(code: "C{{coupon}}") }' }, inputs: { coupon: '1..9' } },
+});
+const history = [
+  { ...sent(1, 'create', 26), inputs: { user: 7 } },
+  { ...sent(2, 'apply', 3), inputs: { coupon: 5 } },
+  { ...sent(3, 'create', 2), inputs: { user: 8 } },
+  { ...sent(4, 'apply', 4), inputs: { coupon: 6 } },
+];
+
+test.each([
+  [{ couponCodes: 'C5' }, 'shared', [2]],
+  [{ name: 'plan of 8' }, 'exact', [3]],
+  [{ plan: 26, count: 2 }, 'exact', [1]],
+  [{ voucher: 3 }, 'loose', [1, 2, 3, 4]],
+  [{ count: 2 }, 'none', [1, 2, 3, 4]],
+])('finds the requests of %o in their rendered text and their answers', (row, match, numbers) => {
+  const witness = witnessOf({ row, operations: [], isMissed: false }, history, shapes);
+  expect([witness.match, witness.requests.map(({ request }) => request)]).toEqual([match, numbers]);
 });
