@@ -18,6 +18,7 @@ import {
   searchCause,
   storedReproduction,
 } from '../explain/cause-search.ts';
+import { isBackend } from '../explain/first-replay.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
@@ -76,7 +77,7 @@ export class CauseFinder {
     const isReal = plan.env !== DEFAULTS.env;
     if (!isReal && !this.#isOn) return undefined;
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
-    if (isKnown || this.#leftMs <= 0 || this.#context.signal?.aborted === true) return undefined;
+    if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
     const startedAt = performance.now();
     try {
@@ -86,7 +87,13 @@ export class CauseFinder {
       const { reproduction } = plan;
       const known = reproduction ? { ...plan, reproduction: { ...reproduction, failure } } : undefined;
       const target = own ?? (await targetOfPlan(plan));
-      return await causeWithin(this.#leftMs, { run, plan, target, checker, failure, known }, this.#context);
+      // The first replay of a backend has no time limit.
+      if (this.#leftMs <= 0 && !isBackend({ plan, target })) return undefined;
+      return await causeWithin(
+        Math.max(0, this.#leftMs),
+        { run, plan, target, checker, failure, known },
+        this.#context,
+      );
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       this.#context.warn(`the cause was not found: ${error.message}`);

@@ -115,7 +115,7 @@ async function toRegression(
   const failure = failureOf(checkers);
   if (run === null || failure === undefined || !hasCause(failure.checker)) return undefined;
   const { checker, shape } = failure;
-  const limits = { effort: options.effort, explainingMs: EXPLAINING_LIMIT_MS };
+  const limits = { effort: options.effort, explainingMs: EXPLAINING_LIMIT_MS, shrinks: 'if-cheap' } as const;
   const target = targetIn(plan);
   const { shrunk } = await searchCause({ run: openRun(run), plan, target, checker, failure, ...limits }, options);
   if (shrunk === undefined) return undefined;

@@ -35,7 +35,11 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
   test('the double charge shrinks to at most 3 requests, and its explanation names the two lines', async () => {
     const { code, result } = await sandbox.json(testOf('payments/target.yaml', '--seed 1 --time-limit 1'));
     expect([code, result.checkers['rule:one-charge-for-each-key']?.valid]).toEqual([1, false]);
-    type Explained = Shrunk & Pick<Cause, 'interleaving'>;
+    type Explained = Shrunk & Pick<Cause, 'interleaving' | 'isReplayed'>;
+    // Without faults, one replay explains it.
+    const { result: first } = await sandbox.json<Explained>(`inspect ${result.run}`);
+    const verbs = first.interleaving?.actions.flatMap(({ statement }) => statement?.text.slice(0, 6) ?? []);
+    expect([first.isReplayed, verbs]).toEqual([true, ['select', 'select', 'insert', 'insert']]);
     const { result: shrunk } = await sandbox.json<Explained>(`shrink ${result.run} --effort 1`);
     expect(shrunk.plan.reproduction.operations.length).toBeLessThanOrEqual(3);
 

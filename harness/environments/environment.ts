@@ -317,6 +317,8 @@ export interface ClusterObserver {
   event?(event: CausalEvent): void;
   /** What the processes of a simulated Node.js service read and write. They record it only if this method exists. */
   serviceRecord?(record: ServiceRecord): void;
+  /** Until this time, processes take no stack traces for their promises, because that slows their start. Default: 0. */
+  readonly stacksFromNs?: number | undefined;
 }
 
 /** `cut`: a partition. `loss`: random loss on a faulty link. `nobody`: the receiver is down or unknown. */

@@ -13,6 +13,7 @@ export interface Frame {
   readonly column: number;
   /** The process has applied a source map already. */
   readonly isMapped: boolean;
+  readonly isOfPackage?: true;
 }
 
 /** Requests and sockets have numbers that count within one process. */
@@ -26,6 +27,8 @@ export interface Origin {
 export interface Call extends Origin {
   /** Equal for all statements that one call of the user's code has caused. */
   readonly call: number;
+  /** The code of packages above the driver and the ORM that has asked for it, one frame for each file. */
+  readonly packageFrames?: readonly Frame[] | undefined;
 }
 
 export type ProcessRecord =
@@ -39,6 +42,8 @@ export type ProcessRecord =
       readonly address: string;
       readonly peerPort: number;
     }
+  /** The number of modules that the process has loaded so far. */
+  | { readonly kind: 'modules'; readonly count: number }
   /** The bytes of a TLS socket are those before encryption. */
   | { readonly kind: 'read'; readonly socket: number; readonly bytes: Uint8Array }
   | ({

@@ -1,16 +1,16 @@
 /**
  * Searches for the cause of a failure in a stored run: shrinks the run, stores the reproduction, and finds out which of
- * its events the failure needs. All commands, campaigns and the library do this with `searchCause`. It prints nothing
- * and writes no report.
+ * its events the failure needs. A backend is told from one replay first, and shrinking only improves that. All commands,
+ * campaigns and the library do this with `searchCause`. It prints nothing and writes no report.
  */
 
 import { join } from 'node:path';
 import type { OpenedRun } from '../../histories/index.ts';
-import { removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
+import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
-import { duration, shellWord } from '../core/wording.ts';
+import { count, duration, shellWord } from '../core/wording.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
@@ -21,12 +21,15 @@ import { failureOf } from '../runner/failure.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { START } from '../runner/start-collision.ts';
-import { repeated } from '../search/search.ts';
+import { costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessRun } from '../search/witness-run.ts';
 import { observedCause } from './cause/observed.ts';
-import { type Cause, causeOf, eventCount, MOST_EVENTS } from './cause/steps.ts';
-import { storeCause } from './cause/stored-cause.ts';
+import { replayedCause } from './cause/replayed.ts';
+import { type Cause, causeOf, eventCount, MOST_EVENTS, provenCause } from './cause/steps.ts';
+import { causeOfStory, storeCause } from './cause/stored-cause.ts';
+import { type FirstReplay, firstReplay, isBackend, untilViolation } from './first-replay.ts';
+import { storedFailure } from './stored-failure.ts';
 import { storyOf } from './story.ts';
 
 export interface SearchContext {
@@ -57,7 +60,15 @@ interface SearchLimits {
 export interface CauseSearch extends FailedRun, SearchLimits {
   /** A reproduction of the run that is known already. It is not shrunk again. */
   readonly known?: ReproductionPlan | undefined;
+  /**
+   * When a backend is shrunk. `if-cheap`: unless its start takes much of the effort. `if-needed`, the default: also not
+   * if the first replay shows which requests wrote the row of the rule, and has no faults.
+   */
+  readonly shrinks?: 'always' | 'if-cheap' | 'if-needed';
 }
+
+/** A search after the first replay of a backend. */
+type LaterSearch = CauseSearch & { readonly first?: FirstReplay };
 
 export interface FoundCause {
   /** Undefined if the reproduction was known, or if the run did not fail again. */
@@ -83,10 +94,68 @@ const EVENTS_PER_EFFORT = 1_000_000;
 const FEW_EVENTS = 20;
 /** Little is left to remove from a run that has only the operations of the witness. */
 const SHARE_AFTER_SHORTCUT = 1 / 6;
+/** Fewer runs hardly make a run smaller. */
+const MIN_RUNS = 12;
 
 /** Shrinks and explains, and stores the reproduction and the cause in the folder of the run. */
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
-  const { run, known, shrinkingMs, goOn = `Go on without a time limit: ${shrinkCommand(search)}` } = search;
+  const first = isBackend(search) ? await replayStored(search, context) : undefined;
+  if (first === undefined) return shrunkCause(search, context);
+  const { run, known, shrinks = 'if-needed' } = search;
+  const { cause, plan, hasWriters, modules, startCost } = first;
+  if (causeOfStory(plan.reproduction.failure, run) === undefined) store(first, search, context);
+  const isCheap = MIN_RUNS * startCost <= budgetOf(search);
+  const isNeeded = !hasWriters || plan.reproduction.faults.length > 0;
+  const improves = shrinks === 'always' || (isCheap && (isNeeded || shrinks === 'if-cheap' || known !== undefined));
+  const later = { ...search, failure: plan.reproduction.failure, first };
+  const found = improves ? await shrunkCause(later, context) : undefined;
+  const shrunk = found?.shrunk ?? (known ? undefined : storeUnshrunk(later, context));
+  if (found?.cause !== undefined) return { ...found, shrunk };
+  const why = improves
+    ? 'shrinking has not finished'
+    : `each run starts the system again, with ${count(modules, 'modules')}`;
+  const doubt = `the steps are from a run that was not shrunk, because ${why}. Go on: ${shrinkCommand(search)}`;
+  return { shrunk, cause, doubt: isNeeded && !known && context.signal?.aborted !== true ? doubt : undefined };
+}
+
+/** No time limit ends this replay, because it takes about as long as the run took. */
+async function replayStored(search: CauseSearch, { signal }: SearchContext): Promise<FirstReplay | undefined> {
+  const { run, known, target, checker } = search;
+  const trying = { target, signal };
+  if (known !== undefined) return firstReplay(known, trying);
+  const failure = search.failure ?? storedFailure(run.results, checker) ?? (await failureIn(search, trying));
+  return failure && firstReplay(untilViolation(search, run.history().history, failure), trying);
+}
+
+const budgetOf = ({ effort = EFFORT }: CauseSearch): number => effort * EVENTS_PER_EFFORT;
+
+function store(
+  { cause, plan }: Pick<FirstReplay, 'cause' | 'plan'>,
+  { run }: FailedRun,
+  { warn }: SearchContext,
+): void {
+  warnIfRefused(
+    () => storeCause(run.path, cause, plan),
+    (text) => warn(`${text}; the cause was not stored`),
+  );
+}
+
+/** The plan of the first replay is a reproduction, too. It does not replace one that the run has already. */
+function storeUnshrunk(
+  search: CauseSearch & { readonly first: FirstReplay },
+  { signal }: SearchContext,
+): StoredShrunk | undefined {
+  const { run, target, first } = search;
+  if (hasReproduction(run)) return undefined;
+  const { plan } = first;
+  storeReproduction(join(run.path, reproductionFile), { plan, target }, undefined);
+  const before = sizeOf(toReproductionPlan(search, run.history().history, plan.reproduction.failure).reproduction);
+  const ending = { cutShort: true, interrupted: signal?.aborted === true, kept: false };
+  return { plan, before, after: sizeOf(plan.reproduction), runs: 1, passesWithoutBug: undefined, ...ending };
+}
+
+async function shrunkCause(search: LaterSearch, context: SearchContext): Promise<FoundCause> {
+  const { known, first, shrinkingMs, goOn = `Go on without a time limit: ${shrinkCommand(search)}` } = search;
   const within = (ms: number | undefined) => (ms === undefined ? context.signal : withTimeLimit(ms, context.signal));
   const unexplained = (signal: AbortSignal | undefined, shrunk?: StoredShrunk): FoundCause => {
     const isLate = signal?.aborted === true && context.signal?.aborted !== true;
@@ -101,18 +170,29 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
   const late = `Shrinking ended at its time limit of ${duration(shrinkingMs ?? 0)}, which a busy machine reaches sooner. ${goOn}`;
   const next = shrunk === undefined ? goOn : shrunk.interrupted ? late : afterShrinking(shrunk, goOn);
   const events = eventCount(plan);
-  if (events > MOST_EVENTS) {
+  if (events > MOST_EVENTS && first === undefined) {
     const doubt = `the cause was not searched: the smallest failing run so far still has ${events} events, and the search takes at most ${MOST_EVENTS}. ${next}`;
     return { shrunk, cause: undefined, doubt };
   }
-  const cause = await causeOf(plan, { target: search.target, signal: explaining });
+  const cause = await causeOfSmallest(plan, search, { target: search.target, signal: explaining });
   if (cause === undefined) return unexplained(explaining, shrunk);
-  warnIfRefused(
-    () => storeCause(run.path, cause, plan),
-    (text) => context.warn(`${text}; the cause was not stored`),
-  );
+  store({ cause, plan }, search, context);
   const warning = shrunk && unfinishedWarning(events, shrunk);
   return { shrunk, cause, doubt: warning && `${warning} ${next}` };
+}
+
+/** A backend is repeated without each event only if they are few, and if its start leaves the effort for that. */
+async function causeOfSmallest(
+  plan: ReproductionPlan,
+  search: LaterSearch,
+  trying: Trying,
+): Promise<Cause | undefined> {
+  const { first, known } = search;
+  if (first === undefined) return causeOf(plan, trying);
+  const events = eventCount(plan);
+  if (events <= FEW_EVENTS && events * first.startCost <= budgetOf(search))
+    return known ? provenCause(first.traced, trying) : causeOf(plan, trying);
+  return known ? first.cause : (await replayedCause(plan, trying))?.cause;
 }
 
 export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
@@ -135,8 +215,8 @@ export function unfinishedWarning(
  * Returns undefined if the run does not fail when it is repeated. After an abort, the smallest reproduction so far
  * counts. A new reproduction removes the stored cause, which tells the old one.
  */
-async function shrinkStored(search: CauseSearch, context: SearchContext): Promise<StoredShrunk | undefined> {
-  const { run, plan, target, effort = EFFORT } = search;
+async function shrinkStored(search: LaterSearch, context: SearchContext): Promise<StoredShrunk | undefined> {
+  const { run, plan, target, first } = search;
   const trying = { target, signal: context.signal };
   const { history } = run.history();
   const failure = search.failure ?? (await failureIn(search, trying));
@@ -145,11 +225,17 @@ async function shrinkStored(search: CauseSearch, context: SearchContext): Promis
   const earlier = await failingReproduction(run, trying, context);
   const progress = context.showProgress?.();
   const { witness } = storyOf(run, { checker: failure.checker });
-  const start = await witnessRun({ plan, history, failure, witness }, trying);
-  const budget = effort * EVENTS_PER_EFFORT * (start === undefined ? 1 : SHARE_AFTER_SHORTCUT);
+  const startCost = first?.startCost ?? 0;
+  const start = await witnessRun({ plan, history, failure, witness }, trying, budgetOf(search) / startCost / 2);
+  const budget = Math.max(MIN_RUNS * startCost, budgetOf(search) * (start === undefined ? 1 : SHARE_AFTER_SHORTCUT));
   const smaller = await shrink(
-    { plan: start ?? plan, target, history, failure },
-    { budget, signal: context.signal, onProgress: (at) => progress?.update(at) },
+    { plan: start ?? first?.plan ?? plan, target, history, failure },
+    {
+      budget,
+      runCost: costOfModules(first?.modules ?? 0),
+      signal: context.signal,
+      onProgress: (at) => progress?.update(at),
+    },
   ).finally(() => progress?.end());
   if (smaller === undefined) return undefined;
   const before = sizeOf(toReproductionPlan(search, history, failure).reproduction);
@@ -163,7 +249,8 @@ async function shrinkStored(search: CauseSearch, context: SearchContext): Promis
     if (isBetter && shrunk.interrupted) return undefined;
     if (other !== failure.checker) context.warn(`this replaces the ${reproductionFile} of checker ${other}`);
   }
-  removeCause(run.path);
+  if (first === undefined) removeCause(run.path);
+  else store(first, search, context);
   storeReproduction(join(run.path, reproductionFile), { plan: shrunk.plan, target }, shrunk.answers);
   return shrunk;
 }
@@ -209,7 +296,7 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
   });
 
 /**
- * Repeats the run to find its failure. The stored results are not used, because a killed run has none and older code
+ * Repeats the run to find its failure. The stored results are not enough, because a killed run has none and older code
  * may have judged differently.
  */
 async function failureIn(of: FailedRun, trying: Trying): Promise<Failure | undefined> {

@@ -187,7 +187,10 @@ export function refuseObjectOnRealNodes(target: Target, { env }: TestPlan): void
 export interface ExpectOptions {
   /** Whether an invalid run of the simulation is shrunk, to tell why it happened. Default: true. */
   readonly shrink?: boolean;
-  /** The time limit for that. The timeout of the test must leave room for it. Default: 20. */
+  /**
+   * The time limit for that. The timeout of the test must leave room for it, and for one replay of a backend.
+   * Default: 20.
+   */
   readonly shrinkSeconds?: number;
   /** Ends the shrinking early. */
   readonly signal?: AbortSignal;

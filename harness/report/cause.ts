@@ -7,7 +7,10 @@ import { proofText, stepTime } from './step-text.ts';
 const RECORDED =
   'These steps are from the recorded run. Real processes cannot repeat a run exactly, so it is not known whether each step is needed.';
 
-export function causeText({ cause, rule, steps, untold, isRecorded, interleaving }: Cause, canvas: Canvas): string {
+export function causeText(
+  { cause, rule, steps, untold, isRecorded, isReplayed, interleaving }: Cause,
+  canvas: Canvas,
+): string {
   const { style, width } = canvas;
   const rows = steps.map((step, index) => [`${index + 1}${step.isNeeded ? '*' : ''}`, stepTime(step), step.text]);
   return [
@@ -15,7 +18,7 @@ export function causeText({ cause, rule, steps, untold, isRecorded, interleaving
     paragraph(cause, width, 2),
     ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
     '',
-    paragraph(isRecorded ? RECORDED : proofText({ steps, untold }), width, 2),
+    paragraph(isRecorded ? RECORDED : proofText({ steps, untold, isReplayed }), width, 2),
     table(['', 'at (s)', 'step'], rows, { indent: 2 }, canvas),
     ...(interleaving === undefined ? [] : ['', interleavingText(interleaving, canvas)]),
   ].join('\n');
@@ -26,7 +29,7 @@ export const stepText = ({ text, timeMs }: Step): string => `${text} (${(timeMs 
 
 /** For a campaign, which names the failure of the whole run first. The smallest run may have other keys and values. */
 export const shrunkCauseLines = (fields: CauseFields): readonly string[] =>
-  causeLines({ ...fields, cause: `In the shrunk run: ${fields.cause}` });
+  causeLines({ ...fields, cause: `In ${fields.isReplayed ? 'a replay' : 'the shrunk run'}: ${fields.cause}` });
 
 /** The sentence and the numbered steps, one a line. */
 export const causeLines = ({ cause, steps, interleaving }: CauseFields): readonly string[] => [

@@ -1,6 +1,7 @@
 /** Arranges the requests of a service in columns. The terminal, Markdown and the page show the same grid. */
 import { count } from '../core/wording.ts';
 import type { Action, Interleaving } from '../explain/cause/services/interleaving.ts';
+import type { SourceLine } from '../explain/cause/services/source-lines.ts';
 
 export interface Grid {
   readonly introduction: string;
@@ -39,7 +40,7 @@ function columnName({ kind, client, node, isBackground }: Action): string | unde
 
 const rankOf = (name: string): number => (name === UNKNOWN ? 2 : Number(!name.startsWith('client ')));
 
-export function gridOf({ actions, omitted }: Interleaving): Grid {
+export function gridOf({ actions, omitted, others }: Interleaving): Grid {
   const names = actions.map(columnName);
   const columns = [...new Set(names.flatMap((name) => name ?? []))].sort((a, b) => rankOf(a) - rankOf(b));
   const places = names.map((name) => (name === undefined ? undefined : columns.indexOf(name)));
@@ -53,8 +54,14 @@ export function gridOf({ actions, omitted }: Interleaving): Grid {
   const lines = actions
     .flatMap(({ source }) => source)
     .sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
-  const folder = commonFolder(lines.map(({ file }) => file));
+  const folder = commonFolder(lines.filter((line) => line.package === undefined).map(({ file }) => file));
   const code = new Map(lines.map(({ file, line, code = '' }) => [`${file}:${line}`, code]));
+  const hidden = [
+    others?.statements &&
+      `${count(others.statements, 'statements')} of these requests, with fewer signs of a collision`,
+    others?.requests && `${count(others.requests, 'requests')} beside these`,
+    omitted && `${count(omitted, 'actions')}, from the background, from retries or from an earlier time`,
+  ].filter(Boolean);
   return {
     introduction: INTRODUCTIONS[actions.some(({ statement }) => statement) ? 'statements' : 'messages'],
     columns,
@@ -63,14 +70,17 @@ export function gridOf({ actions, omitted }: Interleaving): Grid {
       column: places[at],
       text,
       open: openAt(at),
-      source: source.map(({ file, line }) => `${file.slice(folder.length)}:${line}`).join(' < '),
+      source: source.map((line, at) => `${fileText(line, source[at - 1], folder)}:${line.line}`).join(' < '),
     })),
     code: [...code].map(([place, text]) => ({ place, text })),
-    notes:
-      omitted === 0
-        ? []
-        : [`Not shown: ${count(omitted, 'actions')}, from the background, from retries or from an earlier time.`],
+    notes: hidden.length === 0 ? [] : [`Not shown: ${hidden.join('; ')}.`],
   };
+}
+
+/** A line of a package has the name of the package, unless the line before it has the same. */
+function fileText({ file, package: name }: SourceLine, before: SourceLine | undefined, folder: string): string {
+  if (name === undefined) return file.slice(folder.length);
+  return `${name === before?.package ? '' : `${name} `}${file.slice(file.lastIndexOf('/') + 1)}`;
 }
 
 function commonFolder([first = '', ...others]: readonly string[]): string {

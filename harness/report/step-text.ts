@@ -11,10 +11,13 @@ export function stepTime({ timeMs, untilMs = timeMs }: Pick<Step, 'timeMs' | 'un
 export function proofText({
   steps,
   untold,
+  isReplayed,
 }: {
   readonly steps: readonly Step[];
   readonly untold?: number | undefined;
+  readonly isReplayed?: true | undefined;
 }): string {
+  if (isReplayed) return 'These steps are from one replay, so it is not known whether each one is needed.';
   const marks = steps.some(({ isNeeded }) => isNeeded === true)
     ? ' Without the operation, fault or received message of a step with *, it does not fail in this way.'
     : '';

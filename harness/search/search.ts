@@ -17,6 +17,8 @@ import type { CheckingOptions, Trying } from '../runner/run-options.ts';
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */
   readonly budget: number;
+  /** What each run costs beside its events. */
+  readonly runCost?: number | undefined;
   onRun?(search: Search): void;
 }
 
@@ -24,7 +26,7 @@ interface SearchOptions extends Trying {
 const CANDIDATE_BUDGET = 60_000;
 const MAX_SEEDS = 12;
 /** What a Node.js service costs, in events of a program: it loads its modules for each run, and its events take longer. */
-const SERVICE_COST = { run: 10_000, event: 10 } as const;
+const SERVICE_COST = { run: 10_000, event: 10, module: 500, modulesOfRun: 600 } as const;
 
 export class Search {
   /** The smallest reproduction so far. */
@@ -124,7 +126,7 @@ export class Search {
   async #run(plan: ReproductionPlan): Promise<Repeated> {
     const result = await repeated(plan, this);
     this.runs++;
-    this.events += costOf(this.target, result);
+    this.events += costOf(this.target, result) + (this.#options.runCost ?? 0);
     this.#options.onRun?.(this);
     return result;
   }
@@ -158,6 +160,10 @@ type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' |
 export function costOf(target: Target, { counts: { events = 0 } }: Pick<TestResult, 'counts'>): number {
   return isService(target) ? SERVICE_COST.run + SERVICE_COST.event * events : events;
 }
+
+/** What a run of a large application costs beside that, if its processes load so many modules together. */
+export const costOfModules = (modules: number): number =>
+  Math.max(0, modules - SERVICE_COST.modulesOfRun) * SERVICE_COST.module;
 
 /**
  * Only the checker that found the failure judges candidates, because all checkers together would cost more than the

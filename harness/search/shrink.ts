@@ -61,6 +61,8 @@ import { checkingOptions, Search } from './search.ts';
 interface ShrinkOptions {
   /** The cost limit, in events of the simulation. */
   readonly budget?: number;
+  /** What each run costs beside its events. */
+  readonly runCost?: number;
   readonly signal?: AbortSignal | undefined;
   onProgress?(progress: ShrinkProgress): void;
 }
@@ -132,12 +134,13 @@ const DEFAULT_BUDGET = 12_000_000;
  */
 export async function shrink(
   { plan, target, history, failure }: Targeted & { history: readonly Op[]; failure: Failure },
-  { budget = DEFAULT_BUDGET, signal, onProgress }: ShrinkOptions = {},
+  { budget = DEFAULT_BUDGET, runCost, signal, onProgress }: ShrinkOptions = {},
 ): Promise<Shrunk | undefined> {
   const complete = toReproductionPlan({ plan, target }, history, failure);
   const search = await Search.from(complete, {
     target,
     budget,
+    runCost,
     signal,
     onRun: ({ pass, runs, events, reproduction }) =>
       onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),

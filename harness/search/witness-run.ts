@@ -30,6 +30,7 @@ const CLOSE_MS = 20;
 export async function witnessRun(
   { plan, history, failure, witness }: Witnessed,
   trying: Trying,
+  mostRuns = ATTEMPTS,
 ): Promise<ReproductionPlan | undefined> {
   const { target, signal } = trying;
   if (!isService(target) || plan.reproduction !== undefined || plan.bug !== null) return undefined;
@@ -39,7 +40,7 @@ export async function witnessRun(
   const operations = reproduction.operations.filter((_, at) => witness.some(({ id }) => id === invocations[at]?.index));
   const endMs = msOf(Math.max(0, ...witness.map(({ fromNs, toNs = fromNs }) => toNs)));
   if (operations.length === 0 || healAtMs <= endMs) return undefined;
-  for (let attempt = 0; attempt < ATTEMPTS && signal?.aborted !== true; attempt++) {
+  for (let attempt = 0; attempt < Math.min(ATTEMPTS, mostRuns) && signal?.aborted !== true; attempt++) {
     const seed = (plan.seed + attempt) % Number.MAX_SAFE_INTEGER;
     const small = {
       ...reproduction,

@@ -87,7 +87,10 @@ export const shrink: Command = {
     const failed = { run, plan, target: targetIn(plan), checker: values.text('checker') };
     const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;
     const goOn = effort < MAX_EFFORT ? longer : 'Try another seed.';
-    const { shrunk, cause, doubt } = await explainRun({ ...failed, effort, goOn }, searchContextOf(session));
+    const { shrunk, cause, doubt } = await explainRun(
+      { ...failed, effort, goOn, shrinks: 'always' },
+      searchContextOf(session),
+    );
     if (shrunk === undefined) return reportNoFailure(session, run.path);
     // The report of shrinking says if it has not finished.
     if (cause === undefined && doubt !== undefined) session.warn(doubt);

@@ -49,20 +49,22 @@ export interface Answer {
 /** The diagram shows the last messages of a long chain. */
 const MAX_CHAIN = 10;
 
-/** In the order of their invocations. An operation that ends after `endPlace` is told without its end. */
-export function operationsOf(telling: Telling, endPlace: number): readonly Operation[] {
+/** In the order of their invocations. An operation that ends after `endPlace` is told without its end. `only` has indices of invocations. */
+export function operationsOf(telling: Telling, endPlace: number, only?: ReadonlySet<number>): readonly Operation[] {
   const { history } = telling.traced;
   const attempts = attemptsOf(history);
-  return attempts.map((attempt) => {
-    const end = history.find(({ index, process }) => index > attempt.id && process === attempt.process);
-    const place = end === undefined ? undefined : placeOf(end.index, telling.traced);
-    return operationOf(
-      attempt,
-      phraseOf(attempt, attempts),
-      place !== undefined && place <= endPlace ? place : undefined,
-      telling,
-    );
-  });
+  return attempts
+    .filter(({ id }) => only?.has(id) ?? true)
+    .map((attempt) => {
+      const end = history.find(({ index, process }) => index > attempt.id && process === attempt.process);
+      const place = end === undefined ? undefined : placeOf(end.index, telling.traced);
+      return operationOf(
+        attempt,
+        phraseOf(attempt, attempts),
+        place !== undefined && place <= endPlace ? place : undefined,
+        telling,
+      );
+    });
 }
 
 function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefined, telling: Telling): Operation {

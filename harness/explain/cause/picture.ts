@@ -53,9 +53,10 @@ export interface Contact {
 
 const MAX_STATES = 500;
 
-export function pictureOf(steps: readonly Moment[], traced: Trace): Picture {
+/** `among` are the messages of the steps' operations, if the run has other operations, too. */
+export function pictureOf(steps: readonly Moment[], traced: Trace, among?: ReadonlySet<TracedMessage>): Picture {
   const { nodes } = traced.plan.reproduction;
-  const messages = messagesOf(steps, traced);
+  const messages = messagesOf(steps, traced, among === undefined ? traced.messages : [...among]);
   const times = [...steps.map(({ timeNs }) => timeNs), ...messages.map(({ arrivedNs, sentNs }) => arrivedNs ?? sentNs)];
   const endNs = Math.max(1, ...times);
   const faults = toldFaults(traced.history).filter(({ fromNs }) => fromNs <= endNs);
@@ -74,7 +75,11 @@ export function pictureOf(steps: readonly Moment[], traced: Trace): Picture {
 }
 
 /** A message belongs to the first step that names it, or else to the first one that it led to. */
-function messagesOf(steps: readonly Moment[], traced: Trace): readonly PictureMessage[] {
+function messagesOf(
+  steps: readonly Moment[],
+  traced: Trace,
+  among: readonly TracedMessage[],
+): readonly PictureMessage[] {
   const shown = new Map<TracedMessage, PictureMessage>();
   const add = (message: TracedMessage, step: number): void => {
     const { from, to, name, sentNs, arrivedNs, isLost } = message;
@@ -84,9 +89,7 @@ function messagesOf(steps: readonly Moment[], traced: Trace): readonly PictureMe
   };
   for (const [at, { messages }] of steps.entries()) for (const message of messages) add(message, at + 1);
   for (const [at, { context = [] }] of steps.entries()) for (const message of context) add(message, at + 1);
-  const data = traced.hasConnections
-    ? dataBetween(steps[0]?.timeNs ?? 0, steps.at(-1)?.timeNs ?? 0, traced.messages)
-    : [];
+  const data = traced.hasConnections ? dataBetween(steps[0]?.timeNs ?? 0, steps.at(-1)?.timeNs ?? 0, among) : [];
   for (const message of data) add(message, steps.findLastIndex(({ timeNs }) => timeNs <= message.sentNs) + 1);
   const arrows = [...shown].sort(([a], [b]) => a.number - b.number);
   return traced.hasConnections ? serviceArrows(arrows, traced.messages) : arrows.map(([, arrow]) => arrow);

@@ -24,7 +24,7 @@ import { standstill, titleOf, type WrongState } from './title.ts';
 import { type Trace, type TracedMessage, trace } from './trace.ts';
 import { TurnWords } from './turn-text.ts';
 import { isBlank, type Turn, Turns } from './turns.ts';
-import { type Violation, violationOf } from './violation.ts';
+import { type Violation, violationOf, witnessedIn } from './violation.ts';
 import { lossesOfElement, type Sources, sourcesOf } from './wrong-value.ts';
 
 export interface Cause {
@@ -47,6 +47,8 @@ export interface Cause {
   readonly interleaving?: Interleaving | undefined;
   /** The steps were recorded from real processes, so nothing proves that the failure needs each one. */
   readonly isRecorded?: true;
+  /** The steps are from one replay of a backend, so nothing proves that the failure needs each one. */
+  readonly isReplayed?: true;
 }
 
 export interface Focus {
@@ -57,13 +59,14 @@ export interface Focus {
 }
 
 /** The part of a cause that is printed as JSON. */
-export type CauseFields = Pick<Cause, 'cause' | 'rule' | 'steps' | 'interleaving'>;
+export type CauseFields = Pick<Cause, 'cause' | 'rule' | 'steps' | 'interleaving' | 'isReplayed'>;
 
-export const causeFields = ({ cause, rule, steps, interleaving }: Cause): CauseFields => ({
+export const causeFields = ({ cause, rule, steps, interleaving, isReplayed }: Cause): CauseFields => ({
   cause,
   ...(rule === undefined ? {} : { rule }),
   steps,
   ...(interleaving === undefined ? {} : { interleaving }),
+  ...(isReplayed && { isReplayed }),
 });
 
 export interface Step {
@@ -94,19 +97,37 @@ export async function causeOf(
   plan: ReproductionPlan,
   trying: Trying = { target: targetIn(plan) },
 ): Promise<Cause | undefined> {
-  const { target, signal } = trying;
-  const traced = await trace(plan, trying).catch((error: unknown) => {
-    if (signal?.aborted !== true) throw error;
+  const traced = await failingTrace(plan, trying);
+  return traced && provenCause(traced, trying);
+}
+
+/** Undefined if the plan does not fail in its way, or if the signal aborts. */
+export async function failingTrace(
+  plan: ReproductionPlan,
+  trying: Trying,
+  stacksFromNs = 0,
+): Promise<Trace | undefined> {
+  const traced = await trace(plan, trying, stacksFromNs).catch((error: unknown) => {
+    if (trying.signal?.aborted !== true) throw error;
   });
-  if (traced?.result.reproduction?.failed !== true) return undefined;
+  return traced?.result.reproduction?.failed === true ? traced : undefined;
+}
+
+/** Repeats the run without each of its events. Undefined if the signal aborts. */
+export async function provenCause(traced: Trace, trying: Trying): Promise<Cause | undefined> {
+  const { plan } = traced;
+  const { target, signal } = trying;
   const passes = async (change: Partial<Reproduction>): Promise<boolean> => {
     if (signal?.aborted === true) return false;
     const { reproduction } = await repeated({ ...plan, reproduction: { ...plan.reproduction, ...change } }, trying);
     return reproduction?.failed !== true;
   };
   const cause = await explain(traced, target, passes);
-  return signal?.aborted === true ? undefined : hideSecretsIn(cause, namesIn(cause, plan));
+  return signal?.aborted === true ? undefined : withoutSecrets(cause, plan);
 }
+
+export const withoutSecrets = (cause: Cause, plan: ReproductionPlan): Cause =>
+  hideSecretsIn(cause, namesIn(cause, plan));
 
 /** Readers of a cause compare these, so they stay if a secret happens to be one of them. */
 function namesIn({ kind = '', interleaving }: Cause, { reproduction }: ReproductionPlan): ReadonlySet<string> {
@@ -153,7 +174,7 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes): Promise
     steps: moments.map(stepOf),
     untold: needed.filter((event) => !chosen.some(({ tells }) => tells.get(event) === 1)).length,
     focus: focusOf(moments, suspicion, traced, sources.again),
-    interleaving: interleavingOf(traced.records, traced.states),
+    interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, true)),
     picture: pictureOf(moments, traced),
   };
 }
@@ -234,7 +255,7 @@ function receptionsAmong(
     .map(({ one, message }) => [one, message]);
 }
 
-function stepOf({ timeNs, untilNs = timeNs, node, nodes, text, isViolation, isNeeded }: Moment): Step {
+export function stepOf({ timeNs, untilNs = timeNs, node, nodes, text, isViolation, isNeeded }: Moment): Step {
   return {
     timeMs: nsToMs(timeNs),
     ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),

@@ -114,6 +114,7 @@ const SHAPE: Shape = {
 
 const INTERLEAVING: Shape = {
   omitted: 'number',
+  'others?': { requests: 'number', statements: 'number' },
   actions: [
     {
       timeMs: 'number',
@@ -123,7 +124,7 @@ const INTERLEAVING: Shape = {
       text: 'text',
       'statement?': { database: 'text', text: 'text', result: 'text', transaction: 'number?', state: 'text' },
       isBackground: 'flag?',
-      source: [{ file: 'text', line: 'number', code: 'text?' }],
+      source: [{ file: 'text', line: 'number', code: 'text?', package: 'text?' }],
     },
   ],
 };

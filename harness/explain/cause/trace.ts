@@ -55,10 +55,10 @@ export interface Trace {
 
 const TCP_PACKETS = new Set(['SYN', 'SYN-ACK', 'ACK', 'FIN']);
 
-/** Rejects as soon as the signal aborts. */
-export async function trace(plan: ReproductionPlan, { target, signal }: Trying): Promise<Trace> {
+/** Rejects as soon as the signal aborts. Before `stacksFromNs`, most lines of code are not recorded. */
+export async function trace(plan: ReproductionPlan, { target, signal }: Trying, stacksFromNs = 0): Promise<Trace> {
   const program = target.run({ bug: plan.bug ?? undefined, settings: plan.settings });
-  const observer = new Recorder(messageNameOf(program));
+  const observer = new Recorder(messageNameOf(program), stacksFromNs);
   const eventsBefore = new Map<number, number>();
   let history: readonly Op[] = [];
   const result = await runTest(plan, {
@@ -118,10 +118,12 @@ class Recorder implements ClusterObserver {
   readonly states: StateChange[] = [];
   readonly records: ServiceRecord[] = [];
   readonly events: CausalEvent[] = [];
+  readonly stacksFromNs: number;
   readonly #latest = new Map<NodeId, number>();
   readonly #nameOf: (bytes: Uint8Array) => string | undefined;
 
-  constructor(nameOf: (bytes: Uint8Array) => string | undefined) {
+  constructor(nameOf: (bytes: Uint8Array) => string | undefined, stacksFromNs: number) {
+    this.stacksFromNs = stacksFromNs;
     this.#nameOf = nameOf;
   }
 

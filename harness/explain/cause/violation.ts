@@ -1,8 +1,13 @@
 /** Where a story ends: the operations, the nodes and the event that show the violation of a traced run. */
 import { type Finding, UNNAMED_KIND } from '../../../histories/finding.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
+import { objectOf } from '../../core/json.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
+import { resultOf } from '../../workloads/api/rule-event.ts';
+import { cellsOf } from '../../workloads/api/witness.ts';
+import { listOf } from '../stored-verdicts.ts';
 import { fieldsOf } from './content.ts';
+import type { Witnessed } from './services/focus.ts';
 import type { Trace } from './trace.ts';
 
 export interface Violation {
@@ -42,6 +47,20 @@ export function violationOf(traced: Trace): Violation {
     nodes: finding?.nodes ?? [],
     ...wrongEvent(finding, traced),
     values: new Set(values.filter((value) => typeof value === 'number' && value >= LOWEST_VALUE)),
+  };
+}
+
+/** What the explanation of a service needs to choose among its requests. */
+export function witnessedIn({ plan, result, history }: Trace, needsAll: boolean): Witnessed {
+  const verdict = result.checkers[plan.reproduction.failure.checker];
+  const { finding, witness } = verdict?.valid === false ? verdict : {};
+  const { rule, rows } = finding?.facts ?? {};
+  const found = typeof rule === 'string' ? resultOf(history, rule) : undefined;
+  return {
+    operations: finding?.operations.map(({ process, fromNs }) => ({ client: `c${process}`, fromNs })) ?? [],
+    isGuess: objectOf(witness).isGuess === true,
+    rule: found && { row: cellsOf(listOf(rows)[0], ''), atNs: found.op.time },
+    needsAll,
   };
 }
 

@@ -81,11 +81,11 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
   );
 }
 
-function sizeText({ smallest }: ReportedCause): string {
+function sizeText({ smallest, isReplayed }: ReportedCause): string {
   if (smallest === undefined) return 'Real processes: messages between nodes are not recorded';
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
-  return `Smallest case: ${part(size.operations, whole.operations, 'operations')}, ${part(size.faults, whole.faults, 'fault events')}`;
+  return `${isReplayed ? 'One replay' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}, ${part(size.faults, whole.faults, 'fault events')}`;
 }
 
 /** The left and right arrow keys go from step to step, also if nothing has the focus. */

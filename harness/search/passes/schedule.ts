@@ -24,7 +24,7 @@ import { LATENCY_NS } from '../../runner/script.ts';
 import type { Search } from '../search.ts';
 
 /** Time that remains after the failure in the first rounds, because a changed run may fail a little later. */
-const SLACK_MS = 500;
+export const SLACK_MS = 500;
 /** The same in the final passes. */
 const PRECISION_MS = 5;
 
@@ -80,7 +80,10 @@ export function cutAfterFailure(search: Search): Partial<Reproduction> | undefin
   return untilMs < search.reproduction.untilMs ? cutAt(search.reproduction, untilMs) : undefined;
 }
 
-function cutAt({ operations, faults, messages, healAtMs }: Reproduction, untilMs: number): Partial<Reproduction> {
+export function cutAt(
+  { operations, faults, messages, healAtMs }: Reproduction,
+  untilMs: number,
+): Partial<Reproduction> {
   return {
     operations: operations.filter(({ atMs }) => atMs <= untilMs),
     faults: faults.filter(({ atMs }) => atMs <= untilMs),

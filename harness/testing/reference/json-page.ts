@@ -19,6 +19,7 @@ const CAUSE: Fields = {
   rule: 'The rule that the planted bug breaks',
   steps: 'The steps that lead to the violation',
   interleaving: 'For services: the order of the requests and statements that collided',
+  isReplayed: 'The steps are from one replay of a backend, so it is not known whether each one is needed',
 };
 
 const CHECK: Fields = {

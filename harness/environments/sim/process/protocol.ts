@@ -212,6 +212,8 @@ export interface StartOptions {
   readonly isRecorded?: boolean;
   /** The process emits `realFile`. Only for the first process of a thread. */
   readonly tellsRealFiles?: boolean;
+  /** For so long after its start, it takes no stack traces for promises. */
+  readonly stacksAfterNs?: number;
   /** Standard input stays open. Otherwise it is empty. */
   readonly hasInput?: boolean;
   /** For the thread of the clients: where it finds the target. */

@@ -120,6 +120,7 @@ export class ServiceCluster extends SimCluster {
       addresses: systems.addresses,
       hostOf: (incarnation) => systems.of(incarnation),
       record: request.observer?.serviceRecord?.bind(request.observer),
+      stacksFromNs: request.observer?.stacksFromNs,
       undecided: (reason) => undecided.push(reason),
       unknownHost(name) {
         if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(printable(name.toLowerCase()));

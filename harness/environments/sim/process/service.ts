@@ -33,6 +33,7 @@ export interface ServiceOptions {
   unknownHost(name: string): void;
   /** If present, the processes record their requests and the lines of code that send messages. */
   readonly record?: ((record: ServiceRecord) => void) | undefined;
+  readonly stacksFromNs?: number | undefined;
 }
 
 /** The addresses of simulated hosts. Clients get one when they are created. */
@@ -206,7 +207,7 @@ export class SimulatedService {
   }
 
   #startOptions(incarnation: Incarnation, step: NodeStep): Omit<StartOptions, 'processId' | 'processIds'> {
-    const { addresses, hostOf } = this.#options;
+    const { addresses, hostOf, stacksFromNs = 0 } = this.#options;
     const { host, runtime } = incarnation;
     return {
       ...step,
@@ -216,7 +217,7 @@ export class SimulatedService {
       seed: runtime.random.int(2 ** 31),
       files: hostOf(incarnation).files.image(),
       directory: DIRECTORY,
-      ...(this.#options.record && { isRecorded: true }),
+      ...(this.#options.record && { isRecorded: true, stacksAfterNs: stacksFromNs - host.context.scheduler.now }),
     };
   }
 

@@ -42,7 +42,7 @@ export function serviceArrows<Drawn extends Arrow>(
   arrows: readonly (readonly [TracedMessage, Drawn])[],
   all: readonly TracedMessage[],
 ): readonly Drawn[] {
-  const carried = carriedBy(all);
+  const carried = carriedBy(all, new Set(arrows.map(([message]) => message)));
   const lastArrivals = new Map<Carried | undefined, Drawn>();
   for (const [message, arrow] of arrows) {
     const own = carried.get(message);
@@ -59,7 +59,10 @@ export function serviceArrows<Drawn extends Arrow>(
   });
 }
 
-function carriedBy(all: readonly TracedMessage[]): ReadonlyMap<TracedMessage, Carried> {
+function carriedBy(
+  all: readonly TracedMessage[],
+  drawn: ReadonlySet<TracedMessage>,
+): ReadonlyMap<TracedMessage, Carried> {
   const streams = new Map<string, { readonly back: string; readonly segments: Stream }>();
   for (const message of all.filter(({ bytes }) => !isDatagram(bytes))) {
     const { type, fromPort, toPort, sequence, payload } = decodeSegment(message.bytes);
@@ -73,6 +76,7 @@ function carriedBy(all: readonly TracedMessage[]): ReadonlyMap<TracedMessage, Ca
   const read = databaseReader([...streams.values()].map(({ segments }) => payloadsOf(segments)));
   for (const [key, { back, segments }] of streams) {
     const own = [...segments.values()];
+    if (!own.some(({ copies }) => copies.some((copy) => drawn.has(copy)))) continue;
     const [forth, other] = [payloadsOf(segments), payloadsOf(streams.get(back)?.segments)];
     // The side that sends first is the client of a database.
     const isCaller = [...streams.keys()].find((one) => one === key || one === back) === key;

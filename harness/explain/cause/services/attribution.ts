@@ -19,6 +19,7 @@ export class Attribution {
   readonly #outgoing = new Map<RequestKey, Write[]>();
   readonly #servers = new Set<number>();
   readonly #served = new Map<RequestKey, Set<RequestKey>>();
+  readonly #doubts = new Map<Write, boolean>();
 
   constructor(exchanges: readonly Exchange[], records: readonly ServiceRecord[]) {
     for (const exchange of exchanges) {
@@ -42,7 +43,14 @@ export class Attribution {
   rootOfWrite(write: Write): Exchange | undefined {
     const incoming = write.context === undefined ? undefined : this.#incoming.get(write.context);
     if (write.context === undefined || incoming === undefined) return undefined;
-    return this.#isDoubtful(write, write.context, incoming) ? undefined : this.rootOf(incoming);
+    const isDoubtful = this.#doubts.get(write) ?? this.#isDoubtful(write, write.context, incoming);
+    this.#doubts.set(write, isDoubtful);
+    return isDoubtful ? undefined : this.rootOf(incoming);
+  }
+
+  /** The same as `rootOf`, but by the contexts alone. */
+  contextOf(exchange: Exchange | undefined): Exchange | undefined {
+    return exchange?.sent === undefined ? exchange : this.contextOf(this.#incoming.get(exchange.sent.context ?? ''));
   }
 
   /** Whether the process gets requests at all. A worker does not. */

@@ -1,5 +1,6 @@
 /** A message between two hosts and its answer, with the moments at which each side has handled them. */
 import type { NodeId } from '../../../../targets/runtime.ts';
+import type { Call } from '../../../environments/service-records.ts';
 import type { End, Moment, RequestKey, Write } from './connections.ts';
 import type { Conversation, WireResult, WireStatement } from './databases/conversation.ts';
 
@@ -28,13 +29,15 @@ export interface Answer {
 }
 
 export interface Statement
-  extends Pick<WireStatement, 'verb' | 'role' | 'parameters' | 'endsTransaction' | 'isBatched'> {
+  extends Pick<WireStatement, 'verb' | 'sql' | 'role' | 'parameters' | 'endsTransaction' | 'isBatched'> {
   readonly connection: End;
   /** Unique in the run. */
   readonly transaction: string | undefined;
   readonly result: WireResult | undefined;
   /** Equal for the statements that one call of the user's code has caused. Undefined if the call is not known. */
   readonly call: string | undefined;
+  /** The lines of packages above the driver and the ORM that have asked for it. */
+  readonly packageFrames?: Call['packageFrames'];
   readonly system: Conversation['system'];
   /** The server has sent it on its own. */
   readonly isPush?: true;

@@ -9,9 +9,10 @@ import { nsToMs } from '../../../core/time.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
 import { Attribution, isClient } from './attribution.ts';
 import type { Moment } from './connections.ts';
-import { statementRows } from './databases/statement-rows.ts';
+import { statementRows, statementsOf } from './databases/statement-rows.ts';
 import type { Exchange } from './exchange.ts';
 import { exchangesOf } from './exchanges.ts';
+import { type Focus, focusOf, type Witnessed } from './focus.ts';
 import { type SourceLine, SourceLines } from './source-lines.ts';
 import { type Row, type StatementParts, waitRows } from './waits.ts';
 
@@ -20,6 +21,8 @@ export interface Interleaving {
   readonly actions: readonly Action[];
   /** The number of actions that are left out, to keep the list short. */
   readonly omitted: number;
+  /** Also left out: the other requests of the run, and the statements of these requests that do not seem to collide. */
+  readonly others?: { readonly requests: number; readonly statements: number };
 }
 
 export interface Action {
@@ -45,30 +48,72 @@ const MAX_ACTIONS = 60;
 const MAX_UNATTRIBUTED = 12;
 
 /** Undefined if no request of a client was recorded. */
-export function interleavingOf(
+export const interleavingOf = (
   records: readonly ServiceRecord[],
   states: readonly StateChange[] = [],
-): Interleaving | undefined {
+  witnessed?: Witnessed,
+): Interleaving | undefined => focusedInterleaving(records, states, witnessed).interleaving;
+
+/** With `witnessed`, it has only the requests and statements of the violation. */
+export function focusedInterleaving(
+  records: readonly ServiceRecord[],
+  states: readonly StateChange[],
+  witnessed: Witnessed | undefined,
+): { readonly interleaving?: Interleaving; readonly focus?: Focus | undefined } {
   const exchanges = exchangesOf(records);
   const attribution = new Attribution(exchanges, records);
   const requests = exchanges.filter(({ from, statement }) => isClient(from) && statement?.role !== 'setup');
-  if (requests.length === 0) return undefined;
+  if (requests.length === 0) return {};
+  const { all, own } = statementsOf(exchanges, { attribution, requests });
+  const focus = witnessed && focusOf(witnessed, { all, own, requests });
+  const statements = statementRows(focus?.statements ?? own, all);
+  const shown = focus?.requests ?? requests;
+  const others = { requests: requests.length - shown.length, statements: focus?.skipped ?? 0 };
+  const seen = { records, states, exchanges, attribution, requests: shown, isPart: others.requests > 0 };
+  const interleaving = { ...actionsOf(seen, statements), ...(others.requests + others.statements > 0 && { others }) };
+  return { interleaving, focus };
+}
+
+interface Seen {
+  readonly records: readonly ServiceRecord[];
+  readonly states: readonly StateChange[];
+  readonly exchanges: readonly Exchange[];
+  readonly attribution: Attribution;
+  /** Those that are shown. */
+  readonly requests: readonly Exchange[];
+  /** The run has other requests, too. */
+  readonly isPart: boolean;
+}
+
+function actionsOf(
+  { records, states, exchanges, attribution, requests, isPart }: Seen,
+  statements: { readonly rows: readonly Row[]; readonly omitted: number },
+): Interleaving {
+  const chosen = new Set<Exchange | undefined>(requests);
+  const isOfOther = (exchange: Exchange): boolean => {
+    const root = attribution.contextOf(exchange);
+    return isClient(root?.from ?? '') && !chosen.has(root);
+  };
   const clientOf = (exchange: Exchange): NodeId | undefined => attribution.rootOf(exchange)?.from;
-  const calls = exchanges.filter(({ sent, to }) => sent !== undefined && !isClient(to) && to !== 'harness');
+  const calls = exchanges.filter(
+    (one) => one.sent !== undefined && !isClient(one.to) && one.to !== 'harness' && !isOfOther(one),
+  );
   const messages = calls.filter(({ statement }) => statement === undefined);
-  const statements = statementRows(exchanges, { attribution, requests });
   const attributed = messages.filter((call) => isClient(clientOf(call) ?? ''));
   const unattributed = messages.filter((call) => clientOf(call) === undefined && isDuring(call, requests));
   const shown = [...attributed, ...(unattributed.length > MAX_UNATTRIBUTED ? [] : unattributed)];
   const arrivals = [...requests, ...shown].flatMap(({ received }) => received ?? []);
   const rows = [
     ...requests.flatMap(requestRows),
-    ...exchanges.filter(({ to }) => isClient(to)).flatMap(pushRow),
+    ...exchanges
+      .filter((one) => isClient(one.to) && (!isPart || chosen.has(attribution.contextOf(one))))
+      .flatMap(pushRow),
     ...shown.flatMap((call) => callRows(call, clientOf(call), arrivals)),
     ...statements.rows,
   ];
   const faults = statements.rows.length === 0 ? [] : faultRows(states, records, rows);
-  const all = [...rows, ...faults, ...waitRows(records, { attribution, rows, calls })].sort(
+  const waits = waitRows(records, { attribution, rows, calls, requests: chosen });
+  const all = [...rows, ...(isPart ? nearRows(faults, rows) : faults), ...waits].sort(
     (a, b) => a.at.order - b.at.order,
   );
   const lines = new SourceLines();
@@ -109,6 +154,15 @@ function faultRows(
     const at = { timeNs: time, order: (next < 0 ? records.length : next) - 0.5, process: 0 };
     return [{ at, node, kind: 'fault', text: `${node} ${text}`, frames: [] }];
   });
+}
+
+/** The faults of the nodes that act, until the last row. The next one of each node may be why nothing follows. */
+function nearRows(faults: readonly Row[], rows: readonly Row[]): readonly Row[] {
+  const last = Math.max(...rows.map(({ at }) => at.order));
+  const nodes = new Set(rows.flatMap(({ node, statement }) => [node, statement?.database]));
+  const own = faults.filter(({ node }) => nodes.has(node));
+  const isNext = (fault: Row): boolean => own.find(({ node, at }) => node === fault.node && at.order > last) === fault;
+  return own.filter((fault) => fault.at.order < last || isNext(fault));
 }
 
 /** Whether the message may have been sent for one of the requests: in its context, or while it was open. */

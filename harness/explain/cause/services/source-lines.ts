@@ -13,6 +13,8 @@ export interface SourceLine {
   readonly line: number;
   /** The text of the line. Missing if the file cannot be read. */
   readonly code?: string | undefined;
+  /** The name of the package, if the line is not of the user. */
+  readonly package?: string | undefined;
 }
 
 interface LoadedMap {
@@ -32,6 +34,10 @@ export class SourceLines {
   of(frames: readonly Frame[], { isStatement = false } = {}): readonly SourceLine[] {
     const lines = frames.flatMap((frame, at) => {
       const place = this.#placeOf(frame);
+      if (frame.isOfPackage) {
+        const name = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(frame.file)?.[1];
+        return [{ ...lineIn(frame.file, frame.line, place?.text), package: name }];
+      }
       const line = isStatement && at === 0 && place?.text ? returningLine(place.text, place) : place?.line;
       return place === undefined || line === undefined ? [] : [lineIn(place.file, line, place.text)];
     });

@@ -4,7 +4,7 @@ import { nsToMs } from '../../../core/time.ts';
 import { duration, printable } from '../../../core/wording.ts';
 import type { Frame, ServiceRecord } from '../../../environments/service-records.ts';
 import { type Attribution, isClient } from './attribution.ts';
-import { type Moment, requestKey, type Write } from './connections.ts';
+import { type Moment, type RequestKey, requestKey, type Write } from './connections.ts';
 import type { Exchange } from './exchange.ts';
 import { bytesText } from './protocols.ts';
 
@@ -35,6 +35,8 @@ interface Known {
   readonly attribution: Attribution;
   readonly rows: readonly Row[];
   readonly calls: readonly Exchange[];
+  /** The requests of clients that are shown. */
+  readonly requests: ReadonlySet<Exchange | undefined>;
 }
 
 /** One call of the user's code. It may begin several asynchronous resources, and continue several times. */
@@ -51,7 +53,12 @@ interface Wait {
 /** All calls of files for clients, and the other waits during which the process did something for another client. */
 export function waitRows(records: readonly ServiceRecord[], known: Known): readonly Row[] {
   const { attribution } = known;
-  const waits = waitsIn(records).map((wait) => ({ ...wait, client: attribution.rootOfWrite(wait.began)?.from }));
+  const isShown = (request: RequestKey): boolean =>
+    known.requests.has(attribution.contextOf(attribution.incomingOf(request)));
+  const waits = waitsIn(records, isShown).map((wait) => ({
+    ...wait,
+    client: attribution.rootOfWrite(wait.began)?.from,
+  }));
   const files = waits.flatMap(({ client, ...wait }): readonly Row[] => {
     const { node, began, file } = wait;
     const from = client ?? attribution.incomingOf(began.context ?? '')?.from;
@@ -98,7 +105,7 @@ function isForMessage(began: Write, ended: Moment, { attribution, calls }: Known
   });
 }
 
-function waitsIn(records: readonly ServiceRecord[]): readonly Wait[] {
+function waitsIn(records: readonly ServiceRecord[], isShown: (request: RequestKey) => boolean): readonly Wait[] {
   const waits: Wait[] = [];
   const byNumber = new Map<string, Wait>();
   for (const [order, { timeNs, node, process, record }] of records.entries()) {
@@ -110,7 +117,7 @@ function waitsIn(records: readonly ServiceRecord[]): readonly Wait[] {
       if (wait !== undefined && record.kind === 'file result')
         Object.assign(wait, { ended: moment, result: record.result });
       else if (wait !== undefined && wait.file === undefined) wait.ended = moment;
-    } else if (record.request !== undefined) {
+    } else if (record.request !== undefined && isShown(requestKey(process, record.request))) {
       const began = { ...moment, context: requestKey(process, record.request), frames: record.frames };
       const file = record.kind === 'file call' && printable(`${record.name} ${record.files.join(' to ')}`);
       const own: Wait = { node, began, ...(file && { file }) };

@@ -85,7 +85,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     kernel.pending.restart(seed, environment.UV_THREADPOOL_SIZE);
     syncBuiltinESMExports();
     if (options.isRecorded === true)
-      recordSockets(kernel, resolve(options.workingDirectory ?? '', options.program ?? ''));
+      recordSockets(kernel, resolve(options.workingDirectory ?? '', options.program ?? ''), options.stacksAfterNs);
     void start(options);
   });
 }

@@ -7,7 +7,7 @@ import Module from 'node:module';
 import { promiseHooks } from 'node:v8';
 import type { Call, Frame } from '../../../service-records.ts';
 import { around } from './replace.ts';
-import { type Context, originOf, type RequestContexts } from './request-context.ts';
+import { type Context, originOf, packageFramesOf, type RequestContexts } from './request-context.ts';
 
 type Members = { [name: string]: unknown };
 type Callback = (...values: unknown[]) => unknown;
@@ -47,7 +47,7 @@ export class DriverRecords {
   #callOf(context: Context): Call {
     const call = this.#calls.get(context.frames) ?? ++this.#count;
     this.#calls.set(context.frames, call);
-    return { ...originOf(context), call };
+    return { ...originOf(context), call, packageFrames: packageFramesOf(context) };
   }
 
   #bound(callback: Callback, context: Context): Callback {

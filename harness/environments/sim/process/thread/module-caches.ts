@@ -8,6 +8,7 @@ interface Parent {
 
 /** The loader of CommonJS modules. */
 const loader = Module as unknown as {
+  readonly _cache: object;
   _load(request: string, parent: Parent): unknown;
   _resolveFilename(request: string, parent: Parent | null | undefined, ...more: unknown[]): string;
 };
@@ -46,10 +47,16 @@ function forgetResolutions(requests: readonly (readonly [request: string, parent
   loader._resolveFilename = resolve;
 }
 
-function forgetImports(): void {
-  const { loadCache } = internalModule<{
+const importCache = (): Map<string, unknown> =>
+  internalModule<{
     getOrInitializeCascadedLoader(): { readonly loadCache: Map<string, unknown> };
-  }>('modules/esm/loader').getOrInitializeCascadedLoader();
+  }>('modules/esm/loader').getOrInitializeCascadedLoader().loadCache;
+
+/** The modules that this thread has loaded with `require` and with `import`. */
+export const moduleCount = (): number => Object.keys(loader._cache).length + importCache().size;
+
+function forgetImports(): void {
+  const loadCache = importCache();
   // These stay loaded: Node.js and the harness. The clients also need its compiler for TypeScript.
   const kept = ['node:', new URL('../../../../../bundles/', import.meta.url).href, import.meta.resolve('jiti')];
   for (const url of [...loadCache.keys()]) {

@@ -23,6 +23,8 @@ export interface Context {
   readonly request: IncomingRequest | undefined;
   readonly frames: readonly Frame[];
   readonly wait?: number;
+  /** The stack of the last call that a package has made, if it is neither a driver nor an ORM. */
+  readonly packageSites?: readonly NodeJS.CallSite[] | undefined;
 }
 
 export const UNKNOWN: Context = { request: undefined, frames: [] };
@@ -34,8 +36,14 @@ const SHARED_RESOURCE = /^(?:(?:TCP|TLS|UDP|PIPE)\w*WRAP|HTTP2\w+|HTTPINCOMINGME
 /** Their promises wait for a connection or an answer. A request that settles one does no work for its owner. */
 const DRIVER =
   /\/node_modules\/(?:pg|pg-pool|postgres|tarn|generic-pool|ioredis|iovalkey|@redis\/client|@valkey\/client)\//;
+/** They build statements, so their lines are the same for all that an application does. */
+const ORM =
+  /\/node_modules\/(?:knex|typeorm|kysely|drizzle-orm|sequelize|objection|bookshelf|slonik|pg-promise|redis|bluebird|tslib|@(?:prisma|mikro-orm|sequelize|opentelemetry)\/[^/]+|(?:@[^/]+\/)?(?:kysely|drizzle|prisma)-adapter)\//;
+const MAX_PACKAGE_FRAMES = 8;
 /** Frameworks put dozens of their own frames between those of the user. */
 const STACK_LIMIT = 100;
+
+type Owner = 'user' | 'package' | 'other';
 
 export class RequestContexts {
   readonly #kernel: Kernel;
@@ -43,16 +51,19 @@ export class RequestContexts {
   readonly #contexts = new WeakMap<object, Context>();
   readonly #ofDrivers = new WeakSet<object>();
   readonly #handovers = new Set<string>();
+  /** By file. The innermost frame of each stack is in the bundle of the harness. */
+  readonly #owners = new Map<string, Owner>([[callSites()[0]?.getFileName() ?? '', 'other']]);
   #lastCall: { readonly key: string; readonly frames: readonly Frame[] } = { key: '', frames: [] };
   #requests = 0;
   #waits = 0;
 
-  constructor(kernel: Kernel, program: string) {
+  constructor(kernel: Kernel, program: string, stacksAfterNs: number) {
     this.#kernel = kernel;
+    const stacksFromNs = this.#nowNs + stacksAfterNs;
     this.#programFolder = `${dirname(program)}/`;
     createHook({
       init: (_id, type, _trigger, resource) => {
-        if (SHARED_RESOURCE.test(type)) return;
+        if (this.#nowNs < stacksFromNs || SHARED_RESOURCE.test(type)) return;
         const sites = callSites();
         this.#contexts.set(resource, this.#suspended(type, sites));
         if (DRIVER.test(callerOf(sites))) this.#ofDrivers.add(resource);
@@ -76,6 +87,11 @@ export class RequestContexts {
 
   /** The present request, with the lines that run now. Inside a package, these are the lines that have called it. */
   here(sites = callSites()): Context {
+    return this.#withPackage(this.#ofUser(sites), sites);
+  }
+
+  /** The inherited context itself, unless the user's code is on the stack. */
+  #ofUser(sites: readonly NodeJS.CallSite[]): Context {
     const inherited = this.#current;
     const frames = this.#userFrames(sites);
     if (frames === undefined) return inherited;
@@ -83,6 +99,14 @@ export class RequestContexts {
     const key = `${this.#nowNs} ${JSON.stringify(frames)}`;
     if (key !== this.#lastCall.key) this.#lastCall = { key, frames };
     return { request: inherited.request, frames: this.#lastCall.frames };
+  }
+
+  #withPackage(context: Context, all: readonly NodeJS.CallSite[]): Context {
+    const sites = ownPart(all).filter((site) => this.#ownerOf(site.getFileName() ?? '') !== 'other');
+    const [first] = sites;
+    if (first === undefined || first.isAsync()) return context;
+    const end = sites.findIndex((site) => this.#isUsers(site.getFileName() ?? ''));
+    return end === 0 ? context : { ...context, packageSites: end < 0 ? sites : sites.slice(0, end) };
   }
 
   /** The context in which a promise was made. */
@@ -98,7 +122,7 @@ export class RequestContexts {
   /** The same, but only if the user's code is on the stack, and runs for a request. */
   caller(): Context | undefined {
     const inherited = this.#current;
-    const context = inherited.request === undefined ? inherited : this.here();
+    const context = inherited.request === undefined ? inherited : this.#ofUser(callSites());
     return context === inherited ? undefined : context;
   }
 
@@ -145,13 +169,13 @@ export class RequestContexts {
   }
 
   #suspended(resource: string, sites: readonly NodeJS.CallSite[]): Context {
-    const context = this.here(sites);
+    const context = this.#ofUser(sites);
     const { request, frames } = context;
-    if (request === undefined || context === this.#current) return context;
+    if (request === undefined || context === this.#current) return this.#withPackage(context, sites);
     request.lastFrames = frames;
     const wait = ++this.#waits;
     this.record({ kind: 'suspended', wait, resource, ...originOf(context) });
-    return { request, frames, wait };
+    return this.#withPackage({ request, frames, wait }, sites);
   }
 
   #resumed(): void {
@@ -166,10 +190,8 @@ export class RequestContexts {
    * but their lines need not contain the call: `const sent = send()` may be awaited much later.
    */
   #userFrames(all: readonly NodeJS.CallSite[]): readonly Frame[] | undefined {
-    const ownFile = all[0]?.getFileName();
-    const end = all.findIndex((site) => site.getFileName() === ownFile && site.getFunctionName() === 'continueWith');
-    const sites = end < 0 ? all : all.slice(0, end);
-    const own = sites.filter((site) => site.getFileName() !== ownFile && this.#isUsers(site.getFileName() ?? ''));
+    const sites = ownPart(all);
+    const own = sites.filter((site) => this.#isUsers(site.getFileName() ?? ''));
     if (own[0] === undefined || own[0].isAsync()) return undefined;
     // The line with `new Promise` only wraps the call in its executor.
     const isWrapper = (site: NodeJS.CallSite): boolean =>
@@ -177,11 +199,39 @@ export class RequestContexts {
     return own.filter((site, at) => at === 0 || !isWrapper(site)).flatMap(frameOf);
   }
 
-  /** The program itself may be inside of a package, as the examples of the harness are. */
   #isUsers(name: string): boolean {
-    if (!name.startsWith('file:') && !isAbsolute(name)) return false;
-    return !pathOf(name).replace(this.#programFolder, '/').includes('/node_modules/');
+    return this.#ownerOf(name) === 'user';
   }
+
+  #ownerOf(name: string): Owner {
+    const owner = this.#owners.get(name) ?? ownerOf(name, this.#programFolder);
+    this.#owners.set(name, owner);
+    return owner;
+  }
+}
+
+/** The program itself may be inside of a package, as the examples of the harness are. */
+function ownerOf(name: string, programFolder: string): Owner {
+  if (!name.startsWith('file:') && !isAbsolute(name)) return 'other';
+  const path = pathOf(name).replace(programFolder, '/');
+  if (!path.includes('/node_modules/')) return 'user';
+  return DRIVER.test(path) || ORM.test(path) ? 'other' : 'package';
+}
+
+/** Without the callers of `continueWith`, which belong to another request. */
+function ownPart(all: readonly NodeJS.CallSite[]): readonly NodeJS.CallSite[] {
+  const ownFile = all[0]?.getFileName();
+  const end = all.findIndex((site) => site.getFileName() === ownFile && site.getFunctionName() === 'continueWith');
+  return end < 0 ? all : all.slice(0, end);
+}
+
+/** The lines are those of the installed files, because packages seldom contain the sources that their maps name. */
+export function packageFramesOf({ packageSites = [] }: Context): readonly Frame[] {
+  return packageSites
+    .filter((site, at) => packageSites.findIndex((one) => one.getFileName() === site.getFileName()) === at)
+    .slice(0, MAX_PACKAGE_FRAMES)
+    .flatMap(frameOf)
+    .map((frame) => ({ ...frame, isMapped: true, isOfPackage: true }));
 }
 
 const pathOf = (name: string): string => (name.startsWith('file:') ? fileURLToPath(name) : name);

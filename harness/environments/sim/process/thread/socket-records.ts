@@ -11,6 +11,7 @@ import { bufferOf, isStartup } from '../../../wire/postgres-frames.ts';
 import { DriverRecords } from './driver-records.ts';
 import { recordFiles } from './file-records.ts';
 import type { Kernel } from './kernel.ts';
+import { moduleCount } from './module-caches.ts';
 import { around } from './replace.ts';
 import { type Context, type IncomingRequest, originOf, RequestContexts, UNKNOWN } from './request-context.ts';
 
@@ -41,8 +42,8 @@ interface SocketState {
 /** Callbacks of these events continue the request that has opened the socket. */
 const OPENING = new Set<unknown>(['lookup', 'connect', 'ready', 'secureConnect']);
 
-export function recordSockets(kernel: Kernel, program: string): void {
-  const contexts = new RequestContexts(kernel, program);
+export function recordSockets(kernel: Kernel, program: string, stacksAfterNs = 0): void {
+  const contexts = new RequestContexts(kernel, program, stacksAfterNs);
   recordFiles(contexts);
   const records = new SocketRecords(contexts);
   records.watchSockets();
@@ -155,6 +156,7 @@ class SocketRecords {
     socket._handle?.getpeername?.(peer);
     if (own.port === undefined || peer.port === undefined || peer.address === undefined) return state;
     state.isConnected = true;
+    this.#contexts.record({ kind: 'modules', count: moduleCount() });
     const ends = { port: own.port, address: peer.address, peerPort: peer.port };
     this.#contexts.record({ kind: 'connected', socket: state.id, isAccepted: Boolean(socket.server), ...ends });
     return state;

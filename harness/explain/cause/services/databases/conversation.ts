@@ -16,7 +16,7 @@ export interface WireStatement {
   /** `SELECT`, `SET` */
   readonly verb: string;
   /** The whole SQL, to recognize it. It is never shown. */
-  readonly sql?: string;
+  readonly sql?: string | undefined;
   /** `setup` prepares the connection, and `control` begins or ends a transaction. */
   readonly role: 'setup' | 'control' | 'work';
   readonly parameters: readonly string[];
@@ -35,6 +35,8 @@ export interface WireResult {
   /** Empty if the statement has only succeeded. */
   readonly text: string;
   readonly values: readonly string[];
+  /** The values of RETURNING, with the names of their columns. */
+  readonly returned?: readonly (readonly [column: string, value: string])[];
   /** `nothing`: no rows, nil, or 0. */
   readonly kind: 'something' | 'nothing' | 'error';
   readonly start: number;

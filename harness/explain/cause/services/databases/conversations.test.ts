@@ -122,6 +122,14 @@ test('a long statement keeps its parameters', () => {
   expect(text).toMatch(/^with a as .{100,150}… with \$1 = 'job-7'$/);
 });
 
+test('the long query of an ORM keeps its tables and its condition', () => {
+  const columns = Array.from({ length: 30 }, (_, at) => `"o"."c${at}" AS "o_c${at}"`).join(', ');
+  const sql = `SELECT ${columns} FROM "order" "o" LEFT JOIN "line" "l" ON "l"."orderId"="o"."id" WHERE "o"."code" = $1`;
+  expect(statementText(sql, [{ value: 'say "hi"', type: 25 }])).toBe(
+    `SELECT … FROM order o join line … WHERE o.code = 'say "hi"'`,
+  );
+});
+
 test.each([
   ["new Redis('redis://:hunter2@db:6379')", "new Redis('redis://:***@db:6379')"],
   ['{"user":"ann","password":"hun\\"ter2","age":3}', '{"user":"ann","password":"***","age":3}'],

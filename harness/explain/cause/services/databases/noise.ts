@@ -17,11 +17,11 @@ const VARYING =
 const keyOf = ({ client, exchange: { from, text, answer } }: Told): string =>
   `${client ?? from} ${text.replaceAll(VARYING, '#')} ${answer?.text}`;
 
-const wordsOf = ({ statement: { parameters, result } }: Told): readonly string[] =>
+export const wordsOf = ({ statement: { parameters, result } }: Told): readonly string[] =>
   [...parameters, ...(result?.values ?? [])].flatMap((value) => value.match(/[\w-]+/g) ?? []);
 
 /** A zero, a truth value, or a small number among the parameters of a library, such as a limit, names nothing. */
-const namesOf = (one: Told): readonly string[] =>
+export const namesOf = (one: Told): readonly string[] =>
   wordsOf(one).filter((word) => !/^(?:\d{1,3}|t|f)$/.test(word) || isReturned(word, one));
 
 const isReturned = (word: string, { statement: { result } }: Told): boolean =>

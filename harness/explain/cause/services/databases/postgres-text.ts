@@ -17,10 +17,18 @@ export interface Column {
   readonly isBinary: boolean;
 }
 
-const MAX = { statement: 200, cutStatement: 150, parameters: 120, value: 40, rows: 3, result: 180 } as const;
+const MAX = {
+  statement: 200,
+  compact: 320,
+  cutStatement: 150,
+  parameters: 120,
+  value: 40,
+  rows: 3,
+  result: 180,
+} as const;
 
 /** Comments, quoted names, the three kinds of strings, and parameters. */
-const TOKEN =
+export const TOKEN =
   /--[^\n]*|\/\*[\s\S]*?\*\/|"[^"]*"|\b[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*(?:''[^']*)*'|(?<![\w$])\$([A-Za-z_]\w*|)\$[\s\S]*?\$\1\$|(?<![\w$])\$(\d+)/g;
 /** Query builders list all columns. */
 const COLUMNS = /\b(select|returning) ((?:[\w".]+, ){2})(?:[\w".]+, ){2,}[\w".]+(?= from\b|$)/gi;
@@ -43,9 +51,26 @@ export function statementText(sql: string, parameters: readonly Parameter[]): st
       .trim();
   const whole = written(values);
   const short = whole.length <= MAX.statement / 2 ? whole : whole.replaceAll(COLUMNS, '$1 $2…');
-  if (short.length <= MAX.statement || values.length === 0) return shortened(short, MAX.statement);
+  const compact = short.length <= MAX.statement ? short : compacted(short);
+  if (compact.length <= MAX.compact || values.length === 0) return shortened(compact, MAX.compact);
   const list = values.map((value, at) => `$${at + 1} = ${value}`).join(', ');
   return `${shortened(written([]), MAX.cutStatement)} with ${shortened(list, MAX.parameters)}`;
+}
+
+/** What an ORM writes, without the quotes of names, lists of columns, and conditions of joins. The WHERE matters most. */
+function compacted(sql: string): string {
+  const plain = sql
+    .replaceAll(/'[^']*'|"(\w+)"/g, (token, name: string | undefined) => name ?? token)
+    .replaceAll(/\b(select(?: distinct)?) (?:[\w.]+(?: as \w+)?, )+[\w.]+(?: as \w+)?(?= from\b)/gi, '$1 …')
+    .replaceAll(
+      / (?:left |inner )?join ([\w.]+)(?: as)?(?: \w+)? on .*?(?= (?:left |inner )?join | where |$)/gi,
+      ' join $1 …',
+    );
+  const where = plain.search(/ where /i);
+  const isCut = plain.length > MAX.compact && /^select/i.test(plain) && where >= 0;
+  if (!isCut) return plain;
+  const head = shortened(plain.slice(0, where), MAX.compact / 3);
+  return `${head}${shortened(plain.slice(where), MAX.compact - head.length - 1)}`;
 }
 
 function literalOf({ value, type }: Parameter): string {
@@ -84,6 +109,7 @@ export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResul
   let rows: (readonly (string | null)[])[] = [];
   let kind: WireResult['kind'] = 'nothing';
   const [parts, values]: [string[], string[]] = [[], []];
+  const returned: [string, string][] = [];
   for (const frame of frames) {
     if (frame.type === 'T') columns = columnsOf(frame);
     if (frame.type === 'D') rows.push(rowOf(frame, columns, asked));
@@ -104,12 +130,15 @@ export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResul
       if (amount > 0) kind = 'something';
     }
     for (const row of rows) for (const value of row) if (value !== null) values.push(value);
+    if (asked.verb !== 'SELECT')
+      for (const row of rows)
+        for (const [at, value] of row.entries()) returned.push([columns[at]?.name ?? '', value ?? '']);
     rows = [];
   }
   // An error is the last part, and must not be cut off.
   const last = kind === 'error' ? parts.splice(-1) : [];
   const text = [shortened(parts.join('; '), MAX.result), ...last].filter((part) => part !== '').join('; ');
-  return { text, kind, values };
+  return { text, kind, values, returned };
 }
 
 function rowOf(frame: Frame, columns: readonly Column[], { sql }: Asked): readonly (string | null)[] {

@@ -226,7 +226,7 @@ class Session {
       verb,
       sql,
       role: SETUP.test(sql) ? 'setup' : isEnd || (verb === 'BEGIN' && isSingle) ? 'control' : 'work',
-      parameters: parameters.flatMap(({ value }) => value ?? []),
+      parameters: parameters.map(({ value }) => value ?? ''),
       start: this.#start ?? frame.start,
       end: frame.end,
       result: frames &&

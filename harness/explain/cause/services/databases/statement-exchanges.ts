@@ -54,7 +54,7 @@ export class StatementExchanges {
     const number = ++this.#connections;
     const shared = { connection: caller, system: conversation.system };
     const statements = conversation.statements.map((wire, at): Exchange => {
-      const { text, verb, role, parameters, endsTransaction = false, isBatched = false, result } = wire;
+      const { text, verb, sql, role, parameters, endsTransaction = false, isBatched = false, result } = wire;
       const [write, received, origin] = [writeAt(wire.start), arrivalAt(wire.end - 1), origins[at]];
       const answered = result && answerAt(result.end - 1);
       const isAlone = [at - 1, at + 1].every(
@@ -76,7 +76,19 @@ export class StatementExchanges {
           isRead: isRecorded ? readAt(result.end - 1) !== undefined : undefined,
         },
         isPaired: true,
-        statement: { ...shared, verb, role, parameters, endsTransaction, isBatched, result, transaction, call },
+        statement: {
+          ...shared,
+          verb,
+          sql,
+          role,
+          parameters,
+          endsTransaction,
+          isBatched,
+          result,
+          transaction,
+          call,
+          packageFrames: origin?.packageFrames,
+        },
       };
     });
     const pushes = conversation.pushes.map((result): Exchange => {

@@ -1,11 +1,12 @@
 /** The rows for statements, from records that are written here by hand. drivers.slow.test.ts has real ones. */
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
-import type { ProcessRecord, ServiceRecord } from '../../../../environments/service-records.ts';
+import type { Frame, ProcessRecord, ServiceRecord } from '../../../../environments/service-records.ts';
+import type { Cell } from '../../../../workloads/api/witness.ts';
 import { interleavingOf } from '../interleaving.ts';
 
 const { serialize } = createRequire(import.meta.resolve('pg'))('pg-protocol');
-const PROCESSES = ['db', 'api', 'worker'];
+const PROCESSES = ['db', 'api', 'worker', 'harness'];
 
 class Run {
   readonly records: ServiceRecord[] = [];
@@ -29,10 +30,17 @@ class Run {
   connection(node: string) {
     const socket = this.#connect(node, 'db', false);
     this.#connect('db', node, true, socket);
-    const send = (bytes: Buffer, line?: number, request?: number, call = ++this.#count): void => {
+    const send = (
+      bytes: Buffer,
+      line?: number,
+      request?: number,
+      call = ++this.#count,
+      packageFrames: Frame[] = [],
+    ): void => {
       this.timeNs += 1e6;
       const frames = [{ file: '/app.js', line: line ?? 99, column: 1, isMapped: true }];
-      const statements = line === undefined ? undefined : [{ request, frames, call }];
+      const statements =
+        line === undefined ? undefined : [{ request, frames: line === 0 ? [] : frames, call, packageFrames }];
       this.add(node, { kind: 'write', socket, bytes, request, frames, statements });
       for (const byte of bytes) this.add('db', { kind: 'read', socket, bytes: Buffer.of(byte) });
     };
@@ -60,7 +68,7 @@ class Run {
 }
 
 const frame = (type: string, body: string): Buffer =>
-  Buffer.concat([Buffer.from(type), Buffer.of(0, 0, 0, body.length + 4), Buffer.from(body)]);
+  Buffer.concat([Buffer.from(type), Buffer.of(0, 0, 0, body.length + 4), Buffer.from(body, 'latin1')]);
 const done = (tag: string, status: string): Buffer => Buffer.concat([frame('C', `${tag}\0`), frame('Z', status)]);
 const command = (...words: string[]): Buffer =>
   Buffer.from(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`);
@@ -125,4 +133,118 @@ test('the work of a worker is shown without its polling, and an unknown driver g
     'background 5 LPOP jobs -> job-7',
     'background 6 SADD seen 7 -> 0',
   ]);
+});
+
+/** The answer with one row of one column. */
+const rowWith = ([name, value]: Cell, tag: string): Buffer =>
+  Buffer.concat([
+    frame('T', `\0\x01${name}\0${'\0'.repeat(18)}`),
+    frame('D', `\0\x01\0\0\0${String.fromCharCode(value.length)}${value}`),
+    done(tag, 'I'),
+  ]);
+
+/** Requests of clients to PostgreSQL, and a rule that finds a row. */
+class Backend extends Run {
+  open(node: string) {
+    const connection = this.connection(node);
+    connection.send(serialize.startup({ user: 'u' }));
+    connection.answer(frame('Z', 'I'));
+    return connection;
+  }
+
+  begin(client: string) {
+    const [{ id, end }, { send, answer }] = [this.request(client), this.open('api')];
+    let [line, status] = [0, 'I'];
+    const ask = (sql: string, returned?: Cell): void => {
+      const verb = sql.split(' ', 1).join().toUpperCase();
+      status = { BEGIN: 'T', COMMIT: 'I' }[verb] ?? status;
+      send(serialize.query(sql), ++line, id);
+      answer(returned ? rowWith(returned, `${verb} 1`) : done(/BEGIN|COMMIT/.test(verb) ? verb : `${verb} 1`, status));
+    };
+    return { ask, end };
+  }
+
+  whole(client: string, sql: string, returned?: Cell): void {
+    const { ask, end } = this.begin(client);
+    ask(sql, returned);
+    end();
+  }
+
+  /** The checker has named the last request, `c9`, for want of a better one. */
+  explained(rule: string, found: Cell, ...more: Cell[]) {
+    this.whole('c9', 'select 1 from carts');
+    const { send, answer } = this.open('harness');
+    send(serialize.query(rule));
+    answer(rowWith(found, 'SELECT 1'));
+    const records = this.records.filter(({ node }) => node !== 'harness');
+    const { actions = [], others } =
+      interleavingOf(records, [], {
+        operations: [{ client: 'c9', fromNs: 0 }],
+        isGuess: true,
+        needsAll: false,
+        rule: { row: [found, ...more], atNs: this.timeNs },
+      }) ?? {};
+    return {
+      lines: actions.flatMap(({ client, statement }) => (statement ? `${client} ${statement.text}` : [])),
+      others,
+    };
+  }
+}
+
+test.each([
+  ['select plan, count(*) from seats group by 1', ['plan', '26'], ['c1', 'c3']],
+  ['select id from plans where taken > size', ['id', '26'], ['c0', 'c4']],
+  ['select 1 as broken from plans having sum(taken) > 5', ['broken', '1'], ['c0', 'c4']],
+] as const)('shows the requests that wrote the row of: %s', (rule, found, clients) => {
+  const run = new Backend();
+  run.whole('c0', "insert into plans (name) values ('a') returning id", ['id', '26']);
+  run.whole('c1', "insert into seats (name, plan_id, price) values (lower('a, b'), 26, 5)");
+  run.whole('c2', 'insert into seats (plan_id, price) values (2, 26) returning id', ['id', '26']);
+  run.whole('c3', 'INSERT INTO "public"."seats" ("price", "plan_id") VALUES (7, 3), (7, \'26\')');
+  run.whole('c4', 'update plans set taken = taken + 2 where id = 26');
+  run.whole('c5', 'select * from seats where plan_id = 26 for update');
+  const { lines, others } = run.explained(rule, found, ['count', '2']);
+  expect(lines.map((line) => line.slice(0, 2))).toEqual(clients);
+  expect(others).toEqual({ requests: 5, statements: 0 });
+});
+
+test('of long requests, shows the check, the write and the transaction, and the earlier writes of their rows', () => {
+  const run = new Backend();
+  for (const id of [1, 2, 3]) run.whole(`c${id}`, `update orders set coupon = 'C5' where id in (${id})`);
+  const payments = [1, 2].map((id) => ({ id, ...run.begin(`c${id + 3}`) }));
+  const steps = (id: number) => [
+    'begin',
+    'select count(*) from orders where not active',
+    ...Array.from({ length: 50 }, (_, at) => `select * from taxes where id = ${at}`),
+    `update orders set active = false where id = ${id}`,
+    'commit',
+  ];
+  for (const at of steps(0).keys()) for (const { id, ask } of payments) ask(steps(id)[at] ?? '');
+  for (const { end } of payments) end();
+  const rule = 'select coupon from orders where not active group by 1 having count(*) > 1';
+  expect(run.explained(rule, ['coupon', 'C5'])).toEqual({
+    lines: [
+      ...[1, 2].map((id) => `c${id} update orders set coupon = 'C5' where id in (${id})`),
+      ...[0, 1, 52, 53].flatMap((at) => [1, 2].map((id) => `c${id + 3} ${steps(id)[at]}`)),
+    ],
+    others: { requests: 2, statements: 100 },
+  });
+});
+
+test.each([
+  ['no line of the user', 0, 3, 'shop-core 1'],
+  ['one line of the user for statements from many places', 5, 3, 'shop-core 1'],
+  ['a line of the user that calls a library', 5, 1, 'undefined 5'],
+])('a statement with %s', (_, line, places, shown) => {
+  const run = new Backend();
+  const [{ id }, { send, answer }] = [run.request('c0'), run.open('api')];
+  for (let at = 1; at <= places; at++) {
+    const file = '/app/node_modules/a/node_modules/shop-core/cart.js';
+    send(serialize.query(`select ${at}`), line, id, -1, [
+      { file, line: at, column: 1, isMapped: true, isOfPackage: true },
+    ]);
+    answer(done('SELECT 1', 'I'));
+  }
+  const [source] = interleavingOf(run.records)?.actions.find(({ statement }) => statement)?.source ?? [];
+  expect(`${source?.package} ${source?.line}`).toBe(shown);
 });

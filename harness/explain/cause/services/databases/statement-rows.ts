@@ -4,6 +4,7 @@
  */
 import { nsToMs } from '../../../../core/time.ts';
 import { count, duration } from '../../../../core/wording.ts';
+import type { Frame } from '../../../../environments/service-records.ts';
 import { type Attribution, isClient } from '../attribution.ts';
 import type { Moment } from '../connections.ts';
 import type { Exchange, Statement } from '../exchange.ts';
@@ -18,15 +19,24 @@ interface Known {
   readonly requests: readonly Exchange[];
 }
 
-export function statementRows(exchanges: readonly Exchange[], known: Known) {
+/** `own` are those that the service has sent since the first request, and not for the harness. */
+export function statementsOf(exchanges: readonly Exchange[], known: Known) {
   const all = toldOf(exchanges, known.attribution);
-  const firstOrder = Math.min(...known.requests.flatMap(({ received }) => received?.order ?? []));
-  const ofService = all.filter(({ began, exchange }) => {
+  const firstOrder = known.requests.reduce(
+    (first, { received }) => Math.min(first, received?.order ?? first),
+    Number.POSITIVE_INFINITY,
+  );
+  const own = all.filter(({ began, exchange }) => {
     const root = known.attribution.rootOf(exchange);
     return (
       began.order > firstOrder && !isClient(exchange.to) && exchange.sent !== undefined && root?.from !== 'harness'
     );
   });
+  return { all, own };
+}
+
+/** `all` are the statements of the run. */
+export function statementRows(ofService: readonly Told[], all: readonly Told[]) {
   const shown = withoutNoise(ofService, all);
   const numbers = [...new Set(shown.flatMap(({ statement }) => statement.transaction ?? []))];
   const numberOf = ({ transaction }: Statement) =>
@@ -43,8 +53,8 @@ type NumberOf = (statement: Statement) => number | undefined;
 
 function rowsOf(told: Told, all: readonly Told[], numberOf: NumberOf): readonly Row[] {
   const { exchange, statement, client, isBackground, began, repeats } = told;
-  const { from, to, sent, received, answer } = exchange;
-  const owner = { client, ...(isBackground && { isBackground }), frames: sent?.frames ?? [] };
+  const { from, to, received, answer } = exchange;
+  const owner = { client, ...(isBackground && { isBackground }), frames: framesOf(told, all) };
   if (statement.isPush) {
     const text = `${from} to ${to}: ${exchange.text}${received === undefined ? ` (${to} never reads it)` : ''}`;
     return [{ ...owner, at: began, node: to, kind: 'reply', text }];
@@ -88,6 +98,28 @@ function rowsOf(told: Told, all: readonly Told[], numberOf: NumberOf): readonly 
   ];
 }
 
+/**
+ * A few lines of the user may only start an application that lives in a package. Then they are missing, or the same for
+ * statements from many places, and the lines of the package say more.
+ */
+function framesOf({ exchange: { sent }, statement, request }: Told, all: readonly Told[]): Row['frames'] {
+  const { packageFrames = [], call } = statement;
+  const frames = sent?.frames ?? [];
+  if (packageFrames.length === 0 || (frames.length > 0 && request === undefined)) return frames;
+  const ofCall = all.filter((one) => one.statement.call === call && one.statement.role === 'work');
+  const stacks = new Set(ofCall.map((one) => (one.statement.packageFrames ?? []).map(placeOf).join()));
+  if (frames.length > 0 && stacks.size < MIN_STACKS) return frames;
+  // A line that most statements pass, as for tracing, is no caller to look at.
+  const isCommon = (frame: Frame): boolean =>
+    stacks.size >= MIN_STACKS &&
+    [...stacks].filter((stack) => stack.includes(placeOf(frame))).length > 0.7 * stacks.size;
+  return packageFrames.filter((frame, at) => at === 0 || !isCommon(frame)).slice(0, MAX_PACKAGE_LINES);
+}
+
+const placeOf = ({ file, line }: Frame): string => `${file}:${line};`;
+
+const MIN_STACKS = 3;
+const MAX_PACKAGE_LINES = 4;
 /** A shorter time is usual for a write to the disk. */
 const MIN_TOLD_MS = 20;
 const LOCK = 'waits for a lock';

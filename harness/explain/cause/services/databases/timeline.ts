@@ -8,6 +8,8 @@ export interface Told {
   readonly exchange: Exchange;
   readonly statement: Statement;
   readonly client: NodeId | undefined;
+  /** The request of a client in whose context it was sent, also if that does not prove whose it is. */
+  readonly request: Exchange | undefined;
   readonly isBackground: boolean;
   /** When the database began it. If it never did: when it was sent. */
   readonly began: Moment;
@@ -32,7 +34,9 @@ export function toldOf(exchanges: readonly Exchange[], attribution: Attribution)
     const isFree = statement.call !== undefined && sent?.context === undefined;
     const isBackground =
       statement.isPush === true || isFree || (sent !== undefined && !attribution.serves(sent.process));
-    const told = { exchange, statement, client, isBackground, began: at };
+    const root = statement.isPush ? undefined : attribution.contextOf(exchange);
+    const request = isClient(root?.from ?? '') ? root : undefined;
+    const told = { exchange, statement, client, request, isBackground, began: at };
     if (!statement.isPush) before.set(statement.connection, told);
     if (first === undefined && statement.transaction !== undefined) beginnings.set(statement.transaction, told);
     return [told];
