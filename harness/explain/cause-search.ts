@@ -105,8 +105,11 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
   const { cause, plan, hasWriters, modules, startCost } = first;
   if (causeOfStory(plan.reproduction.failure, run) === undefined) store(first, search, context);
   const isCheap = MIN_RUNS * startCost <= budgetOf(search);
-  const isNeeded = !hasWriters || plan.reproduction.faults.length > 0;
-  const improves = shrinks === 'always' || (isCheap && (isNeeded || shrinks === 'if-cheap' || known !== undefined));
+  // Episodes have only the racing requests and their set-up.
+  const isRandom = plan.reproduction.episodes === undefined;
+  const isNeeded = isRandom && (!hasWriters || plan.reproduction.faults.length > 0);
+  const isWanted = isNeeded || (isRandom && (shrinks === 'if-cheap' || known !== undefined));
+  const improves = shrinks === 'always' || (isCheap && isWanted);
   const later = { ...search, failure: plan.reproduction.failure, first };
   const found = improves ? await shrunkCause(later, context) : undefined;
   const shrunk = found?.shrunk ?? (known ? undefined : storeUnshrunk(later, context));
