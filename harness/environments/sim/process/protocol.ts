@@ -114,6 +114,8 @@ export type ProcessEffect =
   | readonly ['unknownHost', name: string]
   /** The process depends on this real file. See real-files.ts. */
   | readonly ['realFile', path: string, stamp: string]
+  /** Modules that the option `packages` did not have. */
+  | readonly ['packages', modules: PackageModules]
   | readonly ['clean']
   /** Only with the option `isRecorded`. */
   | readonly ['record', record: ProcessRecord]
@@ -210,6 +212,8 @@ export interface StartOptions {
   readonly directory: string;
   /** The process records its requests and their lines of code, because the run is explained. */
   readonly isRecorded?: boolean;
+  /** What earlier processes of the program have emitted as `packages`. */
+  readonly packages?: PackageModules | undefined;
   /** The process emits `realFile`. Only for the first process of a thread. */
   readonly tellsRealFiles?: boolean;
   /** For so long after its start, it takes no stack traces for promises. */
@@ -218,6 +222,13 @@ export interface StartOptions {
   readonly hasInput?: boolean;
   /** For the thread of the clients: where it finds the target. */
   readonly target?: TargetReference;
+}
+
+export interface PackageModules {
+  /** By file, with the hash of its source. */
+  readonly compiled: Map<string, { readonly hash: string; readonly code: Uint8Array }>;
+  /** The file for each request. A key begins with the folder of the module that asks, and a null character. */
+  readonly resolved: Map<string, string>;
 }
 
 export interface TargetReference {

@@ -9,6 +9,7 @@ import type { ProcessRecord } from '../../service-records.ts';
 import type { Incarnation } from '../host.ts';
 import type { Stop } from '../stop-in-code.ts';
 import type { FileObserver, HostFiles } from './file-system.ts';
+import { type PackageCache, packageCacheOf } from './package-cache.ts';
 import { joinReads, ProcessConnections } from './process-connections.ts';
 import { ProcessDatagrams } from './process-datagrams.ts';
 import { EndlessTurn, type ProcessThread } from './process-thread.ts';
@@ -76,6 +77,7 @@ export class SimulatedProcess implements FileObserver {
   stop: Stop | undefined;
   readonly #thread: ProcessThread;
   readonly #options: StartOptions;
+  readonly #packages: PackageCache;
   #ending: Promise<void> | undefined;
   readonly #environment: ProcessEnvironment;
   readonly #random: Random;
@@ -100,6 +102,7 @@ export class SimulatedProcess implements FileObserver {
 
   constructor(options: StartOptions, environment: ProcessEnvironment, random: Random) {
     this.#options = options;
+    this.#packages = packageCacheOf(options);
     this.#thread = environment.threads.take(options);
     this.#environment = environment;
     this.#random = random;
@@ -110,7 +113,8 @@ export class SimulatedProcess implements FileObserver {
   start(): void {
     this.#stopObserving = this.#host.files.observe(this);
     this.#sharesFiles = this.#options.processIds.length > 1;
-    this.deliver(['start', { ...this.#options, tellsRealFiles: this.#environment.threads.realFiles !== undefined }]);
+    const tellsRealFiles = this.#environment.threads.realFiles !== undefined;
+    this.deliver(['start', { ...this.#options, tellsRealFiles, packages: this.#packages.modules }]);
   }
 
   /** Lets the process handle the event, now or in a later turn. Must be called as an event of its incarnation. */
@@ -319,6 +323,9 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'realFile':
         this.#environment.threads.realFiles?.add(effect[1], effect[2]);
+        return;
+      case 'packages':
+        this.#packages.add(effect[1]);
         return;
       case 'clean':
         return;

@@ -173,6 +173,30 @@ export const projects: { readonly [name: string]: Project } = {
     },
     seen: ['true false true'],
   },
+  'packages that an earlier process has loaded': {
+    local: { command: 'npm start' },
+    files: {
+      'package.json': { scripts: { start: 'node app/main.cjs 1 && node app/main.cjs 2' } },
+      'app/main.cjs': `const { prototype } = require('node:module');
+        const [{ _compile }, [, , round]] = [prototype, process.argv];
+        prototype._compile = function (source, ...rest) { return _compile.call(this, source.replace('#', round), ...rest); };
+        const { later, ...values } = require('one');
+        later.then((loaded) => console.log('seen:', Object.values(values).join(), loaded.default));
+        if (round === '2') require('../serve.cjs');`,
+      'app/node_modules/one/index.js': `exports.at = /\\w+\\.js:\\d+:\\d+/.exec(new Error().stack)[0];
+        Object.assign(this, require('./cycle'), { round: require('two'), detected: require('./detected').default });
+        exports.later = import('./later.mjs');
+        try { require('./broken'); } catch (error) { exports.error = error.name; }
+        return;`,
+      'app/node_modules/one/cycle.js': "exports.before = Object.keys(require('.')); // no newline",
+      'app/node_modules/one/detected.js': "export default 'detected';",
+      'app/node_modules/one/later.mjs': "export default 'later';",
+      'app/node_modules/one/broken.js': 'const module = 1 1;',
+      'app/node_modules/two/package.json': { exports: { import: './none.js', require: './round.js' } },
+      'app/node_modules/two/round.js': "module.exports = '#';",
+    },
+    seen: [1, 2].map((round) => `index.js:1:37,at,${round},detected,SyntaxError later`),
+  },
   'modules that the service has written': {
     local: { command: 'node {{folder}}/main.mjs' },
     files: {

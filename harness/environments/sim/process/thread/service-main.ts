@@ -8,17 +8,23 @@ import type { StartOptions } from '../protocol.ts';
 import { boot } from './boot.ts';
 import { runLogTransportsInThread } from './log-transports.ts';
 import { isPath, ModuleHooks } from './module-hooks.ts';
+import { PackageLoader } from './package-loader.ts';
 import { internalModule } from './replace.ts';
 import { declaredFormat, fileAt, isTypeScript, TypeScriptModules } from './typescript-modules.ts';
 
+const packages = new PackageLoader();
+packages.install();
 const hooks = new ModuleHooks();
 hooks.install();
 runLogTransportsInThread();
-boot(runProgram).run();
+const kernel = boot(runProgram);
+packages.reportTo(kernel);
+kernel.run();
 
 async function runProgram(options: StartOptions): Promise<void> {
   const { parameters, preloads, environmentFiles, workingDirectory, flags = [] } = options;
   hooks.language = undefined;
+  packages.known = options.packages;
   if (workingDirectory !== undefined) process.chdir(workingDirectory);
   const program = resolve(options.program ?? '');
   process.argv = [process.argv[0] ?? 'node', program, ...parameters];
