@@ -2,9 +2,9 @@
  * Estimates from the text of a statement which tables it uses, and which value belongs to which column. It knows no
  * views, triggers or functions. It only chooses what an explanation shows, and no verdict rests on it.
  */
+import { statementsIn, TOKEN } from '../../../../environments/wire/sql-text.ts';
 import { type Cell, columnName } from '../../../../workloads/api/witness.ts';
 import type { Statement } from '../exchange.ts';
-import { TOKEN } from './postgres-text.ts';
 
 export interface Access {
   /** For Redis: the keys. */
@@ -23,7 +23,6 @@ export const accessOf = (statement: Statement): Access =>
 
 const NAME = String.raw`\s+(?:only\s+)?(?:\w+\.)?(\w+)`;
 const READS = new RegExp(String.raw`\b(?:from|join|using)${NAME}\b(?!\s*\()`, 'g');
-const WRITES = new RegExp(String.raw`\b(?:(?:insert|merge) into|delete from|(?<!(?:for|do|key) )update)${NAME}`, 'g');
 const COMPARED = /\b(\w+)\s*(?:=\s*any\s*\(|=|\bis\b|\bin\s*\()\s*\$(\d+)/g;
 const INSERTED = /\binsert into [\w. ]+\(([^)]*)\)\s*values\s*(\(.*)/;
 
@@ -42,7 +41,7 @@ function sqlAccess({ sql = '', parameters, result }: Statement): Access {
     .replaceAll(/(?<![\w$.])(?:\d+(?:\.\d+)?|true|false)\b/g, parameter);
   const namesIn = (pattern: RegExp, part = text) => [...part.matchAll(pattern)].map(([, name = '']) => name);
   const cell = (name: string, number: string): Cell => [columnName(name), values[Number(number) - 1] ?? ''];
-  const written = namesIn(WRITES);
+  const written = [...new Set(statementsIn(text)?.flatMap(({ writes }) => writes.map(({ name }) => name)))];
   const [, assignments = ''] = /\bset (.*?)(?: where | returning |$)/.exec(text) ?? [];
   return {
     tables: [...new Set([...written, ...namesIn(READS)])],

@@ -1,6 +1,7 @@
 /** Puts the statements of PostgreSQL and their results into one short line each. */
 import { count } from '../../../../core/wording.ts';
 import { errorFields, Fields, type Frame } from '../../../../environments/wire/postgres-frames.ts';
+import { TOKEN } from '../../../../environments/wire/sql-text.ts';
 import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
 import type { WireResult } from './conversation.ts';
@@ -27,9 +28,6 @@ const MAX = {
   result: 180,
 } as const;
 
-/** Comments, quoted names, the three kinds of strings, and parameters. */
-export const TOKEN =
-  /--[^\n]*|\/\*[\s\S]*?\*\/|"[^"]*"|\b[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*(?:''[^']*)*'|(?<![\w$])\$([A-Za-z_]\w*|)\$[\s\S]*?\$\1\$|(?<![\w$])\$(\d+)/g;
 /** Query builders list all columns. */
 const COLUMNS = /\b(select|returning) ((?:[\w".]+, ){2})(?:[\w".]+, ){2,}[\w".]+(?= from\b|$)/gi;
 
