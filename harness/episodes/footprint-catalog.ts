@@ -197,7 +197,7 @@ export class Catalog {
     // A sequence does not wait for a commit, so each use conflicts with each other one.
     if (relation.kind === 'S') effects.locks.add(`(sequence ${relation.quoted})`);
     else if (relation.kind !== 'v') {
-      effects.reads.add(relation.quoted);
+      if (access !== 'i') effects.reads.add(relation.quoted);
       if (access !== 'r') effects.locks.add(relation.quoted);
       if (isChange) effects.changes.add(relation.quoted);
     }

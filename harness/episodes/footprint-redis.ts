@@ -37,7 +37,7 @@ export class RedisFootprints {
     const info = WITH_HIDDEN_KEYS.test(name) ? undefined : await this.#infoOf(name);
     const keys = info ? await this.#keysOf(command, info) : [];
     if (!info || keys.length === 0) return touching([], [ALL_KEYS]);
-    return name === 'watch' || info[2].includes('readonly') ? touching(keys, []) : touching([], keys);
+    return name === 'watch' || info[2].includes('readonly') ? touching(keys, []) : touching(keys, keys);
   }
 
   async #keysOf(command: Command, [, , flags, first, last, step]: Info): Promise<readonly string[]> {

@@ -17,6 +17,10 @@ export function conflict(a: Footprint, b: Footprint): boolean {
   return disturbs(a, b) || disturbs(b, a) || meet(a.locks, b.locks);
 }
 
+/** Neither reads what the other writes, as with two inserts into an audit table. Their order seldom matters. */
+export const isWeak = (a: Footprint, b: Footprint): boolean =>
+  a !== 'all' && b !== 'all' && !meet(a.writes, b.reads) && !meet(b.writes, a.reads);
+
 const disturbs = ({ writes }: Touched, other: Touched): boolean =>
   meet(writes, other.reads) || meet(writes, other.locks) || meet(writes, other.writes);
 

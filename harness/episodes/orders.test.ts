@@ -156,3 +156,29 @@ test('actors without a conflict have one order', () => {
   const handlers = ['x', 'y', 'z'].map((table) => ['read', 'write', 'read'].map((kind) => ({ kind, table })));
   expect(enumerate((choose) => play(handlers, choose)).outcomes).toHaveLength(1);
 });
+
+test('orders that differ only in writes that nobody reads come late', () => {
+  const blind = { reads: NONE, locks: NONE, writes: new Set(['audit']) };
+  const counter = { reads: new Set(['x']), locks: NONE, writes: new Set(['x']) };
+  /** The number of walks until the steps on the counter have had all their orders. */
+  const walksWith = (audit: Footprint) => {
+    const list = [counter, audit, audit, audit, counter, counter];
+    const { outcomes } = enumerate((choose) => {
+      const at = [0, 0];
+      let order = '';
+      while (at.some((one) => one < list.length)) {
+        const offered = at.flatMap((one, actor) =>
+          list.slice(one, one + 1).map((footprint) => ({ actor, label: '', footprint })),
+        );
+        const { actor, footprint } = choose(offered);
+        at[actor] = Number(at[actor]) + 1;
+        if (footprint === counter) order += actor;
+      }
+      return order;
+    });
+    return { all: outcomes.length, needed: Math.max(...outcomes.map((one) => outcomes.indexOf(one))) };
+  };
+  const [weak, strong] = [walksWith(blind), walksWith({ ...blind, reads: blind.writes })];
+  expect(weak.all).toBe(strong.all);
+  expect(weak.needed).toBeLessThan(strong.needed);
+});

@@ -3,7 +3,7 @@
  * steps without a conflict it tries one: source sets and sleep sets as in "Optimal dynamic partial order reduction"
  * (Abdulla et al. 2014). It learns the steps from the walks, and knows neither databases nor time.
  */
-import { conflict, type Footprint } from './footprint.ts';
+import { conflict, type Footprint, isWeak } from './footprint.ts';
 
 export interface Step {
   readonly actor: number;
@@ -26,6 +26,7 @@ interface Fork {
 interface Branch {
   readonly fork: Fork;
   readonly step: Step;
+  /** With `WEAK_COST` for each weak race on the way. */
   readonly preemptions: number;
 }
 
@@ -41,6 +42,8 @@ export interface Walk {
 
 /** A stray step, such as a poll that fell into the walk, seldom comes again. */
 const ATTEMPTS = 3;
+/** It is not added to the first preemption, because a weak race can hide a strong one. */
+const WEAK_COST = 2;
 
 export class Orders {
   /** The walks that ended with `new`. */
@@ -93,28 +96,30 @@ export class Orders {
     const clocks: Map<number, number>[] = [];
     for (const [at, step] of steps.entries()) {
       const clock = new Map<number, number>();
-      const rivals: number[] = [];
+      const rivals: { before: number; cost: number }[] = [];
       for (let before = at - 1; before >= 0; before--) {
         const other = steps[before];
         if (other === undefined || (clock.get(other.actor) ?? -1) >= before) continue;
         if (other.actor !== step.actor && !conflict(other.footprint, step.footprint)) continue;
-        if (other.actor !== step.actor && at >= from) rivals.push(before);
+        if (other.actor !== step.actor && at >= from) {
+          rivals.push({ before, cost: isWeak(other.footprint, step.footprint) ? WEAK_COST : 0 });
+        }
         for (const [actor, place] of clocks[before] ?? []) clock.set(actor, Math.max(place, clock.get(actor) ?? -1));
       }
       clocks.push(clock.set(step.actor, at));
-      for (const before of rivals) this.#branchAt(path[before], starters(path, clocks, before));
+      for (const { before, cost } of rivals) this.#branchAt(path[before], starters(path, clocks, before), cost);
     }
   }
 
   /** One of these actors must go first at the fork. If none was ready there, any other may lead to it. */
-  #branchAt(branch: Branch | undefined, actors: readonly number[]): void {
+  #branchAt(branch: Branch | undefined, actors: readonly number[], cost: number): void {
     if (branch === undefined) throw new RangeError('a race has a step that the walk has not');
     const { fork } = branch;
     const ready = fork.offered.filter(({ actor }) => actors.includes(actor));
     const isCovered = ({ actor }: Step): boolean => fork.branches.includes(actor) || fork.asleep.has(actor);
     if (ready.some(isCovered)) return;
     for (const step of ready.length > 0 ? ready.slice(0, 1) : fork.offered.filter((one) => !isCovered(one))) {
-      const added = addBranch(fork, step);
+      const added = addBranch(fork, step, cost);
       const place = this.#open.findLastIndex((one) => (one?.preemptions ?? 0) <= added.preemptions);
       this.#open.splice(place + 1, 0, added);
     }
@@ -148,11 +153,12 @@ function firstBranch(offered: readonly Step[], via: Branch | undefined, last: St
   return awake.length === 0 ? undefined : addBranch(fork, stepOf(awake, via?.step.actor));
 }
 
-function addBranch(fork: Fork, step: Step): Branch {
+function addBranch(fork: Fork, step: Step, cost = 0): Branch {
   const { via, offered, branches } = fork;
   const isPreempted = via?.step.actor !== step.actor && offered.some(({ actor }) => actor === via?.step.actor);
   branches.push(step.actor);
-  return { fork, step, preemptions: (via?.preemptions ?? 0) + Number(isPreempted) };
+  const preemptions = (via?.preemptions ?? 0) + Number(isPreempted);
+  return { fork, step, preemptions: preemptions > 1 ? preemptions + cost : preemptions };
 }
 
 function asleepAfter(via: Branch | undefined): Set<number> {

@@ -133,7 +133,7 @@ test.skipIf(noPostgres)(noPostgres ?? 'random handlers of PostgreSQL have the sa
       const { orders } = await compare(world, sqlContest(admin, pool, [a, b]));
       if (![...a, ...b].includes('commit')) expect(orders[0]).toBe(binomial(a.length + b.length, a.length));
     });
-    await fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS, endOnFailure: true });
   }),
 );
 
