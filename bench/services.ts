@@ -4,16 +4,20 @@
  * simulation cannot save. Linux only, because the processor time of the processes is read from /proc.
  *
  * `npm run bench services -- packages` measures services that use well-known packages, and installs the large ones.
+ * `npm run bench services -- starts [--against FOLDER] TARGET...` measures the first and a later start of backends, also
+ * with the built copy of the harness in FOLDER.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 import Table from 'cli-table3';
 import { findTarget } from '../harness/definitions/loaded.ts';
+import { totalProcessorMs } from '../harness/environments/sim/process/thread-time.ts';
 import { run } from '../harness/library/library.ts';
-import { DEFAULTS, type PlanOptions } from '../harness/plan/plan.ts';
+import { DEFAULTS, defaultsFor, type PlanOptions } from '../harness/plan/plan.ts';
 import { planOf } from '../harness/plan/plan-of.ts';
 import { runTest } from '../harness/runner/run.ts';
 
@@ -32,8 +36,11 @@ const seconds = (value: number): string => `${value.toFixed(1)} s`;
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-bench-'));
 try {
-  console.log(`Node.js ${process.versions.node}, 3 nodes, ${RATE} requests per second`);
-  if (process.argv[2] === 'packages') await packages();
+  const setting =
+    process.argv[2] === 'starts' ? 'processor time with the servers' : `3 nodes, ${RATE} requests per second`;
+  console.log(`Node.js ${process.versions.node}, ${setting}`);
+  if (process.argv[2] === 'starts') await starts();
+  else if (process.argv[2] === 'packages') await packages();
   else {
     await simulated();
     await real();
@@ -81,6 +88,32 @@ async function packages(): Promise<void> {
     table.push([name, String(first.valid), first.speed, used.speed, first.start, used.start]);
   }
   console.log(table.toString());
+}
+
+/** A start is a run with almost no load. As in a campaign, the later one has another seed, and may get used threads. */
+async function starts(): Promise<void> {
+  const options = { against: { type: 'string' } } as const;
+  const { values, positionals } = parseArgs({ args: process.argv.slice(3), options, allowPositionals: true });
+  const copies = [fileOf(''), ...(values.against === undefined ? [] : [values.against])];
+  for (const file of positionals) {
+    for (const copy of copies) {
+      const built = (path: string) => import(pathToFileURL(resolve(copy, 'dist/harness', path)).href);
+      const loaded: { findTarget: typeof findTarget } = await built('definitions/loaded.js');
+      const runner: { runTest: typeof runTest } = await built('runner/run.js');
+      const target = await loaded.findTarget(file, process.cwd());
+      const times: string[] = [];
+      for (const seed of [1, 2]) {
+        const plan = planOf({ ...defaultsFor(target), timeLimitSeconds: 0.02, recoverySeconds: 0.1, seed, target });
+        const beforeMs = totalProcessorMs();
+        await runner.runTest(plan, { store: null, target, isTrial: true });
+        times.push(seconds((totalProcessorMs() - beforeMs) / 1000));
+      }
+      line(
+        `${target.name}${copy === values.against ? ', the other copy' : ''}: first and later start`,
+        times.join(', '),
+      );
+    }
+  }
 }
 
 async function measure(file: string, { isTrial, ...options }: Partial<PlanOptions> & { readonly isTrial: boolean }) {
