@@ -121,7 +121,8 @@ async function toRegression(
   if (shrunk === undefined) return undefined;
   const regression = join(options.regressions(), `${nameOf(plan, checker, shape)}.json`);
   if (!existsSync(regression)) storeReproduction(regression, { plan: shrunk.plan, target }, shrunk.answers);
-  return { shrunk: `from ${eventsText(shrunk.before)} to ${eventsText(shrunk.after)}`, regression };
+  const [before, after] = [eventsText(shrunk.before), eventsText(shrunk.after)];
+  return { shrunk: before === after ? `no, it has ${after}` : `from ${before} to ${after}`, regression };
 }
 
 export function eventsText({ operations, faults, messages }: Pick<Size, 'operations' | 'faults' | 'messages'>): string {

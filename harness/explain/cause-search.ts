@@ -5,13 +5,14 @@
  */
 
 import { join } from 'node:path';
+import { failedIn } from '../../histories/episodes.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
+import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
@@ -97,10 +98,16 @@ const SHARE_AFTER_SHORTCUT = 1 / 6;
 /** Fewer runs hardly make a run smaller. */
 const MIN_RUNS = 12;
 
+const UNCONFIRMED =
+  'the last episodes did not fail in a new cluster, so the failure also needs what came before them. The replay line of the run repeats all of it.';
+
 /** Shrinks and explains, and stores the reproduction and the cause in the folder of the run. */
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
   const first = isBackend(search) ? await replayStored(search, context) : undefined;
-  if (first === undefined) return shrunkCause(search, context);
+  if (first === undefined) {
+    if (!hasEpisodes(search.plan) || !failedIn(search.run.history().history)) return shrunkCause(search, context);
+    return { shrunk: undefined, cause: undefined, doubt: context.signal?.aborted ? undefined : UNCONFIRMED };
+  }
   const { run, known, shrinks = 'if-needed' } = search;
   const { cause, plan, hasWriters, modules, startCost } = first;
   if (causeOfStory(plan.reproduction.failure, run) === undefined) store(first, search, context);
@@ -108,8 +115,8 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
   // Episodes have only the racing requests and their set-up.
   const isRandom = plan.reproduction.episodes === undefined;
   const isNeeded = isRandom && (!hasWriters || plan.reproduction.faults.length > 0);
-  const isWanted = isNeeded || (isRandom && (shrinks === 'if-cheap' || known !== undefined));
-  const improves = shrinks === 'always' || (isCheap && isWanted);
+  const isWanted = isNeeded || shrinks === 'if-cheap' || known !== undefined;
+  const improves = isRandom && (shrinks === 'always' || (isCheap && isWanted));
   const later = { ...search, failure: plan.reproduction.failure, first };
   const found = improves ? await shrunkCause(later, context) : undefined;
   const shrunk = found?.shrunk ?? (known ? undefined : storeUnshrunk(later, context));
@@ -127,7 +134,11 @@ async function replayStored(search: CauseSearch, { signal }: SearchContext): Pro
   const trying = { target, signal };
   if (known !== undefined) return firstReplay(known, trying);
   const failure = search.failure ?? storedFailure(run.results, checker) ?? (await failureIn(search, trying));
-  return failure && firstReplay(untilViolation(search, run.history().history, failure), trying);
+  const first = failure && (await firstReplay(untilViolation(search, run.history().history, failure), trying));
+  if ((first?.plan.reproduction.episodes?.length ?? 0) < 2 || first === undefined) return first;
+  // A replay checks the rules after each episode, so its history tells which one it was.
+  const one = toReproductionPlan({ plan: first.plan, target }, first.traced.history, first.plan.reproduction.failure);
+  return (await firstReplay(one, trying)) ?? first;
 }
 
 const budgetOf = ({ effort = EFFORT }: CauseSearch): number => effort * EVENTS_PER_EFFORT;
@@ -153,7 +164,7 @@ function storeUnshrunk(
   const { plan } = first;
   storeReproduction(join(run.path, reproductionFile), { plan, target }, undefined);
   const before = sizeOf(toReproductionPlan(search, run.history().history, plan.reproduction.failure).reproduction);
-  const ending = { cutShort: true, interrupted: signal?.aborted === true, kept: false };
+  const ending = { cutShort: plan.reproduction.episodes === undefined, interrupted: signal?.aborted === true, kept: false };
   return { plan, before, after: sizeOf(plan.reproduction), runs: 1, passesWithoutBug: undefined, ...ending };
 }
 

@@ -1,0 +1,78 @@
+/** The way of a failure that episodes have found: its reproduction, its steps, and its replay before and after a repair. */
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import type { Cause } from '../explain/cause/steps.ts';
+import type { ReproductionPlan } from '../plan/plan.ts';
+import { Sandbox, type StoredResult } from '../testing/cli.ts';
+import { reasonWithout } from '../testing/sim/server/servers.ts';
+
+const sandbox = new Sandbox();
+const pathOf = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
+
+/** Copies an example, and makes it fail. */
+async function failureOf(example: string, target: string) {
+  const folder = sandbox.path(example);
+  cpSync(pathOf(`examples/${example}`), folder, { recursive: true });
+  symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
+  const { code, result } = await sandbox.json<StoredResult & Pick<Cause, 'interleaving'>>(
+    `test --target ${join(folder, target)} --seed 1 --episodes 100 --nemesis kill`,
+    { isExplained: true },
+  );
+  expect(code).toBe(1);
+  const file = join(result.run, 'reproduction.json');
+  const { reproduction }: ReproductionPlan = JSON.parse(readFileSync(file, 'utf8'));
+  return { folder, file, reproduction, result };
+}
+
+const withoutPostgres = reasonWithout('postgres');
+describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
+  test('is told, fails again, and passes only after a real repair', async () => {
+    const { folder, file, reproduction, result } = await failureOf('payments', 'target.yaml');
+    const verbs = reproduction.episodes?.flatMap(({ order }) => order.map(({ statement }) => statement.slice(0, 6)));
+    expect([reproduction.operations.length, verbs]).toEqual([2, ['select', 'select', 'insert', 'insert']]);
+    const told = result.interleaving?.actions.filter(({ statement }) => statement !== undefined);
+    expect(told?.map(({ source }) => source[0]?.line)).toEqual([11, 11, 13, 13]);
+
+    // With other texts the recorded order does not fit, and the two requests run one after the other.
+    const api = join(folder, 'api.mjs');
+    writeFileSync(api, readFileSync(api, 'utf8').replaceAll(/(select|returning) id/g, '$&, key'));
+    expect((await sandbox.json(`replay ${file} --exact`)).code).toBe(2);
+    const renamed = await sandbox.json(`replay ${file}`);
+    expect([renamed.code, renamed.result.nearby?.foundBy]).toEqual([1, 'schedule']);
+
+    cpSync(join(folder, 'repaired'), folder, { recursive: true });
+    const repaired = await sandbox.run(`replay ${file}`);
+    expect(repaired.out).toMatch(/all \d+ orders of pay and pay/);
+    expect(repaired.code).toBe(0);
+
+    writeFileSync(api, readFileSync(api, 'utf8').replace('response.json(found.rows[0])', 'response.sendStatus(500)'));
+    const broken = await sandbox.run(`replay ${file}`);
+    expect(broken.out.replaceAll(/\s+/g, ' ')).toContain('The request pay no longer succeeds');
+    expect(broken.code).toBe(2);
+
+    for (const [wrong, message] of [
+      [{ requests: [0, 2], order: [] }, 'episodes[0].requests[1]: expected 1, got 2'],
+      [{ requests: [0, 1], order: [{ request: 2, statement: '' }] }, 'order[0].request: expected a whole number'],
+    ] as const) {
+      const plan = JSON.parse(readFileSync(file, 'utf8'));
+      writeFileSync(file, JSON.stringify({ ...plan, reproduction: { ...reproduction, episodes: [wrong] } }));
+      const refused = await sandbox.run(`replay ${file}`);
+      expect([refused.code, refused.err.replaceAll(/\s+/g, ' ')]).toEqual([254, expect.stringContaining(message)]);
+    }
+  });
+});
+
+const withoutRedis = reasonWithout('redis-server');
+describe.skipIf(withoutRedis)(withoutRedis ?? 'a kill', () => {
+  test('of a worker is the only episode of its reproduction, and passes after the repair', async () => {
+    const { folder, file, reproduction } = await failureOf('jobs', 'target.ts');
+    expect(reproduction.episodes?.map(({ kill }) => kill?.service)).toEqual(['worker']);
+    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
+    cpSync(join(folder, 'repaired.mjs'), join(folder, 'worker.mjs'));
+    const repaired = await sandbox.run(`replay ${file}`);
+    expect(repaired.out).toMatch(/all \d+ kills in order/);
+    expect(repaired.code).toBe(0);
+  });
+});
