@@ -18,7 +18,7 @@ import { Orders } from './orders.ts';
 import { Race } from './race.ts';
 import { Referee } from './referee.ts';
 import { type Request, type Stage, sendInTurn } from './stage.ts';
-import { Survey } from './survey.ts';
+import { Survey, type Watched } from './survey.ts';
 
 /** The round in which groups begin. */
 const RACES: readonly { readonly size: number; readonly relation: Relation; readonly round: number }[] = [
@@ -141,19 +141,20 @@ class Explorer {
   }
 
   /** Undefined if its objects could not be made. */
-  async #watch(group: Group, isFollowed: boolean) {
+  async #watch(group: Group, isFollowed: boolean): Promise<Watched | undefined> {
     const prepared = await this.#prepare(group);
     const [request] = prepared?.racing ?? [];
     if (prepared === undefined || request === undefined) return undefined;
     const index = this.#stage.history.length;
     const watched = await this.#survey.watch(request, isFollowed);
     await this.#referee.after({ before: prepared.before, requests: [index], order: [] });
-    return watched;
+    return watched.hasChanged && this.#groups.rotateValues(group) ? this.#watch(group, isFollowed) : watched;
   }
 
   #orderLine(group: Group, round: number): Line {
     const orders = new Orders();
     let [hasBegun, isStuck, hasWaitedElsewhere] = [false, false, false];
+    const refused = new Set(group.racing.map(({ f }) => f));
     const play = async (): Promise<void> => {
       hasBegun = true;
       const prepared = await this.#prepare(group);
@@ -165,13 +166,16 @@ class Explorer {
       walk.end(raced);
       hasWaitedElsewhere ||= raced.hasWaitedElsewhere;
       const { requests, order } = raced;
+      for (const { f, type } of this.#stage.history.slice(Math.min(...requests))) if (type === 'ok') refused.delete(f);
       const share = (prepared.before.length + requests.length) / requests.length;
       await this.#count({ before: prepared.before, requests, order }, (share * order.length) / COST.statements);
     };
     const tried = (): TriedGroup => {
       const doubt = isStuck ? UNPREPARED : hasWaitedElsewhere ? 'a request waited outside of the databases' : undefined;
       const { tried, left, strayed } = orders;
-      return { name: group.name, kind: 'orders', tried, left, strayed, ...(doubt !== undefined && { doubt }) };
+      const [idle] = refused;
+      const reason = doubt ?? (idle && `${idle} succeeded in none of them`);
+      return { name: group.name, kind: 'orders', tried, left, strayed, ...(reason !== undefined && { doubt: reason }) };
     };
     const isOpen = (): boolean => orders.left > 0 && !isStuck;
     return { round, kind: 'orders', isOpen, play, tried: () => (hasBegun ? tried() : undefined) };

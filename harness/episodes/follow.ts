@@ -4,6 +4,7 @@
  */
 import { isRequestInput } from '../../histories/api-requests.ts';
 import type { Episode, EpisodeStep } from '../../histories/episodes.ts';
+import { nsToMs } from '../core/time.ts';
 import { joinNames } from '../core/wording.ts';
 import type { Mismatch, Reproduction, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import type { Exploration } from './explorer.ts';
@@ -11,7 +12,7 @@ import { Following } from './following.ts';
 import { playKill } from './kill.ts';
 import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
-import { type Request, type Stage, sendInTurn } from './stage.ts';
+import { type Request, type Stage, sendInTurn, Waiter } from './stage.ts';
 
 /** For a worker to send the statement of a kill. */
 const AFTERMATH_MS = 10_000;
@@ -28,6 +29,7 @@ const habitsFor = (order: readonly EpisodeStep[]): Habits => ({
 export async function follow(stage: Stage, reproduction: Reproduction, misfits: Mismatch[]): Promise<boolean> {
   const { operations, episodes = [] } = reproduction;
   const referee = new Referee(stage);
+  if (!stage.isReal) await new Waiter(stage.clock).sleep((operations[0]?.atMs ?? 0) - nsToMs(stage.clock.now()));
   let next = 0;
   for (const { requests: places, order, kill } of episodes) {
     const racing = requestsAt(operations, places);

@@ -1,13 +1,13 @@
 /**
  * Chooses which requests meet in episodes. A group is a pattern of requests, of which each episode sends a copy with new
- * numbers and new keys. Its other inputs stay, so that the same order of statements can be reached again.
+ * numbers and new keys. Its other inputs stay unless they get used up, so that the same order of statements can be reached again.
  */
 import type { RequestInput } from '../../histories/api-requests.ts';
-import { stringifyJson } from '../core/json.ts';
+import { type Json, stringifyJson } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import { joinNames } from '../core/wording.ts';
 import { Inputs } from '../workloads/api/inputs.ts';
-import { type RequestShape, usedBy } from '../workloads/api/shapes.ts';
+import { type RequestShape, rangeOf, usedBy } from '../workloads/api/shapes.ts';
 import type { Request } from './stage.ts';
 
 export interface Group {
@@ -29,6 +29,8 @@ const SUFFIXES = { same: '', copy: '', meeting: ' with one key', apart: ' on dif
 export class Groups {
   /** For a request that a fresh object refuses, the request that has to come first, as a capture before a refund. */
   readonly preparers = new Map<RequestShape, RequestShape>();
+  /** For each list or range whose values get used up, such as seats: how many were taken. */
+  readonly #taken = new Map<string, number>();
   readonly #shapes: readonly RequestShape[];
   readonly #inputs: Inputs;
   readonly #random: Random;
@@ -47,6 +49,15 @@ export class Groups {
       .filter((other) => other !== shape && !needed.includes(other) && this.#share([shape, other]))
       .filter((other) => !usedBy(other, this.#shapes).includes(shape) && this.preparers.get(other) !== shape)
       .sort((a, b) => Number(isBefore(b)) - Number(isBefore(a)));
+  }
+
+  /** From now on, each episode takes the next value of the lists and ranges that these requests have. False if none is new. */
+  rotateValues({ before, racing }: Group): boolean {
+    const shapes = [...before, ...racing].map(({ f }) => this.#shapeNamed(f));
+    const lasting = shapes.flatMap((shape) => [...shape.inputs.keys()].filter((input) => !isNewEachTime(shape, input)));
+    const added = lasting.filter((input) => !this.#taken.has(input));
+    for (const input of added) this.#taken.set(input, 0);
+    return added.length > 0;
   }
 
   /** All groups of this size in which the requests have this relation. */
@@ -94,6 +105,7 @@ export class Groups {
     const numbers = [...new Set([...before, ...racing].map(({ value }) => value.request))];
     const numberOf = (old: number): number => first + numbers.indexOf(old);
     const keys = new Map<string, number>();
+    const turns = new Map<string, Json>();
     const renew = ({ client, f, value: { request: old, inputs, uses } }: Request): Request => {
       const [shape, request] = [this.#shapeNamed(f), numberOf(old)];
       const keyOf = (pool: string): number => {
@@ -105,12 +117,28 @@ export class Groups {
       const renewed = drawn.filter(([input]) => isNewEachTime(shape, input) || !(input in inputs));
       const value: RequestInput = {
         request,
-        inputs: { ...inputs, ...Object.fromEntries(renewed) },
+        inputs: { ...this.#rotated(shape, inputs, turns), ...Object.fromEntries(renewed) },
         ...(uses && { uses: Object.fromEntries(Object.entries(uses).map(([used, one]) => [used, numberOf(one)])) }),
       };
       return { client, f, value };
     };
     return { name, before: before.map(renew), racing: racing.map(renew) };
+  }
+
+  /** `turns` keeps the values equal that are equal in the pattern. */
+  #rotated(shape: RequestShape, inputs: RequestInput['inputs'], turns: Map<string, Json>): RequestInput['inputs'] {
+    const rotated = Object.entries(inputs).map(([input, old]) => {
+      const [kind, taken, key] = [shape.inputs.get(input), this.#taken.get(input), stringifyJson([input, old])];
+      if (kind === undefined || taken === undefined || isNewEachTime(shape, input)) return [input, old];
+      if (!turns.has(key)) {
+        const [low, high] = rangeOf(kind) ?? [0, kind.length - 1];
+        const place = low + (taken % (high - low + 1));
+        turns.set(key, typeof kind === 'string' ? place : (kind[place] ?? null));
+        this.#taken.set(input, taken + 1);
+      }
+      return [input, turns.get(key)];
+    });
+    return Object.fromEntries(rotated);
   }
 
   #fits(members: readonly RequestShape[], relation: Relation): boolean {

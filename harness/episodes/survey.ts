@@ -32,6 +32,13 @@ interface Alone {
   readonly places: ReadonlySet<string>;
 }
 
+export interface Watched {
+  readonly isOk: boolean;
+  /** It went another way than at its last success, for example because its seat is taken now. */
+  readonly hasChanged: boolean;
+  readonly kills: readonly EpisodeKill[];
+}
+
 /** What a statement is for a kill, apart from its number. */
 export const killAt = (stage: Stage, statement: Statement): Omit<EpisodeKill, 'time'> => ({
   service: serviceOf(stage, statement.connection.route.from)?.name ?? statement.connection.route.from,
@@ -48,6 +55,8 @@ export class Survey implements Habits {
   readonly #waiter: Waiter;
   readonly #alone = new Map<string, Alone[]>();
   readonly #background = new Set<string>();
+  /** The statements of the latest success of each request. */
+  readonly #courses = new Map<string, string>();
   #idle: readonly Omit<EpisodeKill, 'time'>[] = [];
 
   constructor(stage: Stage, footprints: Footprints) {
@@ -85,7 +94,7 @@ export class Survey implements Habits {
   }
 
   /** Sends a request alone. With `isFollowed`, it also waits for the work after it, and finds its kills. */
-  async watch(request: Request, isFollowed: boolean): Promise<{ isOk: boolean; kills: readonly EpisodeKill[] }> {
+  async watch(request: Request, isFollowed: boolean): Promise<Watched> {
     const { clock } = this.#stage;
     const sentNs = clock.now();
     let [isOk, answeredNs] = [false, sentNs];
@@ -95,7 +104,10 @@ export class Survey implements Habits {
       await this.#waiter.sleep(isFollowed && isOk ? this.aftermathMs : AFTERMATH_MS);
     });
     this.#learn(request.f, seen, { sentNs, answeredNs });
-    return { isOk, kills: await this.#killsAmong(seen) };
+    const course = `${isOk} ${[...(this.#alone.get(request.f)?.at(-1)?.places ?? [])].sort()}`;
+    const hasChanged = course !== (this.#courses.get(request.f) ?? course);
+    if (isOk) this.#courses.set(request.f, course);
+    return { isOk, hasChanged, kills: await this.#killsAmong(seen) };
   }
 
   #learn(name: string, seen: readonly Seen[], { sentNs, answeredNs }: { sentNs: number; answeredNs: number }): void {

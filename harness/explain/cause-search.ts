@@ -164,7 +164,11 @@ function storeUnshrunk(
   const { plan } = first;
   storeReproduction(join(run.path, reproductionFile), { plan, target }, undefined);
   const before = sizeOf(toReproductionPlan(search, run.history().history, plan.reproduction.failure).reproduction);
-  const ending = { cutShort: plan.reproduction.episodes === undefined, interrupted: signal?.aborted === true, kept: false };
+  const ending = {
+    cutShort: plan.reproduction.episodes === undefined,
+    interrupted: signal?.aborted === true,
+    kept: false,
+  };
   return { plan, before, after: sizeOf(plan.reproduction), runs: 1, passesWithoutBug: undefined, ...ending };
 }
 

@@ -229,7 +229,8 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
   const { episodes: _, ...plan } = context.plan;
   const nodes = nodeNames(plan);
   const failed = failedEpisodesIn(history);
-  if (failed !== undefined) return ofEpisodes({ ...context, plan }, failed, failure);
+  if (failed !== undefined)
+    return ofEpisodes({ ...context, plan }, failed, { failure, atMs: msOf(history[0]?.time ?? 0) });
   const healing = healingTime(history);
   // Clients that followers refused at the end have moved, and their answers name the node.
   const moved = new Map(
@@ -252,13 +253,20 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
 }
 
-/** Each client keeps its number, also after a request with an unknown outcome. */
-function ofEpisodes(context: Targeted, { invocations, episodes }: FailedEpisodes, failure: Failure): ReproductionPlan {
+/**
+ * Each client keeps its number, also after a request with an unknown outcome. `atMs` is a time at which the cluster had
+ * started, so that an explanation need not record the start.
+ */
+function ofEpisodes(
+  context: Targeted,
+  { invocations, episodes }: FailedEpisodes,
+  { failure, atMs }: { readonly failure: Failure; readonly atMs: number },
+): ReproductionPlan {
   const { plan } = context;
   const threads = plan.reproduction === undefined ? plan.concurrency : threadCount(plan.reproduction);
   const operations = invocations
     .flatMap((op) => toOperation(op, (client) => contactOf(context, client)))
-    .map((operation) => ({ ...operation, atMs: 0, client: operation.client % threads }));
+    .map((operation) => ({ ...operation, atMs, client: operation.client % threads }));
   const reproduction: Reproduction = {
     version: REPRODUCTION_VERSION,
     failure,
@@ -268,7 +276,7 @@ function ofEpisodes(context: Targeted, { invocations, episodes }: FailedEpisodes
     faults: [],
     messages: [],
     episodes,
-    untilMs: 0,
+    untilMs: atMs,
   };
   const nemesis = episodes.some(({ kill }) => kill !== undefined) ? plan.nemesis : DEFAULTS.nemesis;
   return { ...plan, nemesis, failFast: false, reproduction };

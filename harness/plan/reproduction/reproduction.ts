@@ -19,7 +19,7 @@ export interface Reproduction {
   readonly faults: readonly ScriptedFault[];
   readonly messages: readonly MessageEvent[];
   /**
-   * With these, times do not count. The operations are sent one after the other, except those of an episode, whose
+   * With these, only the time of the first operation counts. The operations are sent one after the other, except those of an episode, whose
    * statements reach the databases in its order. Such a reproduction also runs on real processes.
    */
   readonly episodes?: readonly Episode[] | undefined;

@@ -4,6 +4,7 @@ import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { valueText } from '../../../checkers/models/texts.ts';
 import { at, invalid, operationAt, shownAs, withAdvice } from '../../../checkers/violation.ts';
 import { answerText, type RequestOps, requestDetails, requestLabel } from '../../../histories/api-requests.ts';
+import { failedIn } from '../../../histories/episodes.ts';
 import { type FindingOperation, kindNamed } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
@@ -58,7 +59,9 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   }
   const [row = null] = result.rows;
   const { requests } = new Ledger(history);
-  const before = requests.filter(({ operation }) => operation < op.index);
+  // The rules held until these episodes began.
+  const firstIndex = Math.min(...(failedIn(history)?.flatMap((one) => [...one.before, ...one.requests]) ?? [0]));
+  const before = requests.filter(({ operation }) => operation >= firstIndex && operation < op.index);
   const isMissed = result.outcome === 'missed';
   const witness = witnessOf({ row, operations: result.operations, isMissed }, before, shapes);
   const operations = witness.requests.map((one) => shown(one, history));
