@@ -52,15 +52,61 @@ export type TriedEpisodes = {
   readonly groupsLeft: number;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */
   readonly obstacles: readonly string[];
+  readonly serial?: ComparedEpisodes;
+};
+
+/** How the races compare with the same requests one after the other. */
+export type ComparedEpisodes = {
+  /** A race is a violation. Beside rules it is a warning. */
+  readonly decides: boolean;
+  /** Those that were compared, and in which a request succeeded. */
+  readonly episodes: number;
+  /** Why the comparison has decided nothing, as a clause. */
+  readonly doubt?: string;
+  /** The tables and patterns of keys whose changes were compared. */
+  readonly compared: readonly string[];
+  /** Those whose changes differ between two runs of one serial order. */
+  readonly varying: readonly string[];
+  /** Those that were left out for their names, such as logs and sessions. */
+  readonly records: readonly string[];
+  /** The tables with too many rows. */
+  readonly tooLarge: readonly string[];
+  readonly races: readonly SerialRace[];
+};
+
+/** An episode whose result no serial order gives. */
+export type SerialRace = {
+  /** Such as `pay and refund`. */
+  readonly group: string;
+  /** The indexes of the invocations. */
+  readonly requests: readonly number[];
+  /** The serial order with the fewest differences, as places in `requests`. */
+  readonly nearest: readonly number[];
+  readonly differences: readonly SerialDifference[];
+  /** How often its order of statements was played. */
+  readonly times: number;
+};
+
+/** A value that a race gives, and the one that a serial order gives. */
+export type SerialDifference = {
+  /** For a difference in an answer, the place of its request. */
+  readonly request?: number;
+  /** Such as `status`, `body.total` or `new rows of payments`. */
+  readonly place: string;
+  readonly raced: string;
+  readonly serial: string;
 };
 
 export const TRIED_EVENT = 'episodes';
+export const SERIAL_EVENT = 'serial-orders';
 export const FAILED_EVENT = 'failed-episodes';
 
 const lastValue = (history: readonly Op[], event: string): unknown =>
   history.findLast(({ process, f }) => process === 'nemesis' && f === event)?.value;
 
 export const triedIn = (history: readonly Op[]) => lastValue(history, TRIED_EVENT) as TriedEpisodes | undefined;
+
+export const comparedIn = (history: readonly Op[]) => lastValue(history, SERIAL_EVENT) as ComparedEpisodes | undefined;
 
 /** Several, if the rules were not checked after each. */
 export const failedIn = (history: readonly Op[]) =>

@@ -11,6 +11,18 @@ export interface Api {
   readonly rules?: { readonly [name: string]: AnyRule } | undefined;
   /** The URLs of the databases that rules read, by name. Services that are PostgreSQL or Redis need no entry. */
   readonly databases?: { readonly [name: string]: string } | undefined;
+  /** What may differ between a race and the same requests one after the other. */
+  readonly ignore?: Ignored | undefined;
+}
+
+/** What the comparison with serial orders leaves out. In each name, `*` stands for any text. */
+export interface Ignored {
+  /** Tables of PostgreSQL: `activity`, or `billing.*`. */
+  readonly tables?: readonly string[] | undefined;
+  /** Columns, and fields of answers or of values in Redis: `position` everywhere, `orders.note`, `pay.body.balance`. */
+  readonly fields?: readonly string[] | undefined;
+  /** Keys of Redis: `views:*`. */
+  readonly keys?: readonly string[] | undefined;
 }
 
 export type ApiRequests = { readonly [name: string]: ApiRequest };

@@ -5,6 +5,7 @@
  */
 
 import { familyOf } from '../../nemesis/decision.ts';
+import { WITHOUT_RULES } from '../episodes/serial/verdict.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
 import { LOST_WORKER, type RunOutcome } from '../search/run-pool.ts';
@@ -151,7 +152,8 @@ export function doubtsIn({ problems, ops, faults }: RunOutcome, way: Pick<Way, '
     !because.startsWith(`The checker ${checker} threw`) &&
     (hasFewSuccesses || (mayBeIdle && NOTHING_TO_JUDGE.test(because)));
   return Object.entries(problems).filter(
-    ([checker, { because }]) => !MAY_LACK_OCCASION.has(checker) && !isIdle(checker, because),
+    ([checker, { because }]) =>
+      !MAY_LACK_OCCASION.has(checker) && !isIdle(checker, because) && !because.startsWith(WITHOUT_RULES),
   );
 }
 

@@ -39,6 +39,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   limits: 'The figures of the run are within those of --at-most.',
   requests: 'Each named request has succeeded.',
   'rule:NAME': 'This rule of the target file holds.',
+  serial: 'Without rules: racing requests give the answers and data of some serial order.',
   answers: 'Each answer of a Maelstrom node has the fields of its request.',
   'committed-offsets': 'Committed offsets hide no record, and are not forgotten.',
   durability: 'After the recovery, no acknowledged transaction is missing, and no refused one is there.',

@@ -18,7 +18,7 @@ import { isTargetFile } from '../definitions/target-files.ts';
 import { ANY_FABRIC, type Environment } from '../environments/environment.ts';
 import { environments } from '../environments/index.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
+import { episodesByDefault, planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import type { Targeted } from '../plan/test.ts';
 import { workloads } from '../workloads/index.ts';
@@ -127,7 +127,8 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
     const given = { ...ofEnvironment, ...runOptionsFrom(values) };
     const seed = values.wholeNumber('seed', { low: 0 }) ?? defaultSeed();
     const settings = settingsFrom(values, target);
-    return planOf({ workload, settings, ...defaultsFor(target, given), ...given, target, seed });
+    const defaults = { ...defaultsFor(target, given), ...episodesByDefault(target, { workload, ...given }) };
+    return planOf({ workload, settings, ...defaults, ...given, target, seed });
   } catch (error) {
     throw error instanceof UserError ? withConfigFile(error, values) : error;
   }
@@ -135,6 +136,7 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
 
 /** The options that the user has chosen, if they leave the load and the length of simulated runs open. */
 export function openLoadFrom(values: Values, { plan, target }: Targeted): FixedOptions | undefined {
+  if (plan.episodes !== undefined) return undefined;
   if (plan.env !== DEFAULTS.env || ROWS.some(({ flag, fixesLoad }) => fixesLoad && values.has(flag))) return undefined;
   const { target: _target, seed: _seed, ...given } = runOptionsFrom(values);
   const settings = settingsFrom(values, target);

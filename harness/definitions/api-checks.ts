@@ -21,7 +21,7 @@ const RESERVED = [...Object.keys(COLUMNS), 'headers', 'settings', 'secret'];
 export function* apiProblems(definition: AnyDefinition): Generator<Problem> {
   const { requests, rules = {} } = definition;
   if (requests === undefined) {
-    const field = (['rules', 'databases'] as const).find((name) => definition[name] !== undefined);
+    const field = (['rules', 'databases', 'ignore'] as const).find((name) => definition[name] !== undefined);
     if (field !== undefined)
       yield { path: [field], text: `${field} needs requests: add the requests that clients send` };
     return;
@@ -43,11 +43,12 @@ export function* apiProblems(definition: AnyDefinition): Generator<Problem> {
     const text = `it waits for an answer to ${awaited}, which can never be sent first: remove one of the placeholders`;
     yield { path: ['requests', stuck.name], text };
   }
-  if (Object.keys(rules).length === 0) {
+  if (Object.keys(rules).length === 0 && !servicesOf(definition)?.some(({ use }) => use !== undefined)) {
     const text =
-      'without a rule, no answer can be wrong: add rules, such as one row for each key: { never: select ... }';
+      'without a rule, no answer can be wrong: add rules, such as one row for each key: { never: select ... }, or a service such as db: postgres, at which races are found without rules';
     yield { path: ['requests'], text };
   }
+  yield* ignoreProblems(definition);
   yield* databaseProblems(definition);
   for (const [name, rule] of Object.entries(rules)) yield* ruleProblems(name, rule, definition);
 }
@@ -118,6 +119,24 @@ function* serviceProblems({ name, definition: { service } }: RequestShape, defin
       ? `clients contact ${servers.join(' and ')}: say which one gets this request, such as service: ${servers[0]}`
       : `clients contact no service ${service}${didYouMean(service, servers)}; available: ${servers.join(', ') || 'none'}`;
   yield { path: ['requests', name, ...(service === undefined ? [] : ['service'])], text };
+}
+
+function* ignoreProblems(definition: AnyDefinition): Generator<Problem> {
+  const { ignore = {}, requests = {} } = definition;
+  for (const [field, kind] of [
+    ['tables', 'sql'],
+    ['keys', 'redis'],
+  ] as const) {
+    if (ignore[field] === undefined || databasesOf(definition).some((one) => one.kind === kind)) continue;
+    yield { path: ['ignore', field], text: `the target has no ${kind === 'sql' ? 'PostgreSQL' : 'Redis'}: remove it` };
+  }
+  for (const field of ignore.fields ?? []) {
+    const [, request] = /^([\w-]+)\.body\./.exec(field) ?? [];
+    const names = Object.keys(requests);
+    // A table may have a column `body` with JSON, so only a near miss is a mistake.
+    if (request === undefined || names.includes(request) || didYouMean(request, names) === '') continue;
+    yield { path: ['ignore', 'fields'], text: `unknown request ${request}${didYouMean(request, names)}` };
+  }
 }
 
 function* databaseProblems(definition: AnyDefinition): Generator<Problem> {

@@ -1,4 +1,4 @@
-/** The schema of the fields `requests`, `rules` and `databases`. api-checks.ts has the checks that it cannot express. */
+/** The schema of the fields `requests`, `rules`, `databases` and `ignore`. api-checks.ts has the checks that it cannot express. */
 import { z } from 'zod';
 import { strictFields } from '../core/strict-fields.ts';
 import { rangeOf } from '../workloads/api/shapes.ts';
@@ -18,6 +18,11 @@ function named<T extends z.ZodType>(value: T, expected: string) {
       context.addIssue({ code: 'custom', path: [name], message });
     }
   });
+}
+
+function namesOf(example: string) {
+  const expected = `expected a list of names such as ${example}`;
+  return z.array(z.string(expected).min(1, expected), expected).optional();
 }
 
 function isInput(value: unknown): boolean {
@@ -90,4 +95,13 @@ export const apiFields = (http: z.ZodRawShape) => ({
   )
     .optional()
     .describe('The URLs of the databases that rules read; services that are PostgreSQL or Redis need none'),
+  ignore: strictFields({
+    tables: namesOf('[activity, billing.*]').describe('Tables of PostgreSQL'),
+    fields: namesOf('[position, orders.note, pay.body.balance]').describe(
+      'Columns, and fields of answers or of values',
+    ),
+    keys: namesOf('["views:*"]').describe('Keys of Redis'),
+  })
+    .optional()
+    .describe('What may differ between a race and the same requests one after the other; * stands for any text'),
 });

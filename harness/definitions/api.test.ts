@@ -35,7 +35,15 @@ describe('target files', () => {
   });
 
   test.each<readonly [string | RegExp, string, string]>([
-    [/rules:.*/s, '', ':5: requests: without a rule, no answer can be wrong'],
+    [/ {2}db: postgres\n|rules:.*/gs, '', ':4: requests: without a rule, no answer can be wrong'],
+    ['rules:', 'ignore: { tables: log }\nrules:', ':14: ignore.tables: expected a list of names such as'],
+    ['rules:', 'ignore: { table: [log] }\nrules:', 'did you mean tables?'],
+    ['rules:', 'ignore: { keys: [a] }\nrules:', ':14: ignore.keys: the target has no Redis'],
+    [
+      'rules:',
+      'ignore: { fields: [pai.body.id] }\nrules:',
+      ':14: ignore.fields: unknown request pai (did you mean pay?)',
+    ],
     [/requests:.*(?=rules)/s, '', ':5: rules: rules needs requests'],
     ['1..100', '100..1', ':10: requests.pay.inputs.amount: expected a range such as 1..100'],
     ['1..100', '[]', ':10: requests.pay.inputs.amount: expected a range'],

@@ -17,6 +17,7 @@ import { playKill } from './kill.ts';
 import { Orders } from './orders.ts';
 import { Race } from './race.ts';
 import { Referee } from './referee.ts';
+import { Comparison } from './serial/comparison.ts';
 import { type Request, type Stage, sendInTurn } from './stage.ts';
 import { Survey, type Watched } from './survey.ts';
 
@@ -66,6 +67,7 @@ class Explorer {
   readonly #survey: Survey;
   readonly #referee: Referee;
   readonly #ledger: Ledger;
+  readonly #serial: Comparison | undefined;
   #episodes = 0;
   #spent = 0;
 
@@ -77,6 +79,18 @@ class Explorer {
     this.#survey = new Survey(stage, this.#footprints);
     this.#referee = new Referee(stage);
     this.#ledger = new Ledger(stage.history);
+    this.#serial =
+      stage.serial &&
+      new Comparison(stage, stage.serial, {
+        referee: this.#referee,
+        habits: this.#survey,
+        aftermathMs: () => this.#survey.aftermathMs,
+        groups: this.#groups,
+        costOf,
+        spend: (cost) => {
+          this.#spent += cost;
+        },
+      });
   }
 
   async run(): Promise<boolean> {
@@ -89,6 +103,9 @@ class Explorer {
         for (let played = 0; played < turn && line.isOpen() && !this.#isOver; played++) await line.play();
       }
       await this.#referee.afterRound();
+      // Beside rules, serial orders wait for the end of a round, so that they do not delay a violation.
+      await this.#serial?.catchUp();
+      await this.#referee.afterRound();
     }
     const groups = lines.flatMap((line) => line.tried() ?? []);
     const tried: TriedEpisodes = {
@@ -96,6 +113,7 @@ class Explorer {
       groups,
       groupsLeft: lines.length - groups.length,
       obstacles: [...this.#stage.gate.obstacles],
+      ...(this.#serial && { serial: this.#serial.finish() }),
     };
     this.#stage.record(TRIED_EVENT, tried);
     return this.#referee.hasFound;
@@ -162,16 +180,19 @@ class Explorer {
       if (prepared === undefined) return;
       const walk = orders.next();
       const known = { habits: this.#survey, footprints: this.#footprints };
-      const raced = await new Race(this.#stage, known, prepared.racing).run(walk);
+      const race = () => new Race(this.#stage, known, prepared.racing).run(walk);
+      const raced = await (this.#serial?.watch(group, prepared, race) ?? race());
       walk.end(raced);
       hasWaitedElsewhere ||= raced.hasWaitedElsewhere;
       const { requests, order } = raced;
       for (const { f, type } of this.#stage.history.slice(Math.min(...requests))) if (type === 'ok') refused.delete(f);
-      const share = (prepared.before.length + requests.length) / requests.length;
-      await this.#count({ before: prepared.before, requests, order }, (share * order.length) / COST.statements);
+      const episode = { before: prepared.before, requests, order };
+      await this.#count(episode, costOf(episode));
+      if (this.#stage.serial?.decides) await this.#serial?.catchUp();
     };
     const tried = (): TriedGroup => {
-      const doubt = isStuck ? UNPREPARED : hasWaitedElsewhere ? 'a request waited outside of the databases' : undefined;
+      const own = isStuck ? UNPREPARED : hasWaitedElsewhere ? 'a request waited outside of the databases' : undefined;
+      const doubt = own ?? this.#serial?.doubtOf(group);
       const { tried, left, strayed } = orders;
       const [idle] = refused;
       const reason = doubt ?? (idle && `${idle} succeeded in none of them`);
@@ -218,5 +239,9 @@ class Explorer {
     await this.#referee.after(episode);
   }
 }
+
+/** The requests before it are taken to have as many statements as those that race. */
+const costOf = ({ before, requests, order }: RecordedEpisode): number =>
+  Math.max(1, ((before.length + requests.length) * order.length) / requests.length / COST.statements);
 
 const UNPREPARED = 'a request before them did not succeed';

@@ -12,7 +12,9 @@ import { Following } from './following.ts';
 import { playKill } from './kill.ts';
 import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
+import { Comparison } from './serial/comparison.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from './stage.ts';
+import { Survey } from './survey.ts';
 
 /** For a worker to send the statement of a kill. */
 const AFTERMATH_MS = 10_000;
@@ -30,6 +32,8 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
   const { operations, episodes = [] } = reproduction;
   const referee = new Referee(stage);
   if (!stage.isReal) await new Waiter(stage.clock).sleep((operations[0]?.atMs ?? 0) - nsToMs(stage.clock.now()));
+  const group = stage.serial && groupIn(reproduction)?.group;
+  const serial = group && (await comparisonOn(stage, referee, episodes[0]?.order ?? []));
   let next = 0;
   for (const { requests: places, order, kill } of episodes) {
     const racing = requestsAt(operations, places);
@@ -42,7 +46,8 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
     else if (kill === undefined) {
       const chooser = new Following(order);
       const known = { habits: habitsFor(order), footprints: { of: async () => 'all' as const } };
-      const raced = await new Race(stage, known, racing).run(chooser);
+      const race = () => new Race(stage, known, racing).run(chooser);
+      const raced = await (group && serial ? serial.watch(group, { before, racing }, race) : race());
       const [missed] = chooser.missed;
       if (missed !== undefined) misfits.push({ event, why: `${missed.statement} did not come in its turn` });
       await referee.after({ before, requests: raced.requests, order: raced.order });
@@ -54,7 +59,16 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
     await referee.afterRound();
     if (referee.hasFound || stage.isOver()) break;
   }
+  await serial?.catchUpWarm();
+  serial?.finish();
   return referee.hasFound;
+}
+
+async function comparisonOn(stage: Stage, referee: Referee, order: readonly EpisodeStep[]) {
+  const survey = new Survey(stage, { of: async () => 'all' });
+  await survey.watchIdle();
+  const host = { referee, habits: habitsFor(order), aftermathMs: () => survey.aftermathMs };
+  return stage.serial && new Comparison(stage, stage.serial, host);
 }
 
 const requestOf = ({ client, f, value }: ScriptedOperation): Request[] =>

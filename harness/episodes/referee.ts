@@ -16,12 +16,17 @@ export class Referee {
   /** Rules that ask once for each request get slower and slower, so checks take at most half of the time. */
   async after(episode: RecordedEpisode): Promise<void> {
     const { clock } = this.#stage;
-    this.#unchecked.quick.push(episode);
-    this.#unchecked.patient.push(episode);
+    this.note([episode]);
     const beganNs = clock.now();
     if (beganNs < this.#dueNs) return;
     await this.#check('quick');
     this.#dueNs = 2 * clock.now() - beganNs;
+  }
+
+  /** The next check covers these episodes together. */
+  note(episodes: readonly RecordedEpisode[]): void {
+    this.#unchecked.quick.push(...episodes);
+    this.#unchecked.patient.push(...episodes);
   }
 
   /** Also waits for work in the background. That can take long, so it is done once for several episodes. */

@@ -10,6 +10,7 @@ import { msToNs } from '../core/time.ts';
 import type { RunClock } from '../environments/environment.ts';
 import type { Gate } from '../environments/gate/gate.ts';
 import type { RequestShape } from '../workloads/api/shapes.ts';
+import type { SerialCheck } from '../workloads/workload.ts';
 
 /** A request, and the client that sends it. */
 export interface Request extends Invocation<RequestOps> {
@@ -32,6 +33,8 @@ export interface Stage {
   readonly random: Random;
   readonly shapes: readonly RequestShape[];
   readonly services: readonly NamedService[];
+  /** Missing if races are not compared with serial orders. */
+  readonly serial?: SerialCheck | undefined;
   contactOf(client: number): NodeId;
   /** A client sends one request at a time. */
   send(request: Request): Sending;

@@ -2,6 +2,7 @@
 import type { AnyChecker } from '../../checkers/checker.ts';
 import { type TriedEpisodes, type TriedGroup, triedIn } from '../../histories/episodes.ts';
 import { count, number } from '../core/wording.ts';
+import { serialLines } from './serial/verdict.ts';
 
 export const EPISODES = 'episodes';
 
@@ -37,6 +38,7 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
     ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
+    ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
     ...(hasGaps && hasAdvice ? ['harness test with a higher --episodes tries more'] : []),
   ];
 }

@@ -19,7 +19,7 @@ import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { planLine, storyOf } from '../explain/story.ts';
 import { DEFAULTS, defaultEnvironment, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
+import { episodesByDefault, planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { styleOf } from '../report/layout.ts';
 import { reproductionLines } from '../report/reproduction.ts';
@@ -68,6 +68,7 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
       planOf({
         ...defaultsFor(definedTarget, rest),
         env: defaultEnvironment(definedTarget),
+        ...episodesByDefault(definedTarget, rest),
         ...rest,
         target: definedTarget,
         bug: bug === undefined ? [] : [bug],

@@ -34,6 +34,7 @@ import {
   DEFAULTS,
   defaultFailover,
   EPISODE_CLIENTS,
+  EPISODES_BY_DEFAULT,
   FAULTS_VERSION,
   hasEpisodes,
   nodeNames,
@@ -250,10 +251,26 @@ export function obstacleToEpisodes(workload: string, target: Target, environment
   return environment.offersGate ? undefined : `environment ${environment.name} cannot hold statements`;
 }
 
-function episodesOf({ name }: AnyWorkload, { target, environment, options }: Parts): Pick<TestPlan, 'episodes'> {
+/** Without rules, only episodes can judge. So a test has them, unless the user has chosen faults or a load. */
+export function episodesByDefault(target: Target, given: Partial<PlanOptions>): Pick<TestPlan, 'episodes'> {
+  const hasLoad = ROWS.some(
+    ({ field, fixesLoad }) => fixesLoad && field !== 'timeLimitSeconds' && given[field] !== undefined,
+  );
+  const hasFaults = (given.nemesis ?? DEFAULTS.nemesis) !== DEFAULTS.nemesis;
+  const decides = workloadOf(target, given.workload).serial?.decides;
+  return decides && !hasLoad && !hasFaults ? { episodes: EPISODES_BY_DEFAULT } : {};
+}
+
+function episodesOf(
+  { name, serial }: AnyWorkload,
+  { target, environment, options }: Parts,
+): Pick<TestPlan, 'episodes'> {
   const { episodes, nemesis, reproduction } = options;
-  if (!hasEpisodes(options)) return {};
   const obstacle = obstacleToEpisodes(name, target, environment);
+  if (obstacle !== undefined && serial?.decides) {
+    throw new UserError(`${target.name} has no rules, and episodes are not possible, because ${obstacle}: add rules`);
+  }
+  if (!hasEpisodes(options)) return {};
   if (obstacle !== undefined) throw new UserError(`episodes are not possible, because ${obstacle}: test without them`);
   if (![DEFAULTS.nemesis, KILL].includes(nemesis) && reproduction === undefined) {
     throw new UserError(`episodes cannot have the faults of --nemesis ${nemesis}: choose ${KILL}, or leave it out`);

@@ -7,6 +7,7 @@ import { secondsToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { explore } from '../episodes/explorer.ts';
 import { follow, groupIn } from '../episodes/follow.ts';
+import { SERIAL } from '../episodes/serial/verdict.ts';
 import { type Stage, Waiter } from '../episodes/stage.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
@@ -33,7 +34,8 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
       ? reproduction !== undefined && (await follow(stage, reproduction, misfits))
       : await explore(stage, {
           budget,
-          hasKills: plan.nemesis === KILL,
+          // Only rules can judge what a kill leaves behind.
+          hasKills: plan.nemesis === KILL && !stage.serial?.decides,
           only: reproduction && groupIn(reproduction),
           onProgress,
         });
@@ -59,6 +61,7 @@ function stageOf(context: EpisodeContext): Stage {
     inspector,
     shapes: shapesOf(requests),
     services,
+    serial: serialCheckOf(context),
     history: recorder.history,
     random: randomOf(plan.seed).fork('episodes'),
     contactOf: (client) => context.load.contactOf?.(client) ?? '',
@@ -75,6 +78,12 @@ function stageOf(context: EpisodeContext): Stage {
     record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),
     isOver: () => context.isInterrupted() || context.hasFailed() || clock.now() >= endNs,
   };
+}
+
+/** A reproduction is compared with serial orders if that is how it failed, also after its target has got rules. */
+function serialCheckOf({ plan: { reproduction }, workload: { serial } }: EpisodeContext): Stage['serial'] {
+  if (reproduction === undefined) return serial;
+  return serial && reproduction.failure.checker === SERIAL ? { ...serial, decides: true } : undefined;
 }
 
 const READY_POLL_MS = 100;

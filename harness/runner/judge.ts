@@ -22,6 +22,7 @@ import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
+import { SERIAL, serialChecker } from '../episodes/serial/verdict.ts';
 import { episodesChecker } from '../episodes/verdict.ts';
 import { hasEpisodes, nodeNames } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
@@ -58,7 +59,10 @@ export async function judgeRun(
   const workloadCheckers = workload.checkers({ ...plan, ...levelOf(test), bounds });
   const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
   const adjusted = general.map((checker) => workload.adjust?.(checker, plan) ?? checker);
-  const all = [...workloadCheckers, ...adjusted].filter(({ name }) => only === undefined || name === only);
+  const isSerial = workload.serial?.decides || plan.reproduction?.failure.checker === SERIAL;
+  const all = [...workloadCheckers, ...(isSerial ? [serialChecker] : []), ...adjusted].filter(
+    ({ name }) => only === undefined || name === only,
+  );
   const ofCluster = report === undefined ? {} : clusterVerdicts(report);
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, history));
   const { verdicts: allVerdicts } = await checkAll(all, judged, signal);

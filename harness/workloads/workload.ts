@@ -6,7 +6,7 @@ import type { AnyChecker, Checker } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import type { Invocation, Op, Vocabulary } from '../../histories/op.ts';
-import type { ApiRequests, Inspector } from '../../targets/api-definition.ts';
+import type { ApiRequests, Ignored, Inspector } from '../../targets/api-definition.ts';
 import type { AnyClient } from '../../targets/client.ts';
 import type { Runtime, Timer } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
@@ -158,6 +158,8 @@ export interface AnyWorkload {
   refuse?(settings: Settings): string | undefined;
   /** @internal The named requests, from which episodes are made. */
   readonly requests?: ApiRequests;
+  /** @internal */
+  readonly serial?: SerialCheck;
   companion?(host: CompanionHost): Companion;
   /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
   adjust?(checker: AnyChecker, options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'>): AnyChecker;
@@ -217,4 +219,12 @@ export function share(option: string, value: number): number {
 export function seconds(option: string, value: number): number {
   if (value >= 0 && Number.isFinite(value)) return value;
   throw new UserError(`${option} must be a number of seconds of at least 0, got ${value}`);
+}
+
+/** @internal How episodes are compared with the same requests one after the other. */
+export interface SerialCheck {
+  /** A difference is a violation, as in a target without rules. Otherwise it is a warning. */
+  readonly decides: boolean;
+  readonly ignore: Ignored;
+  readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
 }

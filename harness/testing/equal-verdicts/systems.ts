@@ -41,6 +41,18 @@ createServer(async ({ headers }, response) => {
   response.setHeader('content-type', 'application/json').end('{"role":"admin"}');
 }).listen(Number(process.env.PORT));
 `,
+  'signup.mjs': `import { createServer } from 'node:http';
+import pg from 'pg';
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
+createServer(async ({ headers }, response) => {
+  const [db, name] = [await pool.connect(), [headers['idempotency-key']]];
+  await db.query(process.env.LOCKS === 'true' ? 'begin; select pg_advisory_xact_lock(1)' : 'begin');
+  const { rowCount } = await db.query('select from users where name = $1', name);
+  if (rowCount === 0) await db.query("insert into users values ($1, 'admin')", name);
+  await db.query('commit').finally(() => db.release());
+  response.end();
+}).listen(Number(process.env.PORT));
+`,
   'migrating.mjs': `import pg from 'pg';
 const db = new pg.Client({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
 await db.connect();
@@ -133,6 +145,13 @@ const api = (never: string, twice = false) => ({
   },
 });
 
+/** It looks for the name before it inserts it, with or without a lock. */
+function withoutRules(locks: boolean) {
+  const { data, ...system } = api('', true);
+  const services = { api: { command: 'node signup.mjs', replicas: 2, port: 8080, environment: { LOCKS: locks } } };
+  return { ...system, data: { services, environment: data.environment, requests: data.requests } };
+}
+
 /** Each of two replicas creates a table at its start, unless it finds one. */
 function migrating(locks: boolean) {
   const { data, ...system } = api("select body->>'role' from {{signup}} except select role from users");
@@ -213,6 +232,8 @@ export const SYSTEMS: readonly System[] = [
     ...api("select request from {{signup}} where body->>'role' = 'admin'"),
   },
   { name: 'api-with-race', fails: 'rule', ...api('select name from users group by name having count(*) > 1', true) },
+  { name: 'api-without-rules', ...withoutRules(true) },
+  { name: 'api-with-race-and-no-rules', fails: 'serial', ...withoutRules(false) },
   { name: 'api-that-migrates-under-a-lock', ...migrating(true) },
   { name: 'api-whose-migrations-collide', fails: 'start', ...migrating(false) },
   { name: 'sql-bank-at-read-committed', ...sql('bank', 'read committed', 'read-committed') },

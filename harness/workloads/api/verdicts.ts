@@ -64,7 +64,7 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   const before = requests.filter(({ operation }) => operation >= firstIndex && operation < op.index);
   const isMissed = result.outcome === 'missed';
   const witness = witnessOf({ row, operations: result.operations, isMissed }, before, shapes);
-  const operations = witness.requests.map((one) => shown(one, history));
+  const operations = witness.requests.map((one) => shownRequest(one, history));
   const headline = isMissed
     ? `Rule "${rule}" did not hold in the end: after waiting ${waited}, it still found ${rows}.`
     : `Rule "${rule}" is broken: at ${at(op.time)} it found ${rows}.`;
@@ -130,7 +130,7 @@ function witnessText({ match, isAmbiguous, hasLatest, hasUsers }: Witness, rows:
 }
 
 /** None is the culprit, because a row does not say which of its requests was wrong. */
-function shown({ operation }: SentRequest, history: readonly Op[]): FindingOperation {
+export function shownRequest({ operation }: Pick<SentRequest, 'operation'>, history: readonly Op[]): FindingOperation {
   const timed = operationAt(history, operation);
   const call = history[operation] as Op<RequestOps> | undefined;
   if (timed === undefined || call === undefined) throw new Error(`event ${operation} is no request`);

@@ -1,0 +1,151 @@
+/** Tests which outcomes of a race fit the serial orders, from answers and changed rows. */
+import { expect, test } from 'vitest';
+import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
+import type { Json, JsonObject } from '../../core/json.ts';
+import { shapesOf } from '../../workloads/api/shapes.ts';
+import type { Change } from './changes.ts';
+import { ordersFor, SerialModel } from './model.ts';
+import { Outcomes } from './outcome.ts';
+
+const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}' }, read: { request: 'GET /{{unique}}' } });
+
+type Said = readonly [status: number, body?: JsonObject];
+/** `n` is another number in each episode, and `inputs` are the unique numbers of the requests in their order. */
+type Script = (n: number, inputs: readonly number[]) => { answers?: readonly Said[]; changes?: readonly Change[] };
+
+/** The places at which the race differs. `serial` also gets how many requests run. */
+function differences(
+  serial: Script,
+  raced: Script,
+  { ignore = {} as Ignored, name = 'write' } = {},
+): readonly string[] {
+  const outcomes = new Outcomes(SHAPES, ignore);
+  let n = 0;
+  const play = (script: Script, order: readonly number[]) => {
+    n += 2;
+    const all = [0, 1].map((place) => ({ name, inputs: { unique: 100_000 + n + place } }));
+    const { answers = [], changes = [] } = script(
+      n,
+      order.map((place) => 100_000 + n + place),
+    );
+    const sent = order.map((place, at) => {
+      const [status, body = {}] = answers[at] ?? [200];
+      const outcome = status < 300 ? 'ok' : status < 500 ? 'fail' : 'unknown';
+      return [place, { name, status, outcome, ...(outcome === 'ok' && { body }) } as SentRequest] as const;
+    });
+    return outcomes.of(all, new Map(sent), changes);
+  };
+  const [model, outcome] = [new SerialModel(new Set()), play(raced, [0, 1])];
+  for (const order of [...ordersFor(outcome), ...ordersFor(outcome)]) model.add(order, play(serial, order));
+  return model.nearest(outcome)?.differences.map(({ place }) => place) ?? ['no order'];
+}
+
+const row = (name: string, before: Json | undefined, after?: Json): Change => ({ kind: 'table', name, before, after });
+const key = (name: string, before: Json | undefined, after?: Json): Change => ({ kind: 'key', name, before, after });
+const rows = (name: string, n: number, length: number): readonly Change[] =>
+  Array.from({ length }, (_, at) => row(name, undefined, { id: n + at, at: `2026-01-01T00:00:0${at}Z` }));
+const changing =
+  (changes: (n: number, inputs: readonly number[]) => readonly Change[]): Script =>
+  (n, inputs) => ({ changes: changes(n, inputs) });
+const answering =
+  (...answers: readonly Said[]): Script =>
+  () => ({ answers });
+
+test('a second row differs, and ids and times do not', () => {
+  const [one, two] = [changing((n) => rows('users', n, 1)), changing((n) => rows('users', n, 2))];
+  expect(differences(one, one)).toEqual([]);
+  expect(differences(one, two)).toContain('new rows of users');
+  expect(differences(one, two, { ignore: { tables: ['us*'] } })).toEqual([]);
+});
+
+test.each([
+  ['audit_events', true],
+  ['public2.LoginLog', true],
+  ['user_sessions', true],
+  ['changelog', true],
+  ['catalog', false],
+  ['blogs', false],
+  ['session_seats', false],
+  ['blocks', false],
+])('the table %s is left out for its name: %s', (name, isLeftOut) => {
+  const found = differences(
+    changing((n) => rows(name, n, 1)),
+    changing((n) => rows(name, n, 2)),
+  );
+  expect(found.length === 0).toBe(isLeftOut);
+});
+
+test('a shared counter is compared by its change, and its version not at all', () => {
+  const add = (n: number, by: number, versions: number) => [
+    row('totals', { sum: n, lockVersion: n }, { sum: n + by, lockVersion: n + versions }),
+  ];
+  const serial = changing((n) => add(n, 2, 2));
+  const [retried, lost] = [changing((n) => add(n, 2, 3)), changing((n) => add(n, 1, 2))];
+  expect(differences(serial, retried)).toEqual([]);
+  expect(differences(serial, lost)).toEqual(['change of totals.sum']);
+  for (const field of ['sum', 'totals.sum'])
+    expect(differences(serial, lost, { ignore: { fields: [field] } })).toEqual([]);
+  expect(differences(serial, lost, { ignore: { fields: ['other.sum'] } })).toHaveLength(1);
+});
+
+test('numbers that vary must still differ from each other', () => {
+  const numbered = (step: number) => changing((n) => [0, step].map((at) => row('bills', undefined, { no: n + at })));
+  expect(differences(numbered(1), numbered(0))).toEqual(['duplicate bills.no among new rows']);
+});
+
+test('a list in Redis is compared by the inputs that it has, whatever its key', () => {
+  const list = (items: (inputs: readonly number[]) => readonly number[]) =>
+    changing((n, inputs) => [key(`cart:${n}`, '[]', JSON.stringify(items(inputs)))]);
+  const [whole, reversed] = [list((all) => all), list((all) => all.toReversed())];
+  const doubled = list(([first = 0]) => [first, first]);
+  expect(differences(whole, reversed)).toEqual([]);
+  expect(differences(whole, doubled)).toEqual(['cart:*[] of changed keys']);
+  expect(differences(whole, doubled, { ignore: { keys: ['cart:*'] } })).toEqual([]);
+});
+
+test.each([409, 500])('a request with %i may be left out, but only with its rows', (status) => {
+  const serial = changing((n, { length }) => [...rows('orders', n, length), ...rows('items', n, length)]);
+  const raced =
+    (items: number): Script =>
+    (n) => ({ answers: [[200], [status]], changes: [...rows('orders', n, 1), ...rows('items', n, items)] });
+  expect(differences(serial, raced(1))).toEqual([]);
+  expect(differences(serial, raced(2))).not.toEqual([]);
+});
+
+test('a 5xx may have happened, and a refusal may not', () => {
+  const serial = changing((n, { length }) => rows('orders', n, length));
+  const raced =
+    (status: number): Script =>
+    (n) => ({ answers: [[200], [status]], changes: rows('orders', n, 2) });
+  expect(differences(serial, raced(500))).toEqual([]);
+  expect(differences(serial, raced(409))).not.toEqual([]);
+});
+
+test('a rate limit may count a refused request', () => {
+  const counted = (n: number, by: number) => [key('rate:all', `${n}`, `${n + by}`)];
+  const serial = changing((n, { length }) => [...rows('orders', n, length), ...counted(n, length)]);
+  const raced: Script = (n) => ({ answers: [[200], [409]], changes: [...rows('orders', n, 1), ...counted(n, 2)] });
+  expect(differences(serial, raced)).toEqual([]);
+});
+
+test('a cache may be empty or filled twice, but not stale', () => {
+  const cached = (price: string) => changing((n) => [key(`cache:item:${n}`, undefined, price)]);
+  expect(differences(cached('7'), () => ({}))).toEqual([]);
+  expect(differences(cached('7'), cached('6'))).toEqual(['cache:item:* of new keys']);
+  const [miss, hit]: readonly [Said, Said] = [
+    [200, { from: 'db' }],
+    [200, { from: 'cache' }],
+  ];
+  expect(differences(answering(miss, hit), answering(miss, miss), { name: 'read' })).toEqual([]);
+});
+
+test('a write may answer with what its rival wrote, but two cannot both be the first', () => {
+  const counts = (...all: readonly number[]) => answering(...all.map((items): Said => [200, { items }]));
+  expect(differences(counts(1, 2), counts(2, 2))).toEqual([]);
+  expect(differences(counts(1, 2), counts(1, 1))).toEqual(['body.items']);
+  expect(differences(counts(1, 2), counts(1, 1), { ignore: { fields: ['write.body.items'] } })).toEqual([]);
+  expect(differences(counts(1, 2), counts(2, 2), { name: 'read' })).toEqual(['body.items']);
+  expect(differences(answering([200], [409]), answering([200], [200]))).toEqual(['status']);
+  const ignore = { fields: ['write.status'] };
+  expect(differences(answering([200], [409]), answering([200], [200]), { ignore })).toEqual([]);
+});
