@@ -148,7 +148,12 @@ function throwUnknown(text: string, families: NemesisFamilies): never {
   }
   const shapes = shapesOf(name, families);
   if (shapes.length === 0) throw new UserError(`unknown nemesis "${text}": ${name} has no shapes, so write it alone`);
-  const nearest = didYouMean(text.slice(name.length + 1), shapes);
+  const shape = text.slice(name.length + 1);
+  // In a shape of several words, one of them is wrong.
+  const wordsOf = (some: string): readonly string[] => some.split('+').map((word) => word.replace(/=.*/, '='));
+  const words = shapes.flatMap(wordsOf);
+  const wrong = shape.includes('+') ? wordsOf(shape).filter((word) => !words.includes(word) && !/\d$/.test(word)) : [];
+  const nearest = wrong.map((word) => didYouMean(word, words)).find(Boolean) ?? didYouMean(shape, shapes);
   throw new UserError(
     `unknown nemesis "${text}"${nearest}; use ${name} alone or with one of these shapes: ${shapes.join(', ')}`,
   );

@@ -37,6 +37,8 @@ export interface RunRecord extends RunNumber {
   readonly faults: number;
   /** Families of nemeses whose faults had an effect. */
   readonly bit: readonly string[];
+  /** What the environment could not test, in short clauses. */
+  readonly notReached?: readonly string[];
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** Why the run is not valid; null if it is. */
@@ -82,6 +84,7 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
     bit: effectiveFamilies(outcome),
+    ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
     cause: causeOf(outcome, doubtsIn(outcome, way)),
     reached: reached.map(({ index }) => index),

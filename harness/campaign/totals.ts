@@ -6,6 +6,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
+import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { preciseKindOf } from '../runner/failure.ts';
 import type { Campaign } from './campaign.ts';
@@ -35,7 +36,9 @@ export interface Totals {
   readonly idleEnvironments: readonly string[];
   /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
   readonly notTried: readonly string[];
-  /** The same, once there are so many runs that this makes the verdict unknown. */
+  /** What most runs of a target could not test, in short clauses such as `power failures and disk errors on db`. */
+  readonly notReached: readonly string[];
+  /** The same as `notTried`, once there are so many runs that this makes the verdict unknown. */
   readonly toothless: readonly string[];
   /** Failures by their cause, the most frequent first. */
   readonly failures: readonly FailureGroup[];
@@ -104,12 +107,28 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried,
+    notReached: notReachedIn(records),
     toothless: records.length < MIN_RUNS ? [] : notTried,
     failures: failuresIn(records),
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
     missing,
   };
+}
+
+/** A single run may lack what the others have, such as a leader or several nodes. */
+function notReachedIn(records: readonly RunRecord[]): readonly string[] {
+  const clauses = [...groupedBy(records, ({ entry }) => entry).values()].flatMap((runs) =>
+    [
+      ...groupedBy(
+        runs.flatMap(({ notReached = [] }) => notReached),
+        String,
+      ),
+    ]
+      .filter(([, times]) => times.length > runs.length / 2)
+      .map(([clause]) => clause),
+  );
+  return [...new Set(clauses)];
 }
 
 function episodesIn(records: readonly RunRecord[]): readonly string[] {

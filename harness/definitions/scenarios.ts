@@ -32,7 +32,10 @@ export function* scenarioProblems(definition: AnyDefinition): Generator<Problem>
     for (const [index, step] of (services === undefined ? steps : []).entries()) {
       const unknown = nodesNamedBy(step.trim()).find((node) => /^n0/.test(node) || Number(node.slice(1)) > most);
       if (unknown === undefined) continue;
-      yield { path: [...path, index], text: `there is no node ${unknown}: this target can have n1 to n${most}` };
+      yield {
+        path: [...path, index],
+        text: `there is no node ${unknown}: this target can have ${most === 1 ? 'only n1' : `n1 to n${most}`}`,
+      };
     }
   }
 }

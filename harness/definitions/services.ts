@@ -23,6 +23,9 @@ import { applySchema, databaseDeployment, postgresCheck } from './databases.ts';
 import type { FieldPath } from './problems.ts';
 import { readyCheckOf, type ServiceOptions, serviceOf } from './service.ts';
 
+/** A built-in database has no field `ready`, and on a busy machine `initdb` alone can take half a minute. */
+const DATABASE_START_S = 120;
+
 /** Every node has connections to all others, so one machine cannot run larger clusters. */
 export const MAX_NODES = 64;
 
@@ -174,7 +177,7 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
     ports: service.ports,
     hasFounder: definition.founding !== undefined,
     readyLog: log,
-    startsWithinSeconds: service.startsWithinSeconds,
+    startsWithinSeconds: fields.use === undefined ? service.startsWithinSeconds : DATABASE_START_S,
     async complaint(inquiry) {
       const own = { ...inquiry, nodes: present(named, inquiry) };
       if (own.nodes.length === 0 || (service.ports.length === 0 && check === undefined)) return undefined;

@@ -68,7 +68,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     ),
     reproductionLines(result, canvas),
     lines(
-      labelled('Speed', speedOf(result), canvas),
+      result.virtualMs === 0 ? undefined : labelled('Speed', speedOf(result), canvas),
       shortRunsLine(result, canvas),
       result.steps === undefined ? undefined : labelled('Deployment', stepsOf(result.steps), canvas),
       result.run === null ? undefined : labelledPath('Stored', result.run, canvas),

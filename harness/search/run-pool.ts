@@ -38,6 +38,8 @@ export interface RunOutcome {
   readonly wallMs: number;
   /** Processor time of the process that made the run, with its threads, and on Linux with the servers that it started. */
   readonly cpuMs?: number;
+  /** What the environment could not test, in short clauses. */
+  readonly notReached?: readonly string[];
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
@@ -176,7 +178,18 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const problems = Object.fromEntries(notValid(checkers));
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
-  const summary = { operations, ops, measures, nemesis, situations, faults, virtualMs, wallMs };
+  const notReached = result.tested?.notReached ?? [];
+  const summary = {
+    ...(notReached.length > 0 && { notReached }),
+    operations,
+    ops,
+    measures,
+    nemesis,
+    situations,
+    faults,
+    virtualMs,
+    wallMs,
+  };
   const episodes = result.tested?.episodes;
   return {
     valid,

@@ -93,6 +93,7 @@ export function campaignMarkdown(report: CampaignReport): string {
       : [['Planted bugs', `${planted.filter(({ found }) => found > 0).length} of ${planted.length} found`] as const]),
     ...(unreached.length === 0 ? [] : [['Not reached', unreached.join(', ')] as const]),
     ...(totals.notTried.length === 0 ? [] : [['Not tried', `nemesis ${totals.notTried.join(', ')}`] as const]),
+    ...totals.notReached.map((clause) => ['Not tried', clause] as const),
     ...totals.missing.map((text) => ['Missing', text] as const),
     ...refusals.map(([env, because]) => ['Not done', `${env}: ${because}`] as const),
   ];

@@ -57,11 +57,13 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
   ].join('\n');
 }
 
-function untriedLines({ toothless, notTried }: Totals, canvas: Canvas): readonly string[] {
-  if (toothless.length > 0) return [labelled('No effect', listed(toothless), canvas)];
-  return notTried.length === 0
-    ? []
-    : [labelled('Not tried', `nemesis ${listed(notTried)} (no effect in any run)`, canvas)];
+function untriedLines({ toothless, notTried, notReached }: Totals, canvas: Canvas): readonly string[] {
+  const hasIdleNemeses = notTried.length > 0 && toothless.length === 0;
+  const missed = [...(hasIdleNemeses ? [`nemesis ${listed(notTried)} (no effect in any run)`] : []), ...notReached];
+  return [
+    ...(toothless.length === 0 ? [] : [labelled('No effect', listed(toothless), canvas)]),
+    ...(missed.length === 0 ? [] : [labelled('Not tried', missed.join('; '), canvas)]),
+  ];
 }
 
 function headline({ totals, campaign, interrupted }: CampaignReport, { style, width }: Canvas): string {

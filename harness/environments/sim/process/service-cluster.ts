@@ -70,7 +70,7 @@ export class ServiceCluster extends SimCluster {
   readonly gate: Gate | undefined;
   /** Its connections end with the thread of the clients. */
   readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
-  unavailableFaults: { readonly version?: string; readonly twins?: string };
+  unavailableFaults: { readonly version?: string; readonly twins?: string; readonly file?: string };
   readonly #request: DeployRequest;
   readonly #systems: HostSystems;
   readonly #service: SimulatedService;
@@ -153,7 +153,10 @@ export class ServiceCluster extends SimCluster {
     const { origin, nodes, program } = request;
     const hasVersions = program.kind === 'service' && program.upgraded !== undefined;
     if (hasVersions) this.faults = { ...this.faults, version: { install: (...chosen) => this.#install(...chosen) } };
-    this.unavailableFaults = hasVersions ? {} : { version: 'the target file has no field upgrade' };
+    this.unavailableFaults = {
+      file: 'the simulation does not damage the files of a service; choose --env local',
+      ...(!hasVersions && { version: 'the target file has no field upgrade' }),
+    };
     if (origin === undefined) throw new Error('the clients of a service need the origin of its target');
     this.driver.awaitThreads = (timeNs) => threads.awaitTurns(timeNs);
     this.#request = request;
