@@ -88,6 +88,15 @@ test('the totals add up processor time, and real time for the records of earlier
   expect(totalsOf(campaign(), earlier).cpuMs).toBe(40 * 10);
 });
 
+test('the totals name what most runs could not test', async () => {
+  await whole();
+  const records = readJournal(folder).records.map((one, at) => ({
+    ...one,
+    notReached: ['power failures on db', ...(at === 0 ? ['a leader'] : [])],
+  }));
+  expect(totalsOf(campaign(), records).notReached).toEqual(['power failures on db']);
+});
+
 test('a resumed campaign has the same totals', async () => {
   const { records } = await whole();
   const expected = totalsOf(campaign(), records);
