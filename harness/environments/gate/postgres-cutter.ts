@@ -2,7 +2,7 @@
  * Cuts a connection to PostgreSQL at each message after which the client may wait: a simple query, Sync or Flush. So a
  * pipeline is one cut for each Sync. Drivers send the text of a prepared statement only once, so it is kept by its name.
  */
-import { Fields, type Frame, framesOf, isStartup, verbOf } from '../wire/postgres-frames.ts';
+import { Fields, type Frame, framesOf, isGreeting, isStartup, verbOf } from '../wire/postgres-frames.ts';
 import { type Answer, type Command, type Cut, type Cutter, joined, withoutStatement } from './cutter.ts';
 
 /** Parse, Bind, Describe, Execute and Close get no answer before the next Sync or Flush. */
@@ -34,6 +34,8 @@ export class PostgresCutter implements Cutter {
   readonly #awaited: Awaited[] = [];
   #fromClient: Buffer = Buffer.alloc(0);
   #fromServer: Buffer = Buffer.alloc(0);
+  /** The transaction has had no boundary, so nobody can tell when it ends. */
+  #isPrivate = false;
   #hasBegun = false;
   #awaitsLetter = false;
 
@@ -92,7 +94,7 @@ export class PostgresCutter implements Cutter {
   }
 
   #cutOf(commands: readonly Command[], { type, body }: Pick<Frame, 'type' | 'body'>, bytes: Buffer): Cut {
-    const cut = { bytes, commands, isBoundary: commands.some(isBoundary) };
+    const cut = { bytes, commands, isBoundary: commands.filter((one) => this.#isBoundary(one)).length > 0 };
     const awaited = { cut, endsWithSync: type === 'S', isEmpty: true };
     if (type === '') {
       this.#awaitsLetter = ENCRYPTION.includes(body.readUInt16BE(2));
@@ -106,6 +108,19 @@ export class PostgresCutter implements Cutter {
       if (isNew) this.settings.push(sql);
     }
     return cut;
+  }
+
+  /** Must get each command, in their order. */
+  #isBoundary([sql = '']: Command): boolean {
+    const [verb, wasPrivate] = [verbOf(sql), this.#isPrivate];
+    // In a transaction, even this query takes its snapshot.
+    const isSnapshot = (this.isInTransaction || wasPrivate) && /^\s*select\s+1\b/i.test(sql);
+    if (!isBoundary(sql) && !isSnapshot) {
+      this.#isPrivate ||= verb === 'BEGIN' && !this.isInTransaction && this.#awaited.length === 0;
+      return false;
+    }
+    this.#isPrivate = false;
+    return !(wasPrivate && /^\s*(?:commit|rollback)\s*;?\s*$/i.test(sql));
   }
 
   #commandsIn(frame: Frame): readonly Command[] {
@@ -150,8 +165,8 @@ function readsToWrite(sql: string): boolean {
   return verb === 'DELETE' ? /\b(?:select|using)\b/i.test(sql) : verb === 'MERGE';
 }
 
-function isBoundary([sql = '']: Command): boolean {
+function isBoundary(sql: string): boolean {
   const isSingle = !/;\s*\S/.test(sql);
   const mayRunChecks = /^\s*set\s+constraints\b|^\(/i.test(sql);
-  return !isSingle || mayRunChecks || !PRIVATE_VERBS.has(verbOf(sql));
+  return !isSingle || mayRunChecks || !(PRIVATE_VERBS.has(verbOf(sql)) || isGreeting(sql));
 }

@@ -95,6 +95,14 @@ export function verbOf(sql: string): string {
   return SYNONYMS.get(word) ?? word;
 }
 
+/** Pools ping, and drivers and ORMs ask a new connection for its version, settings and types. */
+const GREETING =
+  /^\s*(?:select\s+(?:1|(?:pg_catalog\.)?(?:version|current_schema|current_database)\(\)|set_config\('TimeZone'[^()]*\))(?:\s+as\s+\w+)?|show\s[^;]*)\s*;?\s*$/i;
+const OF_TYPES = /^\s*select\b(?:(?!\bfrom\b)[^;])*\bfrom\s+(?:pg_catalog\.)?pg_type\b[^;]*;?\s*$/i;
+
+/** Whether a statement only prepares or tests its connection. It comes whenever a pool connects, and reads no data. */
+export const isGreeting = (sql: string): boolean => GREETING.test(sql) || OF_TYPES.test(sql);
+
 const SYNONYMS = new Map([
   ['END', 'COMMIT'],
   ['ABORT', 'ROLLBACK'],
