@@ -26,6 +26,11 @@ class Tokens {
     return this.#placeholders.size === 0;
   }
 
+  /** For another process, which has to hide them, too. */
+  get all(): readonly (readonly [name: string, spelling: string])[] {
+    return [...this.#placeholders].map(([text, placeholder]) => [placeholder.slice('{{token.'.length, -2), text]);
+  }
+
   add(name: string, spellings: readonly string[]): void {
     const placeholder = `{{token.${name}}}`;
     for (const text of spellings.filter(({ length }) => length >= MIN_LENGTH)) {

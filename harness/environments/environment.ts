@@ -23,6 +23,7 @@ import type {
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Gate } from './gate/gate.ts';
+import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
@@ -78,6 +79,8 @@ export interface DeployRequest extends GivenOptions {
   readonly inTurn?: { readonly service: string; readonly gapMs: number } | undefined;
   /** @internal Asks for `Cluster.gate`. */
   readonly needsGate?: boolean | undefined;
+  /** @internal Receives what passes the gate of real processes. */
+  readonly onTraffic?: ((traffic: Traffic) => void) | undefined;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
   /** Receives each line of a node's log, without the newline. */

@@ -13,7 +13,7 @@ import { type Footprint, together } from './footprint.ts';
 import type { Footprints } from './footprints.ts';
 import { isSentAgain, labelOf } from './labels.ts';
 import type { Step } from './orders.ts';
-import { type Request, type Stage, serviceOf, Waiter } from './stage.ts';
+import { mayServe, type Request, type Stage, serviceOf, Waiter } from './stage.ts';
 
 /** What is known of the requests from runs without a rival. */
 export interface Habits {
@@ -24,6 +24,8 @@ export interface Habits {
   overlaps(name: string): boolean;
   /** Whether a service also sends this statement without a request. */
   isBackground(statement: Statement): boolean;
+  /** The requests that have waited outside of the databases in a race. */
+  readonly waiting?: Set<string>;
 }
 
 export interface Chooser {
@@ -46,11 +48,12 @@ export interface Raced {
 
 /**
  * `patience`: for the next statement of a request, beside its own pauses. `quiet`: for a further one at the same time.
- * `lock`: for an answer, before the server is asked whether it waits for a lock.
+ * `lock`: for an answer, before the server is asked whether it waits for a lock. `again`: the patience with a request that
+ * has used it up before. It hardly needs more for a busy machine, because its orders are in doubt already.
  */
 const WAIT_MS = {
-  simulated: { patience: 100, quiet: 10, lock: 20 },
-  real: { patience: 500, quiet: 5, lock: 3 },
+  simulated: { patience: 100, again: 100, quiet: 10, lock: 20 },
+  real: { patience: 1_000, again: 50, quiet: 15, lock: 5 },
 };
 /** For a slow statement, and for the actor that a reproduction names. */
 const LONG_WAIT_MS = 2_000;
@@ -207,10 +210,8 @@ export class Race implements GateListener {
     return near.find(isElsewhere) ?? running ?? near.find(({ isAnswered }) => !isAnswered);
   }
 
-  /** A request may reach other services, but no worker, and no other replica of its own service. */
   #mayServe(node: string, { request }: Actor): boolean {
-    const [service, contact] = [serviceOf(this.#stage, node), this.#stage.contactOf(request.client)];
-    return service?.nodes.includes(contact) ? node === contact : service?.role !== 'worker';
+    return mayServe(this.#stage.services, node, this.#stage.contactOf(request.client));
   }
 
   /** Returns whether all requests have ended. */
@@ -265,6 +266,7 @@ export class Race implements GateListener {
     const { actor, pending } = step;
     this.#steps.push(step);
     actor.last = pending.statement;
+    pending.statement.request = actor.index;
     pending.state = 'running';
     await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
   }
@@ -304,7 +306,9 @@ export class Race implements GateListener {
       return;
     }
     const hasRested = (): boolean => actor.isAnswered || actor.pending.length > 0;
-    await this.#waiter.until(hasRested, this.#waitMs.patience + 2 * this.#habits.pauseMs(f));
+    const { waiting } = this.#habits;
+    const patienceMs = this.#waitMs[waiting?.has(f) ? 'again' : 'patience'] + 2 * this.#habits.pauseMs(f);
+    if (!(await this.#waiter.until(hasRested, patienceMs))) waiting?.add(f);
     const isCrowded = this.#actors.some((other) => other !== actor && isElsewhere(other));
     if (isCrowded || this.#habits.overlaps(f)) await this.#waiter.sleep(this.#waitMs.quiet);
     // Its last act has woken a request in the same process, which waited for a mutex or a connection.

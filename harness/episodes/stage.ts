@@ -50,6 +50,12 @@ export interface Stage {
 export const serviceOf = ({ services }: Stage, node: NodeId): NamedService | undefined =>
   services.find(({ nodes }) => nodes.includes(node));
 
+/** A request may reach other services, but no worker, and no other replica of the service that it contacts. */
+export function mayServe(services: readonly NamedService[], node: NodeId, contact: NodeId): boolean {
+  const service = services.find(({ nodes }) => nodes.includes(node));
+  return service?.nodes.includes(contact) ? node === contact : service?.role !== 'worker';
+}
+
 /** Lets one task wait for conditions. Whoever changes what they depend on calls `notify`. */
 export class Waiter {
   readonly #clock: RunClock;

@@ -50,6 +50,7 @@ export const isSameKill = (a: Omit<EpisodeKill, 'time'>, b: Omit<EpisodeKill, 't
   a.service === b.service && a.statement === b.statement && a.isEmpty === b.isEmpty;
 
 export class Survey implements Habits {
+  readonly waiting = new Set<string>();
   readonly #stage: Stage;
   readonly #footprints: Footprints;
   readonly #waiter: Waiter;

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Target } from '../../targets/target.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
+import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { threadCount } from '../plan/reproduction/reproduction.ts';
 import { contactAfterFailover } from './failover.ts';
 
@@ -18,7 +18,7 @@ interface ContactContext {
 export function contactOf(context: ContactContext, process: number): NodeId {
   const { concurrency, failoverSeconds, reproduction } = context.plan;
   const nodes = contactsOf(context);
-  if (reproduction === undefined && failoverSeconds) {
+  if (reproduction === undefined && failoverSeconds && !hasEpisodes(context.plan)) {
     return contactAfterFailover({ nodes, concurrency, zones: zonesOf(context.plan, nodes) }, process);
   }
   return homeOf(context, process);

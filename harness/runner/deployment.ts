@@ -76,6 +76,7 @@ export async function deploy<T>(
     fabric,
     neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
     needsGate: hasEpisodes(plan),
+    onTraffic: options.onTraffic,
     killLosesWrites: plan.faultsVersion === undefined,
     beforeStart: (cluster) => supportedFaults(cluster, test),
     ...optionsIn(plan),

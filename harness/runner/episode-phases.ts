@@ -29,6 +29,7 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
   const { plan, companion, misfits, onProgress } = context;
   const { episodes: budget, reproduction } = plan;
   const stage = stageOf(context);
+  if (stage.isReal) await untilReady(context);
   const hasFound =
     budget === undefined
       ? reproduction !== undefined && (await follow(stage, reproduction, misfits))
@@ -90,8 +91,12 @@ const READY_POLL_MS = 100;
 
 /** A node that does not come back fails the next requests, and the end of the run tells that. */
 async function killAndRestart(context: EpisodeContext, node: NodeId): Promise<void> {
-  const { nemeses, cluster, clock, plan } = context;
-  await nemeses.injectAndEnd(killOf(node));
+  await context.nemeses.injectAndEnd(killOf(node));
+  await untilReady(context);
+}
+
+async function untilReady(context: EpisodeContext): Promise<void> {
+  const { cluster, clock, plan } = context;
   const endNs = clock.now() + secondsToNs(plan.recoverySeconds);
   const waiter = new Waiter(clock);
   do await waiter.sleep(READY_POLL_MS);

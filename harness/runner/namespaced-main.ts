@@ -2,6 +2,7 @@
  * The main module of the process that `namespaced-run.ts` starts, mostly inside namespaces. It runs one plan, and sends
  * progress and the result to its parent.
  */
+import { tokens } from '../core/tokens.ts';
 import { currentNamespaces, followOuterProcess, waitForPermission } from '../environments/real/inside.ts';
 import type { NamespacedMessage, NamespacedRequest } from './namespaced-run.ts';
 import { runTest } from './run.ts';
@@ -20,7 +21,7 @@ if (currentNamespaces() === undefined) {
   process.on('message', () => interruption.abort()).on('disconnect', () => process.exit(137));
 }
 await waitForPermission();
-const { plan, store, replay } = JSON.parse(process.argv[2] ?? '') as NamespacedRequest;
+const { plan, store, replay, wants } = JSON.parse(process.argv[2] ?? '') as NamespacedRequest;
 try {
   const result = await runTest(plan, {
     store,
@@ -28,7 +29,10 @@ try {
     signal: interruption.signal,
     onProgress: (progress) => void send({ progress }),
     warn: (warning) => void send({ warning }),
+    ...(wants.history && { onHistory: (history) => void send({ history }) }),
+    ...(wants.traffic && { onTraffic: (traffic) => void send({ traffic }) }),
   });
+  if (wants.traffic) await send({ tokens: tokens.all });
   await send({ result });
 } catch (error) {
   await send({ error: sentErrorOf(error) });

@@ -6,9 +6,12 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
 import { REBUILD, UserError } from '../core/errors.ts';
+import { tokens } from '../core/tokens.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
+import type { Traffic } from '../environments/gate/traffic.ts';
 import type { FabricName } from '../environments/real/fabric.ts';
 import { currentNamespaces, type NamespaceName } from '../environments/real/inside.ts';
 import { type TestPlan, withFabric } from '../plan/plan.ts';
@@ -22,6 +25,8 @@ export interface NamespacedRequest {
   readonly plan: TestPlan;
   readonly store: string | null;
   readonly replay: string | undefined;
+  /** Both can be large, so they are sent only on request. */
+  readonly wants: { readonly history: boolean; readonly traffic: boolean };
 }
 
 /**
@@ -30,6 +35,10 @@ export interface NamespacedRequest {
 export type NamespacedMessage =
   | { readonly progress: RunProgress }
   | { readonly warning: string }
+  | { readonly history: readonly Op[] }
+  | { readonly traffic: Traffic }
+  /** With the traffic, which has them in clear text. */
+  | { readonly tokens: readonly (readonly [name: string, spelling: string])[] }
   | { readonly result: TestResult }
   | { readonly error: SentError };
 
@@ -96,13 +105,17 @@ async function runInProcess(
   options: RunOptions,
 ): Promise<TestResult> {
   const { enterNamespaces, startBeside } = await import('../environments/local/enter.ts');
-  const request: NamespacedRequest = { plan, store: options.store, replay: options.replay };
+  const wants = { history: options.onHistory !== undefined, traffic: options.onTraffic !== undefined };
+  const request: NamespacedRequest = { plan, store: options.store, replay: options.replay, wants };
   let outcome: NamespacedMessage | undefined;
   const main = {
     command: [process.execPath, mainFile() ?? '', JSON.stringify(request)],
     onMessage(message: NamespacedMessage) {
       if ('progress' in message) options.onProgress?.(message.progress);
       else if ('warning' in message) options.warn?.(message.warning);
+      else if ('history' in message) options.onHistory?.(message.history);
+      else if ('traffic' in message) options.onTraffic?.(message.traffic);
+      else if ('tokens' in message) for (const [name, text] of message.tokens) tokens.add(name, [text]);
       else if ('result' in message || 'error' in message) outcome = message;
     },
   };

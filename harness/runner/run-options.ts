@@ -29,6 +29,8 @@ export interface RunOptions {
   onOp?(op: Op): void;
   /** Receives the whole history before it is judged, with secrets hidden. */
   onHistory?(history: readonly Op[]): void;
+  /** @internal Receives the statements and answers of real processes in a run with episodes. */
+  readonly onTraffic?: DeployRequest['onTraffic'];
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;
   onProgress?(progress: RunProgress): void;

@@ -12,7 +12,7 @@ import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../plan/made-with.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
@@ -41,7 +41,7 @@ export async function runTest(plan: TestPlan, options: RunOptions): Promise<Test
 }
 
 /**
- * Runs a plan of the simulation for a search, and stores nothing. Resolves with undefined as soon as the signal aborts.
+ * Runs a plan for a search, and stores nothing. Resolves with undefined as soon as the signal aborts.
  */
 export async function tryRun(
   plan: TestPlan,
@@ -50,8 +50,12 @@ export async function tryRun(
 ): Promise<TestResult | undefined> {
   // A short run never lets the event loop run, so Ctrl+C and time limits would wait for the end of the search.
   await afterEvents();
+  // Real processes have to be ended in order.
+  const isReal = plan.env !== DEFAULTS.env;
+  const ending = isReal ? signal && { signal } : { abandon: signal };
   try {
-    return await runTest(plan, { ...options, target, store: null, abandon: signal });
+    const result = await runTest(plan, { ...options, target, store: null, ...ending });
+    return isReal && result.interrupted ? undefined : result;
   } catch (error) {
     if (signal?.aborted === true) return undefined;
     throw error;

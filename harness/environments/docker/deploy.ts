@@ -10,6 +10,7 @@ import { UserError } from '../../core/errors.ts';
 import type { DeployRequest, RunStep } from '../environment.ts';
 import type { DiskChoice } from '../local/disk/node-disk.ts';
 import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
+import { GateProxy } from '../real/gate-proxy.ts';
 import { RunEntry, removeLeftovers } from '../real/leftovers.ts';
 import type { Machine } from '../real/machine.ts';
 import { programSoftware } from '../real/programs.ts';
@@ -39,7 +40,9 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const release = cleanUpOnExit(entry, () => undefined);
   const stopWatchdog = startWatchdog(engine, run);
   let disks: DiskChoice | undefined;
+  let gateProxy: GateProxy | undefined;
   const close = async (): Promise<void> => {
+    gateProxy?.close();
     await removeFromEngine(engine, run);
     if (disks?.ok) for (const disk of disks.disks.values()) disk.close();
     stopWatchdog();
@@ -63,10 +66,13 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     const clocks = chooseContainerClock(first(holders), software.clock);
     const containerAt: ContainerDeployment['containerAt'] = (node) =>
       (program.kind === 'service' && program.container?.at?.(node)) || { ...container, image: image.app };
+    const clock = new RealClock();
+    gateProxy = await GateProxy.open({ request, fabric: network, clock });
     const base: DeploymentBase = {
       request,
       fabric: network,
-      clock: new RealClock(),
+      clock,
+      gateProxy,
       crashes: [],
       ineffectiveFaults: [],
       directory: (node) => containerAt(node).directory,

@@ -9,6 +9,7 @@ export const docker: Environment = {
   summary: 'containers of Docker or Podman on their own network, in real time',
   offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'version', 'access'] as const),
   runsServices: true,
+  offersGate: true,
   async probe() {
     const { findEngine } = await import('./engine.ts');
     const found = await findEngine();

@@ -8,23 +8,29 @@ import type Docker from 'dockerode';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Endpoint } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
-import { type ClusterNetwork, type LinkEffect, RUNNER } from '../real/fabric.ts';
+import { type Accept, type ClusterNetwork, type Interception, type LinkEffect, RUNNER } from '../real/fabric.ts';
 import { NodeRules, type RuleSite } from '../real/node-rules.ts';
 import { tcCommands } from '../real/packet-rules.ts';
 import { type ContainerSpec, ContainerStdio, startContainer } from './containers.ts';
 import type { Engine, EngineRun } from './engine.ts';
+import { openTunnel, TUNNEL_PORT, tunnelScript } from './tunnel.ts';
 
 /** The full path, because the `tc` that is built into the shell lacks some features. */
 const TC = '/sbin/tc';
+
+/** Starts a further holder, which publishes the port of a tunnel. */
+type StartTunnel = (to: NodeId) => Promise<Holder>;
 
 class ContainerNetwork implements ClusterNetwork {
   readonly name = 'docker';
   readonly effects: Set<LinkEffect> = new Set<LinkEffect>(['cut', 'one-way', 'loss']);
   readonly #holders: ReadonlyMap<NodeId, Holder>;
   readonly #rules: NodeRules;
+  readonly #startTunnel: StartTunnel;
 
   /** `gateway` is the address from which packets of the runner arrive, through the published ports. */
-  constructor(holders: ReadonlyMap<NodeId, Holder>, gateway: string) {
+  constructor(holders: ReadonlyMap<NodeId, Holder>, gateway: string, startTunnel: StartTunnel) {
+    this.#startTunnel = startTunnel;
     this.#holders = holders;
     const siteOf = (holder: Holder): RuleSite => ({
       address: holder.address,
@@ -54,6 +60,17 @@ class ContainerNetwork implements ClusterNetwork {
     const published = this.#holder(to).published.get(port);
     if (published === undefined) throw new Error(`port ${port} of ${to} is not published`);
     return { host: '127.0.0.1', port: published };
+  }
+
+  async intercept(to: NodeId, port: number, accept: Accept): Promise<Interception> {
+    const holder = await this.#startTunnel(to);
+    await holder.run(tunnelScript({ port, tunnelPort: TUNNEL_PORT, host: holder.address }));
+    const close = openTunnel(holder.published.get(TUNNEL_PORT) ?? 0, (address, socket) => {
+      const [from] = [...this.#holders].find(([, one]) => one.address === address) ?? [];
+      if (from === undefined) socket.destroy();
+      else accept(from, socket);
+    });
+    return { endpointFor: () => ({ host: holder.address, port }), close };
   }
 
   setLinks(layer: string, links: Parameters<ClusterNetwork['setLinks']>[1]): Promise<{ readonly touched: number }> {
@@ -208,7 +225,15 @@ export async function createNetwork({ engine, run, nodes, image, ports, sharesVo
   );
   const holders = new Map(started);
   const { IPAM } = (await docker.getNetwork(run.name).inspect()) as { IPAM?: { Config?: { Gateway?: string }[] } };
-  const network = new ContainerNetwork(holders, IPAM?.Config?.[0]?.Gateway ?? '');
+  const network = new ContainerNetwork(holders, IPAM?.Config?.[0]?.Gateway ?? '', (to) =>
+    Holder.start(docker, {
+      name: `${run.name}-${to}-gate`,
+      image,
+      labels: run.labels(),
+      network: run.name,
+      ports: [TUNNEL_PORT],
+    }),
+  );
   await network.open();
   return { holders, network };
 }

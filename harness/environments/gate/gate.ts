@@ -16,7 +16,7 @@ export interface Route {
 
 /** Where the bytes go that have passed. */
 export interface Pipes {
-  toServer(bytes: Buffer): void;
+  toServer(bytes: Buffer, statement: Statement): void;
   toClient(bytes: Buffer): void;
 }
 
@@ -24,6 +24,8 @@ export interface Statement extends Cut {
   readonly connection: Connection;
   /** Whether its answer had no row, or was nil or 0. Undefined until it is answered. */
   isEmpty?: boolean;
+  /** The index of the invocation for which a race has let it pass. */
+  request?: number | undefined;
 }
 
 export interface GateListener {
@@ -160,7 +162,7 @@ export class Connection {
     for (let next = this.#waiting[0]; next !== undefined && !this.#held.has(next); next = this.#waiting[0]) {
       this.#waiting.shift();
       if (this.route.protocol === 'postgres') this.transaction.push(...next.commands);
-      if (next.bytes.length > 0) this.#pipes.toServer(next.bytes);
+      if (next.bytes.length > 0) this.#pipes.toServer(next.bytes, next);
     }
     if (this.#waiting.length > 0) return;
     const end = this.#onPassed;

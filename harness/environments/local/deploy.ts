@@ -12,6 +12,7 @@ import { killWithParent } from '../real/child.ts';
 import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
 import type { Fabric, FabricName, FabricOptions } from '../real/fabric.ts';
 import { BypassWatch } from '../real/faults.ts';
+import { GateProxy } from '../real/gate-proxy.ts';
 import { currentNamespaces } from '../real/inside.ts';
 import { RunEntry } from '../real/leftovers.ts';
 import type { Machine } from '../real/machine.ts';
@@ -31,6 +32,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const entry = new RunEntry(randomUUID());
   let fabric: Fabric | undefined;
   let bypasses: BypassWatch | undefined;
+  let gateProxy: GateProxy | undefined;
   let diskChoice: DiskChoice | undefined;
   const machines = new Map<NodeId, Machine>();
   const release = cleanUpOnExit(entry, () => {
@@ -38,6 +40,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   });
   const close = async (): Promise<void> => {
     bypasses?.close();
+    gateProxy?.close();
     if (diskChoice?.ok) for (const disk of diskChoice.disks.values()) disk.close();
     await fabric?.close();
     entry.close();
@@ -53,11 +56,14 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     const ineffectiveFaults: string[] = [];
     diskChoice = await chooseDisks(request, directory, (why) => ineffectiveFaults.push(why));
     const processes = new Map<NodeId, NodeProcesses>();
+    const clock = new RealClock();
+    gateProxy = await GateProxy.open({ request, fabric, clock });
     const deployment: LocalDeployment = {
       processes,
       request,
       fabric,
-      clock: new RealClock(),
+      clock,
+      gateProxy,
       clockChoice,
       diskChoice,
       wrapCommand,

@@ -11,6 +11,7 @@ export const local: Environment = {
   summary: 'processes on this machine, connected by TCP, in real time',
   offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'file', 'version', 'access'] as const),
   runsServices: true,
+  offersGate: true,
   fabrics: ['netns', 'rootless', 'proxy'],
   async probe() {
     const reason = processObstacle(thisPlatform());

@@ -4,16 +4,20 @@
  * have entered its own namespaces before (enter.ts), so that nothing here changes the network of the machine.
  */
 
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { isInstalled, systemPath } from '../executables.ts';
 import { namespacesObstacle, thisPlatform, userNamespaceFailure } from '../platform.ts';
 import {
+  type Accept,
   type Endpoint,
   type Fabric,
   type FabricKind,
   type FabricName,
+  type Interception,
   type LinkEffect,
   LinkLayers,
   NO_HTB,
@@ -85,7 +89,9 @@ async function holdNamespaces(count: number, within: readonly string[]): Promise
 }
 
 const BRIDGE = 'harness0';
-const RUNNER_ADDRESS = '10.99.0.254';
+const addressAt = (index: number): string => `10.99.0.${index + 1}`;
+const RUNNER_INDEX = 253;
+const RUNNER_ADDRESS = addressAt(RUNNER_INDEX);
 const MAX_NODES = 200;
 const EFFECTS: readonly LinkEffect[] = ['cut', 'one-way', 'loss'];
 
@@ -137,6 +143,7 @@ class NamespaceFabric implements Fabric {
   /** Changes run one after the other, because each replaces the rules of the previous one. */
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
+  #interceptions = 0;
 
   constructor(name: FabricName, nodes: readonly NodeId[], holders: Holders, within: readonly string[]) {
     this.name = name;
@@ -187,6 +194,21 @@ class NamespaceFabric implements Fabric {
 
   route(_from: NodeId, to: NodeId, port: number): Endpoint {
     return { host: this.address(to), port };
+  }
+
+  /** Listens on a further address of the bridge. These count down from that of the runner. */
+  async intercept(_to: NodeId, port: number, accept: Accept): Promise<Interception> {
+    const index = RUNNER_INDEX - ++this.#interceptions;
+    if (index < this.#nodes.length) throw new UserError('the network has no address left for a gate: use fewer nodes');
+    const host = addressAt(index);
+    await runCommand([...this.#within, 'ip', 'addr', 'add', `${host}/24`, 'dev', BRIDGE]);
+    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => {
+      const from = this.#nodes.find((node) => this.address(node) === socket.remoteAddress);
+      if (from === undefined) socket.destroy();
+      else accept(from, socket);
+    });
+    await once(server.listen({ host, port }), 'listening');
+    return { endpointFor: () => ({ host, port }), close: () => server.close() };
   }
 
   address(node: NodeId): string {
@@ -278,8 +300,6 @@ const veth = (index: number): string => `harness-v${index + 1}`;
  * Repeats ARP requests after 50 ms. The default is one second, which is too long while the bridge ports are starting.
  */
 const fastArp = (device: string): string => `ntable change name arp_cache dev ${device} retrans 50`;
-
-const addressAt = (index: number): string => `10.99.0.${index + 1}`;
 
 /** Tests everything that a run needs, in temporary namespaces. */
 async function probe(name: NamespaceName): Promise<Probe> {

@@ -10,10 +10,12 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { freshSeed, type Random, randomOf } from '../../core/random.ts';
 import {
+  type Accept,
   type DirectConnection,
   type Endpoint,
   type Fabric,
   type FabricKind,
+  type Interception,
   type LinkEffect,
   LinkLayers,
   RUNNER,
@@ -51,6 +53,8 @@ class ProxyFabric implements Fabric {
   /** Service ports in the order of their first use. The position is the index of the port. */
   readonly #ports: number[] = [];
   #maxPorts = 0;
+  /** By the port on which a node listens. */
+  readonly #interceptors = new Map<number, Accept>();
 
   constructor(nodes: readonly NodeId[], free: readonly number[], directions: Directions) {
     const each = free.length / Math.max(1, nodes.length);
@@ -90,6 +94,12 @@ class ProxyFabric implements Fabric {
     if (from === to) return direct;
     const proxies = this.#proxies.get(`${this.#endpointOf(from)} ${to}`);
     return { host: HOST, port: proxies?.[this.#indexOfPort(port)] ?? 0 };
+  }
+
+  async intercept(to: NodeId, port: number, accept: Accept): Promise<Interception> {
+    const behind = this.listen(to, port).port;
+    this.#interceptors.set(behind, accept);
+    return { endpointFor: (from) => this.route(from, to, port), close: () => this.#interceptors.delete(behind) };
   }
 
   address(): undefined {
@@ -132,6 +142,8 @@ class ProxyFabric implements Fabric {
 
   #proxy(from: string, to: NodeId, port: number): Promise<number> {
     const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (clientSocket) => {
+      const accept = from === RUNNER ? undefined : this.#interceptors.get(port);
+      if (accept !== undefined) return accept(from, clientSocket);
       const connect = () => dial({ host: HOST, port, allowHalfOpen: true });
       const [toNode, toClient] = [this.#directions.direction(from, to), this.#directions.direction(to, from)];
       this.#relays.add(new Relay(clientSocket, connect, toNode, toClient, (relay) => this.#relays.delete(relay)));

@@ -20,6 +20,7 @@ import { ProcessClock } from './node/clock.ts';
 import { NodeCounters } from './node/messages.ts';
 import { addCounts, PROGRAM_PORT, ProgramMachine } from './programs.ts';
 import type { RealClock } from './run-clock.ts';
+import { servesRequests } from './services.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 interface ClusterParts {
@@ -47,6 +48,7 @@ export class RealCluster implements Cluster {
   readonly effects: ReadonlySet<LinkEffect>;
   readonly membership: Membership | undefined;
   readonly unavailableFaults: Cluster['unavailableFaults'];
+  readonly gate: Cluster['gate'];
   readonly #parts: ClusterParts;
   readonly #clients = new Map<NodeId, ClientEndpoint>();
   readonly #unwatch: () => void;
@@ -60,6 +62,7 @@ export class RealCluster implements Cluster {
     this.#parts = parts;
     this.nodes = request.nodes;
     this.clock = clock;
+    this.gate = deployment.gateProxy?.gate;
     this.effects = fabric.effects;
     this.unavailableFaults = {
       ...software.unavailableFaults(fabric),
@@ -134,6 +137,10 @@ export class RealCluster implements Cluster {
       ...this.#members,
       effects: this.effects,
     };
+  }
+
+  isReady(): Promise<boolean> {
+    return servesRequests(this.#parts.deployment);
   }
 
   takeIneffectiveFaults(): readonly string[] {

@@ -3,6 +3,7 @@
  * network of a node, and applies link faults. A fabric sees packets or streams, not messages, so it cannot duplicate or
  * reorder messages. `effects` lists what it supports; other effects are refused.
  */
+import type { Socket } from 'node:net';
 import type { LinkEffect as AnyLinkEffect, Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
@@ -40,8 +41,21 @@ export interface ClusterNetwork {
    * because TCP retransmits.
    */
   setLinks(layer: string, links: readonly Link[]): Promise<{ readonly touched: number }>;
+  /**
+   * Gives `accept` the connections that nodes make to this port of `to`, paused and half-open, if they use the address
+   * of the result. Where nodes have addresses of their own, it has the same port, because programs assume the usual one.
+   */
+  intercept?(to: NodeId, port: number, accept: Accept): Promise<Interception>;
   /** Removes the network. Calling it again has no effect. */
   close(): Promise<void>;
+}
+
+export type Accept = (from: NodeId, socket: Socket) => void;
+
+export interface Interception {
+  endpointFor(from: NodeId): Endpoint;
+  /** Accepts no further connections. */
+  close(): void;
 }
 
 /** A connection to a node that does not go through the fabric. */

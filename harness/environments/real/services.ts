@@ -4,6 +4,7 @@
  */
 
 import { cpSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
@@ -24,6 +25,7 @@ import { processesAt } from '../launch/founding.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, type StartControl, Supervisor } from '../launch/supervisor.ts';
 import { fabricAdvice, thisPlatform } from '../platform.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
+import { RUNNER } from './fabric.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
 import { tcpSockets } from './reach.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
@@ -65,7 +67,8 @@ export function serviceSoftware(service: Service): NodeSoftware {
       const installation = ({ processes, prepare }: NodeStart, members: readonly NodeId[]): Installation => {
         const directory = (node: NodeId): string => deployment.directory(node);
         const [isRoot, admitted] = [deployment.isRoot?.(id), deployment.admitted?.(id)];
-        const context = { ...inquiry, node: id, members, directory, isRoot, admitted };
+        const gated = deployment.gateProxy?.addressesFor(id, inquiry);
+        const context = { ...inquiry, ...gated, node: id, members, directory, isRoot, admitted };
         return {
           processes: processes(context),
           // The files already exist, and the previous version may have changed them.
@@ -119,6 +122,26 @@ function complaintAboutLoopback(node: NodeId, pid: number | undefined, { host, p
   const servers = tcpSockets(pid).filter(({ isListening, localPort }) => isListening && localPort === port);
   const address = servers.every(({ loopback }) => loopback !== undefined) ? servers[0]?.loopback : undefined;
   return address && loopbackComplaint(node, address, port);
+}
+
+/** Servers such as gunicorn listen long before their workers have loaded the application, so each must also answer. */
+export async function servesRequests(deployment: DeploymentBase): Promise<boolean> {
+  const [{ program }, inquiry] = [deployment.request, inquiryOf(deployment)];
+  if (program.kind !== 'service') return true;
+  const endpoints = (program.services ?? []).flatMap(({ role, nodes, ports: [port] }) =>
+    role === 'server' && port !== undefined ? nodes.map((node) => inquiry.route(RUNNER, node, port)) : [],
+  );
+  return (await program.ready(inquiry)) && (await Promise.all(endpoints.map(reacts))).every(Boolean);
+}
+
+/** Sends what is no HTTP request, so it never reaches the application. */
+function reacts(endpoint: Endpoint): Promise<boolean> {
+  const socket = connect({ ...endpoint, timeout: INQUIRY_TIMEOUT_MS });
+  socket.write('ready?\r\n\r\n');
+  return new Promise<boolean>((resolve) => {
+    socket.on('timeout', () => resolve(false));
+    for (const event of ['data', 'end', 'error']) socket.on(event, () => resolve(true));
+  }).finally(() => socket.destroy());
 }
 
 const inquiryOf = ({ request, fabric }: DeploymentBase): Inquiry => ({

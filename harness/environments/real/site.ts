@@ -9,6 +9,7 @@ import type { Addresses, ServiceProcess } from '../../../targets/target.ts';
 import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import type { ClusterNetwork } from './fabric.ts';
+import type { GateProxy } from './gate-proxy.ts';
 import type { Crash, Machine, MachineDisk, MachineOptions } from './machine.ts';
 import type { NodeSetup } from './node/messages.ts';
 import type { RealClock } from './run-clock.ts';
@@ -18,6 +19,8 @@ export interface DeploymentBase {
   readonly request: DeployRequest;
   readonly fabric: ClusterNetwork;
   readonly clock: RealClock;
+  /** Present if the request needs a gate. */
+  readonly gateProxy?: GateProxy | undefined;
   readonly crashes: Crash[];
   /** Faults that did not have their effect, each described in one sentence. */
   readonly ineffectiveFaults: string[];

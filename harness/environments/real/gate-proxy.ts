@@ -1,0 +1,115 @@
+/**
+ * Puts the gate between real nodes and their built-in databases. The network hands over the connections of the nodes, and
+ * this module passes them on through the gate. The runner's own connections take their usual routes.
+ */
+import { connect, type Socket } from 'node:net';
+import type { NodeId } from '../../../targets/runtime.ts';
+import type { Addresses, Endpoint } from '../../../targets/target.ts';
+import type { DeployRequest, RunClock } from '../environment.ts';
+import { Gate, type Route } from '../gate/gate.ts';
+import type { Traffic } from '../gate/traffic.ts';
+import { type ClusterNetwork, type Interception, RUNNER } from './fabric.ts';
+
+const UNUSED = 'no node has connected to a database at the address of a placeholder such as {{db.url}}';
+
+interface Surroundings {
+  readonly request: DeployRequest;
+  readonly fabric: ClusterNetwork;
+  readonly clock: RunClock;
+}
+
+export class GateProxy {
+  readonly gate = new Gate();
+  readonly #surroundings: Surroundings;
+  readonly #databases = new Map<NodeId, Interception>();
+  readonly #sockets = new Set<Socket>();
+  #connections = 0;
+
+  /** Undefined if the request needs no gate. */
+  static async open(surroundings: Surroundings): Promise<GateProxy | undefined> {
+    const { request, fabric } = surroundings;
+    if (!request.needsGate || request.program.kind !== 'service') return undefined;
+    if (fabric.intercept === undefined) throw new Error(`the network ${fabric.name} has no place for a gate`);
+    const proxy = new GateProxy(surroundings);
+    try {
+      for (const server of request.nodes) {
+        const { use, ports: [port] = [] } = request.program.services?.find(({ nodes }) => nodes.includes(server)) ?? {};
+        if (use === undefined || port === undefined) continue;
+        const protocol = use === 'postgres' ? use : 'redis';
+        const behind = fabric.route(RUNNER, server, port);
+        const accept = (from: NodeId, socket: Socket) => proxy.#relay({ from, server, protocol }, socket, behind);
+        proxy.#databases.set(server, await fabric.intercept(server, port, accept));
+      }
+    } catch (error) {
+      proxy.close();
+      throw error;
+    }
+    return proxy;
+  }
+
+  private constructor(surroundings: Surroundings) {
+    this.#surroundings = surroundings;
+    this.gate.obstacles.add(UNUSED);
+  }
+
+  /** The addresses from which the command and the files of a node are made. A database keeps the true ones. */
+  addressesFor(self: NodeId, { nodes, listen, route }: Addresses): Addresses {
+    const atGate = (to: NodeId) => (this.#databases.has(self) ? undefined : this.#databases.get(to)?.endpointFor(self));
+    return {
+      nodes,
+      listen: (node, port) => atGate(node) ?? listen(node, port),
+      route: (from, to, port) => atGate(to) ?? route(from, to, port),
+    };
+  }
+
+  close(): void {
+    for (const database of this.#databases.values()) database.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #relay(route: Route, client: Socket, behind: Endpoint): void {
+    const { request, clock } = this.#surroundings;
+    const [server, number] = [connect({ ...behind, allowHalfOpen: true }), ++this.#connections];
+    const record = (way: Traffic['way'], bytes: Buffer, owner?: number): void =>
+      request.onTraffic?.({
+        ...route,
+        timeNs: clock.now(),
+        connection: number,
+        way,
+        bytes: bytes.toString('latin1'),
+        request: owner,
+      });
+    const connection = this.gate.open(route, {
+      toServer(bytes, statement) {
+        record('passed', bytes, statement.request);
+        server.write(bytes);
+      },
+      toClient(bytes) {
+        if (!client.writable) return;
+        if (!client.readableEnded) record('delivered', bytes);
+        client.write(bytes);
+      },
+    });
+    this.gate.obstacles.delete(UNUSED);
+    client.on('data', (bytes: Buffer) => connection.fromClient(bytes));
+    client.on('end', () => connection.finish(() => server.end()));
+    server.on('data', (bytes: Buffer) => {
+      record('answered', bytes);
+      connection.fromServer(bytes);
+    });
+    server.on('end', () => {
+      connection.close();
+      client.end();
+    });
+    for (const socket of [client, server]) {
+      this.#sockets.add(socket.setNoDelay(true));
+      socket.on('close', () => this.#sockets.delete(socket));
+      socket.on('error', () => {
+        client.destroy();
+        server.destroy();
+        connection.close();
+      });
+    }
+    client.resume();
+  }
+}
