@@ -40,7 +40,7 @@ export interface Raced {
   readonly order: readonly EpisodeStep[];
   /** Of all steps together. */
   readonly footprint: Footprint;
-  /** False if the gate was opened before the requests had ended. */
+  /** False if the gate was opened, or a client gave up, before the requests had ended. */
   readonly isWhole: boolean;
   /** A request was neither ready nor waiting for a lock when a step was chosen, so some orders were out of reach. */
   readonly hasWaitedElsewhere: boolean;
@@ -138,9 +138,17 @@ export class Race implements GateListener {
       requests: this.#actors.flatMap(({ index }) => index ?? []),
       order: this.#order,
       footprint: together(this.#steps.map(({ pending }) => pending.footprint ?? 'all')),
-      isWhole,
+      isWhole: isWhole && !(this.#stage.isReal && this.#hasTimedOut()),
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };
+  }
+
+  /** On a busy machine, a request may send its statements only when its client has given up. */
+  #hasTimedOut(): boolean {
+    const firstIndex = Math.min(...this.#actors.flatMap(({ index }) => index ?? []));
+    return this.#stage.history
+      .slice(firstIndex)
+      .some((op) => 'error' in op && op.error?.startsWith('no answer within'));
   }
 
   #send(actor: Actor): void {

@@ -1,16 +1,23 @@
 /** Runs the relay of a tunnel on loopback, without a container. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePort } from '../../testing/cli.ts';
 import { openTunnel, tunnelScript } from './tunnel.ts';
+
+async function freePorts(): Promise<{ port: number; tunnelPort: number }> {
+  const servers = [createServer(), createServer()];
+  await Promise.all(servers.map((server) => once(server.listen(0, '127.0.0.1'), 'listening')));
+  const [port = 0, tunnelPort = 0] = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return { port, tunnelPort };
+}
 
 test.skipIf(process.platform === 'win32')(
   'connections arrive whole, each with its address, and end apart',
   async () => {
-    const at = { host: '127.0.0.1', port: await freePort(), tunnelPort: await freePort() };
+    const at = { host: '127.0.0.1', ...(await freePorts()) };
     const shell = spawn('sh', ['-c', tunnelScript(at)], { detached: true, stdio: 'ignore' });
     onTestFinished(() => void process.kill(-Number(shell.pid)));
     expect(await once(shell, 'exit')).toEqual([0, null]);

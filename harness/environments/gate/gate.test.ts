@@ -78,8 +78,8 @@ const POSTGRES: readonly Conversation[] = [
   },
   {
     name: 'a cursor, whose transaction ends with a Sync alone',
-    turns: [...LOGIN, parse('', 'select 1') + execute('') + FLUSH, ROW + frame('s'), SYNC, IDLE],
-    answers: ['select 1'],
+    turns: [...LOGIN, parse('', 'select 2') + execute('') + FLUSH, ROW + frame('s'), SYNC, IDLE],
+    answers: ['select 2'],
   },
   {
     name: 'a write with a subquery',
