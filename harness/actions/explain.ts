@@ -19,7 +19,7 @@ import {
   storedReproduction,
 } from '../explain/cause-search.ts';
 import { isBackend } from '../explain/first-replay.ts';
-import { DEFAULTS } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
@@ -48,7 +48,7 @@ async function causeWithin(timeMs: number, search: CauseSearch, context: SearchC
 }
 
 interface FinderOptions {
-  /** Whether runs of the simulation are shrunk. The steps of real processes need no further runs. */
+  /** Whether runs of the simulation are shrunk, and whether episodes of real processes are played again. */
   readonly isOn: boolean;
   /** For all searches together. */
   readonly timeLimitMs?: number;
@@ -82,18 +82,19 @@ export class CauseFinder {
     const startedAt = performance.now();
     try {
       const [run, { checker }] = [openRun(path), failure];
-      if (isReal) return recordedCause(run, checker);
+      if (isReal && !(this.#isOn && hasEpisodes(plan))) return recordedCause(run, checker);
       // A reproduction is small already, and so is a schedule near it.
       const { reproduction } = plan;
       const known = reproduction ? { ...plan, reproduction: { ...reproduction, failure } } : undefined;
       const target = own ?? (await targetOfPlan(plan));
       // The first replay of a backend has no time limit.
       if (this.#leftMs <= 0 && !isBackend({ plan, target })) return undefined;
-      return await causeWithin(
+      const cause = await causeWithin(
         Math.max(0, this.#leftMs),
         { run, plan, target, checker, failure, known },
         this.#context,
       );
+      return cause ?? (isReal ? recordedCause(run, checker) : undefined);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       this.#context.warn(`the cause was not found: ${error.message}`);

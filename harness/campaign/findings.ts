@@ -11,13 +11,13 @@ import { count } from '../core/wording.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
 import { hasCause, searchCause } from '../explain/cause-search.ts';
-import type { TestPlan } from '../plan/plan.ts';
+import { storedFailure } from '../explain/stored-failure.ts';
+import { DEFAULTS, hasEpisodes, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
-import type { Size } from '../plan/reproduction/reproduction.ts';
+import type { Failure, Size } from '../plan/reproduction/reproduction.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
-import type { TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import { type Campaign, drawRun } from './campaign.ts';
 import { withoutNemeses } from './real-lane.ts';
@@ -71,7 +71,8 @@ export async function findingsOf(
       findings.push({ failing, replay: replayLine(plan), ...keptByShard });
       continue;
     }
-    const isSelected = failing.outcome === 'invalid' && failing.best.lane === 'simulated' && left > 0;
+    const isSelected =
+      failing.outcome === 'invalid' && (failing.best.lane === 'simulated' || hasEpisodes(plan)) && left > 0;
     if (isSelected) left--;
     const finding = { failing, replay: replayLine(plan), run: failing.best.run, shrunk: null, regression: null };
     const willStore = isSelected && !options.signal.aborted;
@@ -91,10 +92,14 @@ function causeIn({ run, failing: { checker } }: Finding): Pick<Finding, 'cause'>
 async function storeFailure(finding: Finding, plan: TestPlan, options: FindingsOptions): Promise<Finding> {
   const { store, signal, onStored, warn } = options;
   try {
-    const result = await runTest(plan, { store, signal, warn });
-    const smaller = signal.aborted ? undefined : await toRegression(result, options);
-    if (result.run !== null) await onStored?.(result.run);
-    return { ...finding, run: result.run, ...smaller };
+    // A run in real time was stored when it was made.
+    const result = finding.failing.best.lane === 'real' ? undefined : await runTest(plan, { store, signal, warn });
+    const { run } = result ?? finding;
+    if (run === null) return finding;
+    const failure = result === undefined ? storedFailure(openRun(run).results) : failureOf(result.checkers);
+    const smaller = signal.aborted ? undefined : await toRegression({ run, plan, failure }, options);
+    await onStored?.(run);
+    return { ...finding, run, ...smaller };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`${error.message}; the failure is reported but not stored`);
@@ -109,15 +114,18 @@ const EXPLAINING_LIMIT_MS = 20_000;
  * is there already. Resolves with undefined if the run cannot be shrunk.
  */
 async function toRegression(
-  { run, plan, checkers }: TestResult,
+  { run, plan, failure }: { readonly run: string; readonly plan: TestPlan; readonly failure: Failure | undefined },
   options: FindingsOptions,
 ): Promise<Pick<Finding, 'shrunk' | 'regression'> | undefined> {
-  const failure = failureOf(checkers);
-  if (run === null || failure === undefined || !hasCause(failure.checker)) return undefined;
+  if (failure === undefined || !hasCause(failure.checker)) return undefined;
   const { checker, shape } = failure;
   const limits = { effort: options.effort, explainingMs: EXPLAINING_LIMIT_MS, shrinks: 'if-cheap' } as const;
   const target = targetIn(plan);
-  const { shrunk } = await searchCause({ run: openRun(run), plan, target, checker, failure, ...limits }, options);
+  const { shrunk, doubt } = await searchCause(
+    { run: openRun(run), plan, target, checker, failure, ...limits },
+    options,
+  );
+  if (shrunk === undefined && doubt !== undefined && plan.env !== DEFAULTS.env) options.warn(doubt);
   if (shrunk === undefined) return undefined;
   const regression = join(options.regressions(), `${nameOf(plan, checker, shape)}.json`);
   if (!existsSync(regression)) storeReproduction(regression, { plan: shrunk.plan, target }, shrunk.answers);

@@ -12,7 +12,7 @@ import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
-import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
@@ -30,6 +30,7 @@ import { replayedCause } from './cause/replayed.ts';
 import { type Cause, causeOf, eventCount, MOST_EVENTS, provenCause } from './cause/steps.ts';
 import { causeOfStory, storeCause } from './cause/stored-cause.ts';
 import { type FirstReplay, firstReplay, isBackend, untilViolation } from './first-replay.ts';
+import { realEpisodesCause } from './real-episodes.ts';
 import { storedFailure } from './stored-failure.ts';
 import { storyOf } from './story.ts';
 
@@ -103,6 +104,7 @@ const UNCONFIRMED =
 
 /** Shrinks and explains, and stores the reproduction and the cause in the folder of the run. */
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
+  if (search.plan.env !== DEFAULTS.env) return realEpisodesCause(search, context);
   const first = isBackend(search) ? await replayStored(search, context) : undefined;
   if (first === undefined) {
     if (!hasEpisodes(search.plan) || !failedIn(search.run.history().history)) return shrunkCause(search, context);

@@ -25,9 +25,13 @@ export interface Grid {
 
 const INTRODUCTIONS = {
   messages:
-    'What the requests did in the service. A message is listed when its receiver reads it, and a call when it begins. Below each is its line, and after "<" the callers.',
+    'What the requests did in the service. A message is listed when its receiver reads it, and a call when it begins.',
   statements:
-    'What the requests did in the service, in the order in which the database ran their statements. [T1] is a transaction. Below each action is its line, and after "<" the callers.',
+    'What the requests did in the service, in the order in which the database ran their statements. [T1] is a transaction.',
+};
+const OF_LINES = {
+  messages: ' Below each is its line, and after "<" the callers.',
+  statements: ' Below each action is its line, and after "<" the callers.',
 };
 
 /** The column of messages whose request is not certain. */
@@ -62,8 +66,9 @@ export function gridOf({ actions, omitted, others }: Interleaving): Grid {
     others?.requests && `${count(others.requests, 'requests')} beside these`,
     omitted && `${count(omitted, 'actions')}, from the background, from retries or from an earlier time`,
   ].filter(Boolean);
+  const kind = actions.some(({ statement }) => statement) ? 'statements' : 'messages';
   return {
-    introduction: INTRODUCTIONS[actions.some(({ statement }) => statement) ? 'statements' : 'messages'],
+    introduction: `${INTRODUCTIONS[kind]}${lines.length === 0 ? '' : OF_LINES[kind]}`,
     columns,
     rows: actions.map(({ timeMs, text, source }, at) => ({
       time: (timeMs / 1000).toFixed(4),

@@ -240,6 +240,16 @@ export function writeReproduction(path: string, text: string): void {
   writeFileAtomically(path, text);
 }
 
+/** Gives `work` a store inside the folder of a run, and removes it afterwards. */
+export async function withTemporaryStore<T>(run: string, work: (store: string) => Promise<T>): Promise<T> {
+  const store = join(run, `temporary-${process.pid}`);
+  try {
+    return await work(store);
+  } finally {
+    rmSync(store, { recursive: true, force: true });
+  }
+}
+
 export function removeCause(run: string): void {
   const file = join(run, causeFile);
   try {

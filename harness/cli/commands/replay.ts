@@ -15,7 +15,7 @@ import { number } from '../../core/wording.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { differenceIfReadable } from '../../explain/difference.ts';
 import { storedFailure } from '../../explain/stored-failure.ts';
-import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { changedAnswers } from '../../plan/reproduction/changed-answers.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { changesBetween, planIn, planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
@@ -98,7 +98,7 @@ async function replayRun(original: OpenedRun, values: Values, session: Session):
   const hasOldFaults = own !== undefined && isService(own) && plan.faultsVersion === undefined;
   const needsFile = plan.reproduction !== undefined || hasOldFaults;
   const again = needsFile ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
-  const realFailure = plan.env === DEFAULTS.env ? undefined : storedFailure(original.results);
+  const realFailure = plan.env === DEFAULTS.env || hasEpisodes(plan) ? undefined : storedFailure(original.results);
   return replayPlan(
     { plan, target, stored: original.plan, again, realFailure, original: { ...original, recorded } },
     values,

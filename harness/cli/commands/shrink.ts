@@ -5,6 +5,7 @@
  */
 
 import { join } from 'node:path';
+import { failedIn } from '../../../histories/episodes.ts';
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { reproductionFile } from '../../../histories/runs/opened-run.ts';
 import { explainRun } from '../../actions/explain.ts';
@@ -81,8 +82,10 @@ export const shrink: Command = {
     if (storedFailure(run.results)?.checker === START) {
       throw new UserError(`${run.path} failed before its first operation, so there is nothing to shrink: replay it`);
     }
-    if (plan.env !== DEFAULTS.env) return shrinkRealProcesses({ run, plan, remark }, values, session);
-    if (values.text('runs') !== undefined) throw new UserError('--runs is for real processes: use --effort');
+    const isRandom = plan.env !== DEFAULTS.env && failedIn(run.history().history) === undefined;
+    if (isRandom) return shrinkRealProcesses({ run, plan, remark }, values, session);
+    if (values.text('runs') !== undefined)
+      throw new UserError('--runs is for real processes under random load: use --effort');
     if (remark !== undefined) session.warn(remark);
     const failed = { run, plan, target: targetIn(plan), checker: values.text('checker') };
     const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;

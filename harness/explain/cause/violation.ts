@@ -51,7 +51,10 @@ export function violationOf(traced: Trace): Violation {
 }
 
 /** What the explanation of a service needs to choose among its requests. */
-export function witnessedIn({ plan, result, history }: Trace, needsAll: boolean): Witnessed {
+export function witnessedIn(
+  { plan, result, history }: Pick<Trace, 'plan' | 'result' | 'history'>,
+  needsAll: boolean,
+): Witnessed {
   const verdict = result.checkers[plan.reproduction.failure.checker];
   const { finding, witness } = verdict?.valid === false ? verdict : {};
   const { rule, rows } = finding?.facts ?? {};

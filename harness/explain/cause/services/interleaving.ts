@@ -59,8 +59,8 @@ export function focusedInterleaving(
   records: readonly ServiceRecord[],
   states: readonly StateChange[],
   witnessed: Witnessed | undefined,
+  exchanges = exchangesOf(records),
 ): { readonly interleaving?: Interleaving; readonly focus?: Focus | undefined } {
-  const exchanges = exchangesOf(records);
   const attribution = new Attribution(exchanges, records);
   const requests = exchanges.filter(({ from, statement }) => isClient(from) && statement?.role !== 'setup');
   if (requests.length === 0) return {};

@@ -2,7 +2,7 @@
  * Pairs the statements on a connection to PostgreSQL with their results and transactions. The server answers the
  * messages of a client in order, and after an error skips them until the next Sync. The login is never read.
  */
-import { Fields, type Frame, framesOf, verbOf } from '../../../../environments/wire/postgres-frames.ts';
+import { Fields, type Frame, framesOf, isGreeting, verbOf } from '../../../../environments/wire/postgres-frames.ts';
 import { shortened } from '../protocols.ts';
 import type { Conversation, WireResult, WireStatement } from './conversation.ts';
 import { type Column, columnsOf, type Parameter, resultOf, statementText } from './postgres-text.ts';
@@ -24,8 +24,11 @@ interface Portal {
 /** The last four digits of the requests for SSL and GSSAPI. The server answers each with one letter. */
 const ENCRYPTION = [5679, 5680];
 const CANCEL = 5678;
-/** Drivers ask for the types of arrays, and knex for the version. */
-const SETUP = /\bfrom\s+pg_catalog\.pg_type\b|^select version\(\);?$/i;
+/** Drivers ask for the types of arrays. */
+const SETUP = /\bfrom\s+pg_catalog\.pg_type\b/i;
+/** They say nothing about the data. psycopg sends DEALLOCATE after each rollback, and pgx pings with a comment. */
+const isSetup = (sql: string, verb: string): boolean =>
+  SETUP.test(sql) || isGreeting(sql) || verb === 'DEALLOCATE' || /^\s*-- ping$/.test(sql);
 
 export function readPostgres(sent: Buffer, answered: Buffer): Conversation {
   const frames = framesOf(sent);
@@ -225,7 +228,7 @@ class Session {
       text: statementText(sql, parameters),
       verb,
       sql,
-      role: SETUP.test(sql) ? 'setup' : isEnd || (verb === 'BEGIN' && isSingle) ? 'control' : 'work',
+      role: isSetup(sql, verb) ? 'setup' : isEnd || (verb === 'BEGIN' && isSingle) ? 'control' : 'work',
       parameters: parameters.map(({ value }) => value ?? ''),
       start: this.#start ?? frame.start,
       end: frame.end,

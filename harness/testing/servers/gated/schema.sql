@@ -1,0 +1,1 @@
+create table seats (show text, ticket text, password text);
