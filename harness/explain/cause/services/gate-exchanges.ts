@@ -34,7 +34,7 @@ const [NODES, DATABASES] = [-1, -2];
 export function gateExchanges(run: GatedRun): { records: readonly ServiceRecord[]; exchanges: readonly Exchange[] } {
   const { records, raced } = recordsOf(run.traffic);
   const requests = requestsIn(run, records);
-  const statements = exchangesOf(records);
+  const statements = withoutGreetings(exchangesOf(records));
   const openAt = ({ sent }: Exchange): readonly Exchange[] =>
     requests.filter(({ received, answer }) => isBetween(sent, received, answer?.sent));
   const placeOf = ({ from, statement }: Exchange): string => `${from} ${statement?.sql ?? statement?.verb}`;
@@ -57,6 +57,16 @@ export function gateExchanges(run: GatedRun): { records: readonly ServiceRecord[
     return { ...one, sent: { ...one.sent, process, context: requestKey(process, 0) } };
   });
   return { records, exchanges: [...requests, ...owned] };
+}
+
+/** SQLAlchemy asks a new connection for its version and types in a transaction, with a savepoint. */
+function withoutGreetings(all: readonly Exchange[]): readonly Exchange[] {
+  const statements = all.flatMap(({ statement }) => (statement?.transaction === undefined ? [] : statement));
+  const greeting = new Set(statements.filter(({ role }) => role === 'setup').map(({ transaction }) => transaction));
+  for (const { role, verb, transaction } of statements) {
+    if (role === 'work' && verb !== 'SAVEPOINT' && verb !== 'RELEASE') greeting.delete(transaction);
+  }
+  return all.filter(({ statement }) => !greeting.has(statement?.transaction));
 }
 
 const isBetween = (at?: Moment, from?: Moment, to?: Moment): boolean =>

@@ -26,9 +26,15 @@ const ENCRYPTION = [5679, 5680];
 const CANCEL = 5678;
 /** Drivers ask for the types of arrays. */
 const SETUP = /\bfrom\s+pg_catalog\.pg_type\b/i;
-/** They say nothing about the data. psycopg sends DEALLOCATE after each rollback, and pgx pings with a comment. */
+/**
+ * They say nothing about the data. psycopg sends DEALLOCATE after each rollback, and pgx pings with a comment.
+ * `select 1` stays, because it may take the snapshot of a transaction.
+ */
 const isSetup = (sql: string, verb: string): boolean =>
-  SETUP.test(sql) || isGreeting(sql) || verb === 'DEALLOCATE' || /^\s*-- ping$/.test(sql);
+  SETUP.test(sql) ||
+  (isGreeting(sql) && !/^\s*select\s+1\b/i.test(sql)) ||
+  verb === 'DEALLOCATE' ||
+  /^\s*-- ping$/.test(sql);
 
 export function readPostgres(sent: Buffer, answered: Buffer): Conversation {
   const frames = framesOf(sent);
