@@ -16,6 +16,8 @@ const HASHES: Record<number, string> = {
   2: 'a0a973c0b92893fd',
   3: 'cb403d7930de447b',
   4: '11040f52d63e502d',
+  // Only targets with migrations have other runs.
+  5: '11040f52d63e502d',
 };
 
 test('the same version of the simulation gives the same runs', async () => {

@@ -46,7 +46,7 @@ function nearbyLines({ schedules, seeds, episodes, foundBy, file, other }: Nearb
     ...(episodes === undefined ? [] : episodeLines(episodes, { hasAdvice: false })),
     ...(schedules === 0 && episodes !== undefined ? [] : [`${count(schedules, 'schedules')} near it`]),
     ...(seeds === 0 ? [] : [`${count(seeds, 'seeds')} of the original test`]),
-  ].join(', ');
+  ].join(episodes === undefined ? ', ' : '; ');
   return [
     labelled('Tried', foundBy === undefined ? tried : `${tried}; the last one failed, and is shown here`, canvas),
     ...(file === undefined ? [] : [labelledPath('Written', file, canvas)]),
