@@ -70,6 +70,8 @@ test('the table counts only the published kind, and shows every row', () => {
     d: { measured, affected: unjudged, repaired: clean },
     e: { measured, notInstalled: 'needs go in the PATH' },
   });
+  const both = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, repaired: lost } });
+  expect(both).toMatch(/\| in both \|.*All: found 0 of 1/s);
   const skipped = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, explained: 'not measured' } });
   expect(skipped).toMatch(/\| not measured \|.*explained 0 of 0/s);
   expect(table.replaceAll(/ +/g, ' ').split('\n').slice(2)).toEqual([

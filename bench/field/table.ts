@@ -33,10 +33,12 @@ export function tableOf(bugs: readonly Bug[], results: Results): string {
   ].join('\n');
 }
 
-function isFound({ findings }: Bug, result: Result | undefined): boolean {
-  const finding = result?.affected?.finding;
-  return finding !== undefined && (findings.includes(finding.checker) || findings.includes(finding.shape));
-}
+const isPublished = ({ findings }: Bug, finding: Cause | undefined): boolean =>
+  finding !== undefined && (findings.includes(finding.checker) || findings.includes(finding.shape));
+
+/** If the repaired version fails in the same way, the finding may be another bug. */
+const isFound = (bug: Bug, result: Result | undefined): boolean =>
+  isPublished(bug, result?.affected?.finding) && !isPublished(bug, result?.repaired?.finding);
 
 function rowOf(bug: Bug, result: Result | undefined): string[] {
   const start = [bug.name, ...SIDES.map((side) => labelOf(bug, side)), bug.fromPromise ? 'yes' : 'no'];
@@ -45,7 +47,7 @@ function rowOf(bug: Bug, result: Result | undefined): string[] {
   const alarm = repaired?.finding ? `YES, ${kindOf(repaired.finding)}` : noFindingIn(repaired);
   const seconds = affected.seconds.toFixed(1);
   if (affected.finding === undefined) return [...start, noFindingIn(affected), seconds, '', '', alarm];
-  const found = isFound(bug, result) ? 'yes' : 'another kind';
+  const found = isFound(bug, result) ? 'yes' : isPublished(bug, affected.finding) ? 'in both' : 'another kind';
   return [...start, found, seconds, kindOf(affected.finding), explained, alarm];
 }
 
