@@ -185,3 +185,15 @@ test('a held answer is incomplete until it is delivered', () => {
   connection.deliver();
   expect(got.client).toBe(LOGIN[1] + answer);
 });
+
+test.each(['commits', 'ends'])('a write with a subquery is not answered before its connection %s', (end) => {
+  const { connection, got, send, reply } = open('postgres');
+  send(LOGIN[0]);
+  reply(LOGIN[1]);
+  send(parse('', GUARDED) + execute('') + SYNC);
+  reply(done('INSERT 0 1'));
+  expect([got.answers, got.client]).toEqual([[GUARDED], LOGIN[1]]);
+  if (end === 'commits') reply(IDLE);
+  else connection.close();
+  expect(got.client).toBe(LOGIN[1] + (end === 'commits' ? done('INSERT 0 1') + IDLE : ''));
+});

@@ -78,6 +78,8 @@ export class Connection {
   readonly #held = new Set<Statement>();
   readonly #unanswered = new Map<Cut, Statement>();
   #heldAnswers: Buffer[] | undefined;
+  /** The answer to a first half. It is lost if the connection ends before the commit. */
+  readonly #uncommitted: Buffer[] = [];
   #onPassed: (() => void) | undefined;
 
   constructor(route: Route, pipes: Pipes, owner: Owner) {
@@ -113,8 +115,14 @@ export class Connection {
       const isIdle = !this.#cutter.isInTransaction && [...this.#unanswered.values()].every((one) => this.#waits(one));
       if (isIdle) this.transaction = [];
     }
-    if (this.#heldAnswers === undefined) this.#pipes.toClient(bytes);
-    else this.#heldAnswers.push(bytes);
+    this.#uncommitted.push(bytes);
+    // Without the gate's Flush, the server answers only after the commit. So postgres.js takes the answer for the commit.
+    const awaitsCommit = [...this.#unanswered.keys()].some(({ isSecondHalf }) => isSecondHalf);
+    if (awaitsCommit && this.#cutter.obstacle === undefined) return;
+    for (const part of this.#uncommitted.splice(0)) {
+      if (this.#heldAnswers === undefined) this.#pipes.toClient(part);
+      else this.#heldAnswers.push(part);
+    }
   }
 
   /** Whether the server would run this held statement at once. */
