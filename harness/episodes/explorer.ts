@@ -15,7 +15,7 @@ import { type Footprints, footprintsOn } from './footprints.ts';
 import { type Group, Groups, type Relation } from './groups.ts';
 import { playKill } from './kill.ts';
 import { Orders } from './orders.ts';
-import { Race } from './race.ts';
+import { Race, START } from './race.ts';
 import { Referee } from './referee.ts';
 import { Comparison } from './serial/comparison.ts';
 import { type Request, type Stage, sendInTurn } from './stage.ts';
@@ -171,7 +171,7 @@ class Explorer {
 
   #orderLine(group: Group, round: number): Line {
     const orders = new Orders();
-    let [hasBegun, isStuck, hasWaitedElsewhere] = [false, false, false];
+    let [hasBegun, isStuck, hasWaitedElsewhere, hasStatements] = [false, false, false, false];
     const refused = new Set(group.racing.map(({ f }) => f));
     const play = async (): Promise<void> => {
       hasBegun = true;
@@ -185,6 +185,7 @@ class Explorer {
       walk.end(raced);
       hasWaitedElsewhere ||= raced.hasWaitedElsewhere;
       const { requests, order } = raced;
+      hasStatements ||= order.some(({ statement }) => statement !== START);
       for (const { f, type } of this.#stage.history.slice(Math.min(...requests))) if (type === 'ok') refused.delete(f);
       const episode = { before: prepared.before, requests, order };
       await this.#count(episode, costOf(episode));
@@ -192,6 +193,8 @@ class Explorer {
     };
     const tried = (): TriedGroup => {
       const own = isStuck ? UNPREPARED : hasWaitedElsewhere ? 'a request waited outside of the databases' : undefined;
+      // Their data may be in memory, or in a database that has no gate.
+      if (!hasStatements && !isStuck) return { name: group.name, kind: 'orders', ...UNSEEN };
       const doubt = own ?? this.#serial?.doubtOf(group);
       const { tried, left, strayed } = orders;
       const [idle] = refused;
@@ -245,3 +248,4 @@ const costOf = ({ before, requests, order }: RecordedEpisode): number =>
   Math.max(1, ((before.length + requests.length) * order.length) / requests.length / COST.statements);
 
 const UNPREPARED = 'a request before them did not succeed';
+const UNSEEN = { tried: 0, left: 0, strayed: 0, doubt: 'no statement was seen' };

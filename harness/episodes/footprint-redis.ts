@@ -6,7 +6,7 @@ import { type Footprint, together } from './footprint.ts';
 import type { Stage } from './stage.ts';
 
 /** Each command reads this name, and one that may use any key writes it. */
-export const ALL_KEYS = '(all keys)';
+const ALL_KEYS = '(all keys)';
 const WITHOUT_DATA = /^(?:exec|unwatch|ping|echo|time)$/;
 /** Scripts may use keys that they have not declared, and SORT has patterns. */
 const WITH_HIDDEN_KEYS = /^(?:eval|fcall|sort|migrate)/;

@@ -4,7 +4,6 @@ import type { Statement } from '../environments/gate/gate.ts';
 import { WorldStage } from '../testing/episodes/world-stage.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 import type { Footprint } from './footprint.ts';
-import { writtenOn } from './footprints.ts';
 
 const SCHEMA = `
   create table a (id int primary key, n int);
@@ -145,7 +144,6 @@ test.skipIf(noPostgres)(noPostgres ?? 'statements of PostgreSQL', () =>
     expect(found).toEqual(SQL);
     await change('commit');
 
-    expect(writtenOn('db', await of('delete from watched; notify jobs'))).toEqual(['public.watched', 'public.log']);
     expect(await of('select 1', ['user postgres database shop'])).toBe('all');
     expect(await of('select 1', ['user shop'])).toBe('all');
     const repeatable = [LOGIN, "set default_transaction_isolation = 'repeatable read'"];

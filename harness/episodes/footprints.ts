@@ -7,7 +7,7 @@ import type { Command } from '../environments/gate/cutter.ts';
 import type { Statement } from '../environments/gate/gate.ts';
 import type { Footprint } from './footprint.ts';
 import { PostgresFootprints } from './footprint-postgres.ts';
-import { ALL_KEYS, RedisFootprints } from './footprint-redis.ts';
+import { RedisFootprints } from './footprint-redis.ts';
 import { type Stage, serviceOf } from './stage.ts';
 
 export interface Footprints {
@@ -29,11 +29,4 @@ export function footprintsOn(stage: Stage): Footprints {
       return { reads: named(footprint.reads), locks: named(footprint.locks), writes: named(footprint.writes) };
     },
   };
-}
-
-/** The tables or keys of this server that may have changed. Undefined if any may have. */
-export function writtenOn(server: NodeId, footprint: Footprint): readonly string[] | undefined {
-  if (footprint === 'all' || footprint.writes.has(`${server}/${ALL_KEYS}`)) return undefined;
-  const own = [...footprint.writes].filter((name) => name.startsWith(`${server}/`));
-  return own.map((name) => name.slice(server.length + 1)).filter((name) => !/^\(.*\)$/.test(name));
 }

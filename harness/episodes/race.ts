@@ -38,8 +38,6 @@ export interface Raced {
   /** The indexes of the invocations. */
   readonly requests: readonly number[];
   readonly order: readonly EpisodeStep[];
-  /** Of all steps together. */
-  readonly footprint: Footprint;
   /** False if the gate was opened, or a client gave up, before the requests had ended. */
   readonly isWhole: boolean;
   /** A request was neither ready nor waiting for a lock when a step was chosen, so some orders were out of reach. */
@@ -64,7 +62,7 @@ const STANDSTILL_MS = 15_000;
 const MAX_STEPS = 2_000;
 /** With this many equal statements in a row, a request polls for what another one has to do. */
 const SPINS = 2;
-const START = '(start)';
+export const START = '(start)';
 const BLOCKING_COMMAND = /^(?:B[LRZ][A-Z]+|XREAD(?:GROUP)?|WAIT(?:AOF)?)$/i;
 
 interface Pending {
@@ -137,7 +135,6 @@ export class Race implements GateListener {
     return {
       requests: this.#actors.flatMap(({ index }) => index ?? []),
       order: this.#order,
-      footprint: together(this.#steps.map(({ pending }) => pending.footprint ?? 'all')),
       isWhole: isWhole && !(this.#stage.isReal && this.#hasTimedOut()),
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };

@@ -47,6 +47,12 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
     expect(repaired.out).toMatch(/all \d+ orders of pay and pay/);
     expect(repaired.code).toBe(0);
 
+    // The failure of a random run may have needed a timing that is no order of statements.
+    const [random, stored] = [join(folder, 'random.json'), JSON.parse(readFileSync(file, 'utf8'))];
+    writeFileSync(random, JSON.stringify({ ...stored, reproduction: { ...reproduction, episodes: undefined } }));
+    const { nearby } = (await sandbox.json(`replay ${random}`)).result;
+    expect(nearby).toMatchObject({ schedules: 20, episodes: { groups: [{ left: 0, strayed: 0 }] } });
+
     writeFileSync(api, readFileSync(api, 'utf8').replace('response.json(found.rows[0])', 'response.sendStatus(500)'));
     const broken = await sandbox.run(`replay ${file}`);
     expect(broken.out.replaceAll(/\s+/g, ' ')).toContain('The request pay no longer succeeds');
@@ -61,6 +67,18 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
       const refused = await sandbox.run(`replay ${file}`);
       expect([refused.code, refused.err.replaceAll(/\s+/g, ' ')]).toEqual([254, expect.stringContaining(message)]);
     }
+  });
+
+  test('is not ruled out if no statement reaches the gate', async () => {
+    const folder = sandbox.path('unseen');
+    cpSync(pathOf('examples/payments'), folder, { recursive: true });
+    const [api, target] = [join(folder, 'api.mjs'), join(folder, 'target.yaml')];
+    const server = `http.createServer((_, answer) => answer.end('{"id":1}')).listen(Number(process.env.PORT))`;
+    writeFileSync(api, `import http from 'node:http'; ${server};`);
+    writeFileSync(target, readFileSync(target, 'utf8').replace(/^rules:[\s\S]*/m, ''));
+    const { code, out } = await sandbox.run(`test --target ${target} --seed 1 --episodes 2`);
+    expect(out.replaceAll(/\s+/g, ' ')).toContain('No order of statements was tried, because no statement was seen');
+    expect(code).toBe(2);
   });
 });
 

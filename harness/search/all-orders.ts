@@ -16,7 +16,7 @@ export interface AllOrders {
   readonly found?: ReproductionPlan;
   /** Why it does not show a repair. */
   readonly doubt?: string;
-  /** No order is left, and there was more than one. So other timing can show nothing new. */
+  /** No order is left, and there was more than one. */
   readonly isExhaustive: boolean;
 }
 

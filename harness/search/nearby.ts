@@ -73,14 +73,9 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     const doubt = interruption(options) ?? (orders === undefined ? misfitDoubt(exact.result) : orders.doubt);
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
-  const original = originalPlan(plan, target);
-  if (orders?.isExhaustive) {
-    const found = original && (await search.amongSeeds(original));
-    const doubt = found === undefined ? interruption(options) : undefined;
-    return { nearby: search.nearby, ...(found && { found }), ...(doubt !== undefined && { doubt }) };
-  }
   const { pace, broken } = await tryCalmly(plan, exact, options);
   const random = randomOf(plan.seed).fork('nearby');
+  const original = originalPlan(plan, target);
   const found =
     (await search.among('schedule', (index) => variationOf({ plan, target }, pace, random.fork(String(index))))) ??
     (original && (await search.amongSeeds(original)));
@@ -204,7 +199,7 @@ type Part = keyof typeof LIMITS;
 class NearbySearch {
   /** The first valid schedule in which all recorded events have applied. */
   passing: TestPlan | undefined;
-  /** If all orders were tried, other seeds get only their fewest runs. */
+  /** After all orders, the other parts get only their fewest runs. They find races in memory, and with timers or workers. */
   orders: AllOrders | undefined;
   readonly #failure: Failure;
   readonly #options: NearbyOptions;
