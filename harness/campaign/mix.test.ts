@@ -15,6 +15,7 @@ import { costOf } from './cost.ts';
 import { survives } from './drawn-faults.ts';
 import { entriesOf } from './entries.ts';
 import { type Entry, isRealTime } from './entry.ts';
+import { FixedDraws } from './fixed-draws.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { outcomeOf } from './record.ts';
 import { FIRST_WAY, SIMULATED_WAYS, type Way } from './ways.ts';
@@ -175,6 +176,19 @@ describe('named services', () => {
     const runs = runsWith(target, { env: ['sim'], ...request }, 2 * length);
     return runs.flatMap(({ plan, way }) => (way?.onlyFault || classicOf(way?.name) ? [] : plan)).slice(0, length);
   };
+
+  test('begin with episodes unless there is one client, and leave a request without success to later runs', async () => {
+    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const target = await loadTargetFile(file, process.cwd());
+    const firstOf = (concurrency = '6') => new FixedDraws(target, { env: 'sim', concurrency }).runs(1).next().value;
+    expect([firstOf().plan.episodes, firstOf('1').plan.concurrency]).toEqual([500, 1]);
+    expect(runsWith(target, { env: ['sim'], concurrency: '1' }, 1)[0]?.plan.concurrency).toBe(1);
+    const outcome: RunOutcome = {
+      ...unjudgedOutcome('requests', 'The request refund never succeeded.'),
+      ops: { order: { invoke: 100, ok: 100, fail: 0, info: 0 } },
+    };
+    expect([firstOf().way, firstOf('1').way].map((way) => outcomeOf(outcome, way))).toEqual(['idle', 'unknown']);
+  });
 
   test.each(['kill', 'pause'])('get %s of a replica under load in any eight runs in a row', async (family) => {
     const hits = (await plansFor({}, 48)).map(

@@ -146,14 +146,19 @@ type Doubts = readonly (readonly [checker: string, verdict: { readonly because: 
  * The verdicts that need the user's attention. A run is not to blame for what never came up because it was small or had
  * faults. Long runs without faults show a checker that never has anything to judge.
  */
-export function doubtsIn({ problems, ops, faults }: RunOutcome, way: Pick<Way, 'isSmall'> | undefined): Doubts {
+export function doubtsIn(
+  { problems, ops, faults }: RunOutcome,
+  way: Pick<Way, 'isSmall' | 'episodes'> | undefined,
+): Doubts {
   const isSmall = way?.isSmall === true;
   const hasFewSuccesses = isSmall && Object.values(ops).reduce((sum, { ok }) => sum + ok, 0) < FEW_SUCCESSES;
   const mayBeIdle = isSmall || (way !== undefined && faults > 0);
+  // Episodes send few values, to fresh objects. The random runs after them show a request that never succeeds.
+  const mayLackSuccess = way?.episodes === undefined ? undefined : 'requests';
   const isIdle = (checker: string, because: string): boolean =>
     !OF_THE_RUN.has(checker) &&
     !because.startsWith(`The checker ${checker} threw`) &&
-    (hasFewSuccesses || (mayBeIdle && NOTHING_TO_JUDGE.test(because)));
+    (hasFewSuccesses || checker === mayLackSuccess || (mayBeIdle && NOTHING_TO_JUDGE.test(because)));
   return Object.entries(problems).filter(
     ([checker, { because }]) =>
       !MAY_LACK_OCCASION.has(checker) && !isIdle(checker, because) && !because.startsWith(WITHOUT_RULES),

@@ -275,6 +275,9 @@ function episodesOf(
   if (![DEFAULTS.nemesis, KILL].includes(nemesis) && reproduction === undefined) {
     throw new UserError(`episodes cannot have the faults of --nemesis ${nemesis}: choose ${KILL}, or leave it out`);
   }
+  if (threadsOf(options.concurrency, options.nodes) < 2 && reproduction === undefined) {
+    throw new UserError('episodes send requests at the same time, which one client cannot do: leave out --concurrency');
+  }
   return episodes === undefined ? {} : { episodes };
 }
 
