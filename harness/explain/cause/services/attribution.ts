@@ -4,14 +4,21 @@
  * records show a sign of that, the message belongs to nobody.
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
+import { addTo, countWhile } from '../../../core/lists.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
-import { type RequestKey, requestKey, type Write } from './connections.ts';
+import { type Moment, type RequestKey, requestKey, type Write } from './connections.ts';
 import type { Exchange } from './exchange.ts';
 
 export const isClient = (host: NodeId): boolean => /^c\d+$/.test(host);
 
 /** The host from which the harness asks for readiness and status. */
 const HARNESS = 'harness';
+
+interface Arrival {
+  readonly key: RequestKey;
+  readonly other: Exchange;
+  readonly received: Moment;
+}
 
 export class Attribution {
   /** The exchange that each request has come from. */
@@ -20,13 +27,26 @@ export class Attribution {
   readonly #servers = new Set<number>();
   readonly #served = new Map<RequestKey, Set<RequestKey>>();
   readonly #doubts = new Map<Write, boolean>();
+  /** The incoming requests, in the order of their arrival. */
+  readonly #arrivals: Arrival[] = [];
+  /** For each of them, the earlier ones that were still open. */
+  readonly #openBefore = new Map<RequestKey, readonly Arrival[]>();
 
   constructor(exchanges: readonly Exchange[], records: readonly ServiceRecord[]) {
     for (const exchange of exchanges) {
       const { handler, sent, received, from, statement } = exchange;
       if (received !== undefined && from !== HARNESS && !statement?.isPush) this.#servers.add(received.process);
       if (handler !== undefined) this.#incoming.set(handler, exchange);
-      if (sent?.context !== undefined) this.#outgoing.set(sent.context, [...this.#writesOf(sent.context), sent]);
+      if (sent?.context !== undefined) addTo(this.#outgoing, sent.context, sent);
+    }
+    for (const [key, other] of this.#incoming) {
+      if (other.received !== undefined) this.#arrivals.push({ key, other, received: other.received });
+    }
+    let open: readonly Arrival[] = [];
+    for (const arrival of this.#arrivals.sort((a, b) => a.received.order - b.received.order)) {
+      open = open.filter(({ other }) => endOf(other) >= arrival.received.order);
+      this.#openBefore.set(arrival.key, open);
+      open = [...open, arrival];
     }
     for (const { process, record } of records) {
       if (record.kind !== 'handover') continue;
@@ -66,18 +86,30 @@ export class Attribution {
     return this.#outgoing.get(request) ?? [];
   }
 
+  /** At least all requests that were open at some time between the arrival of this one and the write. */
+  *#around(request: RequestKey, { received }: Exchange, write: Write): Iterable<Arrival> {
+    yield* this.#openBefore.get(request) ?? [];
+    for (let at = countWhile(this.#arrivals, (one) => one.received.order < (received?.order ?? 0)); ; at++) {
+      const arrival = this.#arrivals[at];
+      if (arrival === undefined || arrival.received.order > write.order) return;
+      yield arrival;
+    }
+  }
+
   #isDoubtful(write: Write, request: RequestKey, incoming: Exchange): boolean {
     const site = siteOf(write);
     const isLate = write.order > endOf(incoming);
     const isRepeated = this.#writesOf(request).some((one) => one.order < write.order && siteOf(one) === site);
-    const served = this.#served.get(request) ?? new Set<RequestKey>();
-    // The other request came in a read with several messages, so nothing is known about it.
-    if ([...served].some((key) => !this.#incoming.has(key))) return true;
-    for (const [key, other] of this.#incoming) {
-      const { received, from } = other;
-      if (key === request || received?.process !== write.process || received.order > write.order) continue;
-      if (served.has(key) && write.order < endOf(other)) return true;
-      if (from === HARNESS || endOf(other) < (incoming.received?.order ?? 0)) continue;
+    const isRival = (key: RequestKey, { received }: Exchange): boolean =>
+      key !== request && received?.process === write.process && received.order <= write.order;
+    for (const key of this.#served.get(request) ?? []) {
+      const other = this.#incoming.get(key);
+      // If it is missing, it came in a read with several messages, so nothing is known about it.
+      if (other === undefined || (isRival(key, other) && write.order < endOf(other))) return true;
+    }
+    for (const { key, other } of this.#around(request, incoming, write)) {
+      const { from } = other;
+      if (!isRival(key, other) || from === HARNESS || endOf(other) < (incoming.received?.order ?? 0)) continue;
       const own = this.#writesOf(key);
       // It may wait in a queue, and the run has ended before the handover.
       if (own.length === 0 && other.answer === undefined && (other.isPaired || isClient(from))) return true;
