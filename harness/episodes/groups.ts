@@ -47,8 +47,15 @@ export class Groups {
     const needed = usedBy(shape, this.#shapes);
     return this.#shapes
       .filter((other) => other !== shape && !needed.includes(other) && this.#share([shape, other]))
-      .filter((other) => !usedBy(other, this.#shapes).includes(shape) && this.preparers.get(other) !== shape)
+      .filter((other) => !this.#needs(other, shape))
       .sort((a, b) => Number(isBefore(b)) - Number(isBefore(a)));
+  }
+
+  /** Whether `first` is sent before this request, as one that it uses or as a preparer. */
+  #needs(shape: RequestShape, first: RequestShape): boolean {
+    const preparer = this.preparers.get(shape);
+    const before = [...shape.uses.map((name) => this.#shapeNamed(name)), ...(preparer ? [preparer] : [])];
+    return before.some((one) => one === first || this.#needs(one, first));
   }
 
   /** From now on, each episode takes the next value of the lists and ranges that these requests have. False if none is new. */

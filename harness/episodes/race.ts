@@ -135,7 +135,7 @@ export class Race implements GateListener {
     return {
       requests: this.#actors.flatMap(({ index }) => index ?? []),
       order: this.#order,
-      isWhole: isWhole && !(this.#stage.isReal && this.#hasTimedOut()),
+      isWhole: isWhole && !this.#hasTimedOut(),
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };
   }

@@ -42,15 +42,22 @@ export async function tryAllOrders(
   if (result === undefined) return undefined;
   const tried = result.tested?.episodes;
   if (result.valid === false) return { tried, found: all, isExhaustive: false };
-  const working = succeededIn(history);
-  const broken = [...only.group.before, ...only.group.racing].find(({ f }) => !working.has(f));
+  const refusal = refusalDoubt([...only.group.before, ...only.group.racing], history);
+  if (refusal !== undefined) return { tried, doubt: refusal, isExhaustive: false };
   const [group] = tried?.groups ?? [];
-  const why = broken
-    ? `The request ${broken.f} no longer succeeds, even without a rival.`
-    : Object.values(result.checkers).find((verdict) => verdict.valid === 'unknown')?.because;
+  const why = Object.values(result.checkers).find((verdict) => verdict.valid === 'unknown')?.because;
   if (why !== undefined || tried === undefined || !group?.tried) {
-    const doubt = `${why ?? 'No episode went as planned.'} So the run does not show whether the failure is repaired.`;
+    const doubt = `${why ?? 'No episode went as planned.'} ${NO_PROOF}`;
     return { tried, doubt, isExhaustive: false };
   }
   return { tried, isExhaustive: isComplete(group, tried) && group.tried > 1 };
+}
+
+const NO_PROOF = 'So the run does not show whether the failure is repaired.';
+
+/** A service that refuses everything breaks no rule. */
+export function refusalDoubt(requests: readonly { readonly f: string }[], history: readonly Op[]): string | undefined {
+  const working = succeededIn(history);
+  const broken = requests.find(({ f }) => !working.has(f));
+  return broken && `The request ${broken.f} no longer succeeds. ${NO_PROOF}`;
 }

@@ -24,7 +24,7 @@ import { failsAs } from '../runner/failure.ts';
 import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { type AllOrders, tryAllOrders } from './all-orders.ts';
+import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
@@ -70,7 +70,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   search.orders = orders;
   if (orders?.found !== undefined) return { nearby: search.nearby, found: orders.found };
   if (plan.reproduction.episodes !== undefined) {
-    const doubt = interruption(options) ?? (orders === undefined ? misfitDoubt(exact.result) : orders.doubt);
+    const doubt = interruption(options) ?? episodeDoubt(plan, exact, orders);
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
   const { pace, broken } = await tryCalmly(plan, exact, options);
@@ -88,6 +88,14 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   if (doubt !== undefined) return { nearby: search.nearby, doubt };
   const passing = lacksOccasion(exact.result, failure) ? search.passing : undefined;
   return { nearby: search.nearby, ...(passing && { passing }) };
+}
+
+/** Orders that did not go as planned may include the one that failed, unless the exact replay has followed it. */
+function episodeDoubt(plan: ReproductionPlan, exact: ExactRun, orders: AllOrders | undefined): string | undefined {
+  if (orders === undefined)
+    return misfitDoubt(exact.result) ?? refusalDoubt(plan.reproduction.operations, exact.history);
+  const hasStrayed = orders.tried?.groups.some(({ strayed }) => strayed > 0);
+  return orders.doubt ?? (hasStrayed ? misfitDoubt(exact.result) : undefined);
 }
 
 /** A repair can change a short run so much that its checker has nothing to judge. Errors of clients stay unknown. */
