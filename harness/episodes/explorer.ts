@@ -25,7 +25,8 @@ import { Survey, type Watched } from './survey.ts';
 const RACES: readonly { readonly size: number; readonly relation: Relation; readonly round: number }[] = [
   { size: 2, relation: 'copy', round: 0 },
   { size: 2, relation: 'same', round: 0 },
-  { size: 2, relation: 'meeting', round: 1 },
+  { size: 2, relation: 'varied', round: 0 },
+  { size: 2, relation: 'meeting', round: 2 },
   { size: 2, relation: 'apart', round: 3 },
   { size: 3, relation: 'same', round: 4 },
 ];

@@ -31,3 +31,11 @@ test('a request is never prepared by one that needs it first', () => {
   groups.preparers.set(empty, pay);
   expect(groups.related(book)).toEqual([]);
 });
+
+test('requests on one object also meet with different values', () => {
+  const groups = new Groups(shapes, randomOf(1)).all(2, 'varied');
+  expect(groups.map(({ name }) => name)).toEqual(['book and book with different values']);
+  const racing = groups.flatMap((group) => group.racing.map(({ value }) => value));
+  expect(new Set(racing.map(({ inputs }) => inputs.seat)).size).toBe(2);
+  expect(racing.map(({ uses }) => uses)).toEqual([{ cart: 1 }, { cart: 1 }]);
+});

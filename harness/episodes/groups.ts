@@ -3,6 +3,7 @@
  * numbers and new keys. Its other inputs stay unless they get used up, so that the same order of statements can be reached again.
  */
 import type { RequestInput } from '../../histories/api-requests.ts';
+import type { ApiInput } from '../../targets/api-definition.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import { joinNames } from '../core/wording.ts';
@@ -19,12 +20,19 @@ export interface Group {
 }
 
 /**
- * `same`: on one object or key. `copy`: one request, sent twice. `meeting`: on objects of their own that have a key in
+ * `same`: on one object or key. `varied`: also, but with different values from a list or range, as two doctors who leave one
+ * ward. `copy`: one request, sent twice. `meeting`: on objects of their own that have a key in
  * common, as two carts with one coupon. `apart`: they can collide only on what all requests share.
  */
-export type Relation = 'same' | 'copy' | 'meeting' | 'apart';
+export type Relation = 'same' | 'varied' | 'copy' | 'meeting' | 'apart';
 
-const SUFFIXES = { same: '', copy: '', meeting: ' with one key', apart: ' on different objects' };
+const SUFFIXES = {
+  same: '',
+  varied: ' with different values',
+  copy: '',
+  meeting: ' with one key',
+  apart: ' on different objects',
+};
 
 export class Groups {
   /** For a request that a fresh object refuses, the request that has to come first, as a capture before a refund. */
@@ -84,7 +92,8 @@ export class Groups {
       const request = ++numbers;
       // Equal requests get equal values from lists and ranges, so that they meet on a seat or an account.
       const random = this.#random.fork(relation === 'apart' ? `${shape.name}/${scope.key}` : shape.name);
-      const inputs = this.#inputs.draw(shape, { request, random, keyOf: () => scope.key });
+      const drawn = this.#inputs.draw(shape, { request, random, keyOf: () => scope.key });
+      const inputs = relation === 'varied' ? laterValues(shape, drawn, client) : drawn;
       return { client, f: shape.name, value: { request, inputs, ...(shape.uses.length > 0 && { uses }) } };
     };
     const make = (shape: RequestShape, scope: Scope): number => {
@@ -100,7 +109,11 @@ export class Groups {
     for (const [client, shape] of members.entries()) {
       const own = { key: relation === 'apart' ? client : 0, made: new Map() };
       const [original] = relation === 'copy' ? racing : [];
-      racing.push(original ? { ...original, client } : draft(shape, relation === 'same' ? common : own, client));
+      racing.push(
+        original
+          ? { ...original, client }
+          : draft(shape, relation === 'same' || relation === 'varied' ? common : own, client),
+      );
     }
     const hasTwin = relation === 'copy' && this.#fits(members, 'same');
     const names = joinNames(members.map(({ name }, at) => (hasTwin && at > 0 ? 'its copy' : name)));
@@ -138,9 +151,7 @@ export class Groups {
       const [kind, taken, key] = [shape.inputs.get(input), this.#taken.get(input), stringifyJson([input, old])];
       if (kind === undefined || taken === undefined || isNewEachTime(shape, input)) return [input, old];
       if (!turns.has(key)) {
-        const [low, high] = rangeOf(kind) ?? [0, kind.length - 1];
-        const place = low + (taken % (high - low + 1));
-        turns.set(key, typeof kind === 'string' ? place : (kind[place] ?? null));
+        turns.set(key, valuesOf(kind).at(taken));
         this.#taken.set(input, taken + 1);
       }
       return [input, turns.get(key)];
@@ -154,6 +165,14 @@ export class Groups {
     const isCopied = members.every((one) => one === first) && Boolean(first.definition.twice || first.definition.retry);
     if (relation === 'copy') return isCopied;
     if (relation === 'apart') return true;
+    if (relation === 'varied') {
+      const choicesOf = (shape: RequestShape): readonly string[] =>
+        [...shape.inputs].flatMap(([name, kind]) =>
+          !isNewEachTime(shape, name) && valuesOf(kind).count > 1 ? [name] : [],
+        );
+      const objectsOf = (shape: RequestShape) => this.#chainOf(shape).flatMap(({ uses, pools }) => [...uses, ...pools]);
+      return haveOneInCommon(members.map(choicesOf)) && haveOneInCommon(members.map(objectsOf));
+    }
     if (relation === 'meeting') {
       // A key that the first request of a chain has would make the objects the same.
       const keysOf = (shape: RequestShape): readonly string[] =>
@@ -189,6 +208,27 @@ interface Scope {
 
 const isNewEachTime = ({ inputs }: RequestShape, name: string): boolean =>
   ['pool', 'unique', 'uuid'].some((kind) => inputs.get(name) === kind);
+
+/** The values of a list or range. After the last one comes the first. */
+function valuesOf(kind: ApiInput): { readonly count: number; at(place: number): Json } {
+  const [low, high] = rangeOf(kind) ?? [0, kind.length - 1];
+  const count = high - low + 1;
+  return { count, at: (place) => (typeof kind === 'string' ? low + (place % count) : (kind[place % count] ?? null)) };
+}
+
+/** Moves each value of a list or range on by so many places. */
+function laterValues(shape: RequestShape, inputs: RequestInput['inputs'], by: number): RequestInput['inputs'] {
+  const moved = [...shape.inputs].flatMap(([name, kind]) => {
+    if (isNewEachTime(shape, name)) return [];
+    const values = valuesOf(kind);
+    const place =
+      typeof kind === 'string'
+        ? Number(inputs[name]) - Number(values.at(0))
+        : kind.findIndex((one) => Object.is(one, inputs[name]));
+    return [[name, values.at(place + by)]];
+  });
+  return { ...inputs, ...Object.fromEntries(moved) };
+}
 
 /** Pools, lists and ranges: two requests can have the same value. */
 const sharedInputs = ({ inputs }: RequestShape): readonly string[] =>
