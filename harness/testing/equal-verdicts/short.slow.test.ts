@@ -12,5 +12,6 @@ testCells([
   ['own-workload-named-register', 'check'],
   ['api-that-grants-rights', 'secret that is a common word'],
   ['api-with-race', 'without fsync'],
+  ['api-with-race', 'episodes'],
   ['api-whose-migrations-collide', 'check'],
 ]);
