@@ -5,7 +5,14 @@
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import { clockOf, NS_PER_MS, nsToSeconds } from '../harness/core/time.ts';
 import { printable } from '../harness/core/wording.ts';
-import { type Finding, type FindingOperation, isFinding, kindNamed, UNNAMED_KIND } from '../histories/finding.ts';
+import {
+  type Affected,
+  type Finding,
+  type FindingOperation,
+  isFinding,
+  kindNamed,
+  UNNAMED_KIND,
+} from '../histories/finding.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import { shortened } from './models/texts.ts';
 import type { Verdict } from './verdict.ts';
@@ -19,6 +26,14 @@ export function invalid(kind: string, headline: string, parts: Partial<Finding> 
   const operations = given.toSorted((a, b) => a.id - b.id);
   const because = printable(headline);
   return { valid: false, because, finding: { kind, headline: because, details, operations, nodes, facts, ...rest } };
+}
+
+/** Lists all operations that a violation affects, each once. */
+export function affecting<T extends Violation>(verdict: T, how: Affected['how'], ids: Iterable<number>): T {
+  const sorted = [...new Set(ids)].sort((a, b) => a - b);
+  return sorted.length === 0
+    ? verdict
+    : { ...verdict, finding: { ...verdict.finding, affected: { how, ids: sorted } } };
 }
 
 /** Adds sentences to `because`, after the headline. */

@@ -24,6 +24,19 @@ export type Finding = {
   readonly tried?: readonly TriedOrder[];
   /** Dependencies between transactions that contradict each other. Each one begins where the last one has ended. */
   readonly dependencies?: readonly DependencyStep[];
+  /** All operations that the violation affects, and not only the few that prove it. Missing if the checker cannot list them. */
+  readonly affected?: Affected;
+};
+
+/** The operations that one violation affects. */
+export type Affected = {
+  /**
+   * `lost`: acknowledged writes that are missing. `repeated`: writes that took effect several times. `wrong`: operations
+   * with an answer that the checker forbids.
+   */
+  readonly how: 'lost' | 'repeated' | 'wrong';
+  /** The indexes of their invocations in the history, in ascending order. */
+  readonly ids: readonly number[];
 };
 
 /** An operation that takes part in a violation. */
@@ -91,6 +104,8 @@ const isOperation = (one: unknown): boolean =>
   [one.toNs, one.completion].every(isOptionalNumber) &&
   (isText(one.process) || Number.isFinite(one.process));
 
+const isAffected = (one: unknown): boolean => isFields(one) && isText(one.how) && isListOf(one.ids, Number.isFinite);
+
 /** Whether a value from a file, or from a user's checker, is a finding. */
 export function isFinding(value: unknown): value is Finding {
   if (!isFields(value)) return false;
@@ -101,6 +116,7 @@ export function isFinding(value: unknown): value is Finding {
     isListOf(operations, isOperation) &&
     isOptionalNumber(timeNs) &&
     isFields(facts) &&
+    (value.affected === undefined || isAffected(value.affected)) &&
     isListOf(tried, (one) => isFields(one) && isListOf(one.order, isText) && [one.state, one.rejected].every(isText)) &&
     isListOf(dependencies, (one) => isFields(one) && [one.from, one.to, one.relation, one.because].every(isText))
   );

@@ -14,7 +14,7 @@ import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { gSet } from '../models/sets.ts';
 import { scalarText } from '../models/texts.ts';
-import { returned, withAdvice } from '../violation.ts';
+import { affecting, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
@@ -163,11 +163,13 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
       return last?.callTime === read.returnTime && readOf(element, (other) => precedes(read, other)) !== undefined;
     };
     const lacks = `but client ${read.process}'s read at ${returned(read)} lacks it.`;
-    for (const add of acknowledged) {
+    const missing = acknowledged.filter(({ input }) => !isFound(input.element));
+    const [add] = missing;
+    if (add !== undefined) {
       const { element } = add.input;
-      if (isFound(element)) continue;
       const lost = `Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
-      const verdict = violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read);
+      const ids = missing.map(({ id }) => id);
+      const verdict = affecting(violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read), 'lost', ids);
       return isMarked || firstReadOf.has(element) || final.length === 1 ? verdict : withAdvice(verdict, LATER);
     }
     for (const [element, first] of firstReadOf) {
