@@ -9,6 +9,7 @@ import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
 import type { Answers, Api, ApiRequests, HttpRequest, Rule, Statuses } from './api-definition.ts';
 import type { DatabaseName } from './named-service.ts';
+import type { Outside } from './outside-definition.ts';
 import type { NodeId, Runtime } from './runtime.ts';
 import type { ChoiceSetting, Setting, Settings } from './settings.ts';
 import type {
@@ -332,6 +333,8 @@ export type StartedNode = Partial<RunningNode>;
 export interface Deployment {
   /** The parts of a system whose nodes have roles, by name: in place of `ports`, `local`, `docker` and `nodes`. */
   readonly services?: { readonly [name: string]: ServiceDefinition } | undefined;
+  /** Stand-ins for the hosts that the system calls, such as a payment provider or a mail server, by host name. */
+  readonly outside?: Outside | undefined;
   /** The port that every node listens on, or several ports by name. Clients use the first one. */
   readonly ports?: number | { readonly [name: string]: number } | undefined;
   /**

@@ -90,6 +90,7 @@ function* serviceProblems(definition: AnyDefinition): Generator<Problem> {
 
 const SERVICE_FIELDS = [
   'services',
+  'outside',
   'ports',
   'local',
   'docker',

@@ -19,6 +19,7 @@ import { strictFields } from '../core/strict-fields.ts';
 import { workloads } from '../workloads/index.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { apiFields } from './api-schema.ts';
+import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
 
 const text = z.string('expected text');
@@ -451,6 +452,7 @@ export const definitionSchema = strictFields({
     .optional(),
   refuse: code<Code<'refuse'>>().optional(),
   services: services.optional().describe('The parts of a system whose nodes have roles, by name.'),
+  outside: outsideField,
   ports: ports.optional(),
   contacts: z
     .array(nonEmptyText, 'expected a list such as [api] or [n2, n3]')

@@ -170,7 +170,17 @@ function* contactProblems(definition: AnyDefinition): Generator<Problem> {
   yield { path: ['services'], text: `clients have no service to contact: give one of your own a port${or}` };
 }
 
-const OF_TARGETS = ['requests', 'rules', 'ignore', 'operations', 'open', 'contacts', 'environment', 'settings'];
+const OF_TARGETS = [
+  'outside',
+  'requests',
+  'rules',
+  'ignore',
+  'operations',
+  'open',
+  'contacts',
+  'environment',
+  'settings',
+];
 const OF_SERVICES = ['use', 'port', 'ready', 'dependsOn', 'once', 'replicas', 'workingDirectory', 'docker'];
 
 /** A Compose file has `services`, too, but no field that only a target has, and each of its services is an image. */

@@ -36,8 +36,17 @@ export const partsOf = (definition: AnyDefinition): readonly AnyDefinition[] =>
     : serviceEntries(definition).map(([name, fields]) => partOf(definition, name, fields));
 
 function partOf(definition: AnyDefinition, name: string, fields: ServiceFields): AnyDefinition {
-  const { settings, services, contacts, sharesAddresses, bugs, environment = {} } = definition;
-  const base = { name, settings, bugs, services, contacts, sharesAddresses, ports: portsOfService(fields) ?? {} };
+  const { settings, services, outside, contacts, sharesAddresses, bugs, environment = {} } = definition;
+  const base = {
+    name,
+    settings,
+    bugs,
+    services,
+    outside,
+    contacts,
+    sharesAddresses,
+    ports: portsOfService(fields) ?? {},
+  };
   if (fields.use !== undefined) return { ...base, ...databaseDeployment(fields) };
   // `PORT: "{{port}}"` for all services says nothing to a worker.
   const known = new NodePlaceholders({ ...base, lists: fields.lists }, '').names;

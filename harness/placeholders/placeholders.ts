@@ -6,6 +6,7 @@
 import type { Invocation } from '../../histories/op.ts';
 import type { RegisterOps } from '../../histories/vocabularies.ts';
 import type { AnyDefinition, Deployment, List } from '../../targets/definition.ts';
+import type { StandIn } from '../../targets/outside-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { type Endpoint, hostAndPort, type ServiceContext } from '../../targets/target.ts';
@@ -19,6 +20,7 @@ import {
   serviceNamed,
   urlAt,
 } from './named-services.ts';
+import { MAIL, portOfStandIn } from './stand-ins.ts';
 
 type Port = readonly [name: string, number: number];
 
@@ -111,7 +113,10 @@ export class NodePlaceholders {
   readonly #hasServices: boolean;
 
   constructor(
-    definition: Pick<AnyDefinition, 'ports' | 'lists' | 'settings' | 'sharesAddresses' | 'services' | 'bugs'>,
+    definition: Pick<
+      AnyDefinition,
+      'ports' | 'lists' | 'settings' | 'sharesAddresses' | 'services' | 'outside' | 'bugs'
+    >,
     folder: string,
     settings: Settings = {},
     bug = '',
@@ -131,6 +136,7 @@ export class NodePlaceholders {
         return [`settings.${name}`, () => withSecrets(String(settings[name]))];
       }),
       ...serviceEntries(definition).flatMap(([name, fields]) => servicePlaceholders(name, fields)),
+      ...Object.entries(definition.outside ?? {}).flatMap(([host, standIn]) => standInPlaceholders(host, standIn)),
       ...lists.map(([name, list]) => [name, (scope: Scope) => this.#listed(list, scope)] as const),
     ]);
   }
@@ -178,6 +184,17 @@ function servicePlaceholders(name: string, fields: ServiceFields): readonly (rea
     `${name}.${own}`,
     resolve,
   ]);
+}
+
+/** `{{pay.example.url}}` and the like. Environments route to a stand-in by its host name, as they do to a node. */
+function standInPlaceholders(host: string, standIn: StandIn): readonly (readonly [string, Resolver])[] {
+  const at = ({ self, context }: Scope): Endpoint => context.route(self, host, portOfStandIn(standIn));
+  return [
+    [`${host}.url`, (scope) => `${standIn === MAIL ? 'smtp' : 'http'}://${hostAndPort(at(scope))}`],
+    [`${host}.host`, (scope) => at(scope).host],
+    [`${host}.port`, (scope) => String(at(scope).port)],
+    [`${host}.address`, (scope) => hostAndPort(at(scope))],
+  ];
 }
 
 /** One placeholder for each port, such as `port.peer`, and one without a suffix for the first port. */
