@@ -42,6 +42,9 @@ function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
 /** Marks the indices of lists in a path. */
 const ITEM = '#';
 
+/** The path of a field without the indices of lists. */
+export const namesOf = ({ path }: Field): readonly string[] => path.filter((name) => !name.startsWith(ITEM));
+
 interface Shortening {
   readonly maxLength?: number;
   /** If the text is too long, the fields with the lowest numbers are left out, and of those the last. */

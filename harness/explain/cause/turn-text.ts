@@ -4,6 +4,7 @@ import type { NodeStatus } from '../../../targets/target.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames } from '../../core/wording.ts';
 import { contentText, type Field, fieldsOf, textOfValue } from './content.ts';
+import { isOpaque } from './field-choice.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import { haveSameBytes, newRoleOf, type Turn, type Turns } from './turns.ts';
 
@@ -192,8 +193,6 @@ export class TurnWords {
 }
 
 const MAX_COMPARED = 40;
-/** Signatures, digests and random ids tell a reader little. */
-const isOpaque = (value: unknown): boolean => value instanceof Uint8Array || /^[\w-]{15,}$/.test(textOfValue(value));
 
 type Group = readonly [TracedMessage, ...TracedMessage[]];
 
