@@ -14,6 +14,8 @@ export type RequestInput = {
   /** 1 for the first retry. */
   readonly retry?: number;
   readonly timeoutMs?: number;
+  /** It ran before the load. A reproduction leaves it out, because every run sends it by itself. */
+  readonly once?: true;
 };
 
 export type RequestAnswer = {
@@ -27,6 +29,8 @@ export type RequestOps = { [name: string]: { input: RequestInput; output: Reques
 
 export const isRequestInput = (value: unknown): value is RequestInput =>
   isObject(value) && typeof value.request === 'number' && isObject(value.inputs);
+
+export const isSentOnce = (value: unknown): boolean => isRequestInput(value) && value.once === true;
 
 /** `pay #12` */
 export const requestLabel = (name: string, request: number): string => `${name} #${request}`;

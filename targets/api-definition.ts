@@ -78,11 +78,17 @@ export type BodyTemplate =
 
 /**
  * Its placeholders are its inputs, and values of an earlier request that succeeded: `{{pay.body.id}}`,
- * `{{pay.headers.etag}}`, or the input `{{pay.amount}}`. `{{key}}`, `{{unique}}` and `{{uuid}}` are inputs without an
- * entry.
+ * `{{pay.headers.etag}}`, `{{login.cookies.csrf}}`, or the input `{{pay.amount}}`. `{{key}}`, `{{unique}}` and `{{uuid}}`
+ * are inputs without an entry. The earlier requests are the steps of one user, who keeps cookies and follows redirects.
  */
 export interface ApiRequest extends HttpRequest {
   readonly inputs?: { readonly [name: string]: ApiInput } | undefined;
+  /** The requests that the same user has to send first, beside those whose values it uses. It gets their cookies. */
+  readonly after?: string | readonly string[] | undefined;
+  /** Other users use its answer, and meet on the object that it makes, such as a coupon. */
+  readonly shared?: boolean | undefined;
+  /** Sends it only once, before the load and the faults. All requests can use its answer. */
+  readonly once?: boolean | undefined;
   /** The service that gets it, if clients contact several. */
   readonly service?: string | undefined;
   /** How often it is drawn, relative to the others. The default is 1. */
@@ -155,7 +161,7 @@ export interface SentRequest<R extends ApiRequests = ApiRequests, N extends keyo
   /** The index of its invocation in the history. */
   readonly operation: number;
   readonly inputs: InputsOf<R[N]>;
-  /** The requests whose values it has used. It has only those that its placeholders name. */
+  /** The requests whose values it has used. It has only those that its placeholders and `after` name. */
   readonly earlier: { readonly [M in keyof R]: AcknowledgedRequest<R, M> };
   /** A request that is still in progress is `unknown`. */
   readonly outcome: 'ok' | 'fail' | 'unknown';

@@ -420,6 +420,8 @@ interface HttpOpening extends Pick<Opening, 'node' | 'timeoutMs'>, Pick<Addresse
   /** The nodes to which redirects are followed. */
   readonly nodes?: readonly NodeId[];
   send(request: ExchangeRequest): Promise<ExchangeAnswer>;
+  /** The date of the client, in milliseconds since the Unix epoch. */
+  wallMs?(): number;
 }
 
 /** The request that `exchange` sends. */

@@ -10,7 +10,7 @@ import { isSecret } from '../core/secret-variables.ts';
 import { servicesOf } from '../placeholders/named-services.ts';
 import { hasInvalidPlaceholder, NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
 import { COLUMNS, tablesIn } from '../workloads/api/rule-query.ts';
-import { BUILT_IN_INPUTS, type RequestShape, shapeOf, shapesOf, textsOf } from '../workloads/api/shapes.ts';
+import { BUILT_IN_INPUTS, namedBy, type RequestShape, shapeOf, shapesOf, textsOf } from '../workloads/api/shapes.ts';
 import { isHeaderText } from './api-client.ts';
 import { databaseFor, databasesOf } from './inspector.ts';
 import type { Problem } from './problems.ts';
@@ -35,12 +35,18 @@ export function* apiProblems(definition: AnyDefinition): Generator<Problem> {
   for (const shape of shapes) {
     yield* textProblems(shape, definition, shapes);
     yield* serviceProblems(shape, definition);
+    yield* stepProblems(shape, shapes);
   }
+  if (shapes.every((shape) => shape.definition.once))
+    yield { path: ['requests'], text: 'all requests run once, so there is no load: add one without once' };
   const ordered = shapesOf(requests).map(({ name }) => name);
   const stuck = shapes.find(({ name }) => !ordered.includes(name));
   if (stuck !== undefined) {
-    const awaited = stuck.uses.filter((name) => !ordered.includes(name)).join(' and ');
-    const text = `it waits for an answer to ${awaited}, which can never be sent first: remove one of the placeholders`;
+    const awaited = namedBy(stuck)
+      .filter((name) => !ordered.includes(name))
+      .join(' and ');
+    const what = stuck.after.length === 0 ? 'one of the placeholders' : 'it from after, or one of the placeholders';
+    const text = `it waits for an answer to ${awaited}, which can never be sent first: remove ${what}`;
     yield { path: ['requests', stuck.name], text };
   }
   if (Object.keys(rules).length === 0 && !servicesOf(definition)?.some(({ use }) => use !== undefined)) {
@@ -64,6 +70,28 @@ function* nameProblems({ name, definition, placeholders }: RequestShape, request
     if (Object.hasOwn(requests, input)) yield { path: at, text: `${input} is also a request: rename one of them` };
     if (placeholders.some((one) => one.split('.')[0] === input)) continue;
     yield { path: at, text: `the request does not use it: write {{${input}}} into its path, headers or body` };
+  }
+}
+
+function* stepProblems(shape: RequestShape, shapes: readonly RequestShape[]): Generator<Problem> {
+  const { name, definition, after, uses } = shape;
+  const path = ['requests', name];
+  const names = shapes.map((one) => one.name);
+  for (const unknown of after.filter((one) => !names.includes(one))) {
+    const others = names.filter((one) => one !== name);
+    const text = `unknown request ${unknown}${didYouMean(unknown, others)}; available: ${others.join(', ') || 'none'}`;
+    yield { path: [...path, 'after'], text };
+  }
+  if (definition.once) {
+    for (const field of (['shared', 'twice', 'weight', 'timeoutMs'] as const).filter((one) => definition[one])) {
+      yield { path: [...path, field], text: `${field} is for requests of the load: remove either ${field} or once` };
+    }
+    for (const used of uses) {
+      yield { path, text: `it runs before the load, so it cannot wait for ${used}: give ${used} once: true, too` };
+    }
+  } else if (definition.shared && !shapes.some(({ foreign }) => foreign.includes(name))) {
+    const text = `no other user takes a value from it: write {{${name}.body.FIELD}} into a request without after: ${name}`;
+    yield { path: [...path, 'shared'], text };
   }
 }
 
@@ -102,8 +130,9 @@ function referenceProblem(
   [step = '', ...rest]: readonly string[],
   shapes: readonly RequestShape[],
 ): string | undefined {
-  const { name, inputs, uses } = earlier;
-  if (step === 'body' || (step === 'headers' && rest.length === 1)) return undefined;
+  const { name, inputs } = earlier;
+  const uses = namedBy(earlier);
+  if (step === 'body' || step === 'cookies' || (step === 'headers' && rest.length === 1)) return undefined;
   if (inputs.has(step) && (rest.length === 0 || Array.isArray(inputs.get(step)))) return undefined;
   const next = uses.includes(step) ? shapes.find((shape) => shape.name === step) : undefined;
   if (next !== undefined) return referenceProblem(next, rest, shapes);

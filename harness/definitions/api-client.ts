@@ -2,16 +2,16 @@
  * The client of definitions with `requests`. It sends a named request with the values that it is given, and derives the
  * outcome from the answer. The workload draws these values, and sends copies and retries.
  */
-import type { RequestAnswer } from '../../histories/api-requests.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { ApiRequest, ApiRequests } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { type Addresses, type AnyClient, DidNotHappen } from '../../targets/target.ts';
 import { excerptOf, UNEXPLAINED } from '../core/errors.ts';
 import { nodesNamed } from '../placeholders/named-services.ts';
-import { fill } from '../placeholders/placeholders.ts';
+import { fill, singlePlaceholder } from '../placeholders/placeholders.ts';
 import { AnswerTokens } from '../workloads/api/answer-tokens.ts';
-import type { FilledRequest } from '../workloads/api/index.ts';
+import { cookiesOfHeader, Session } from '../workloads/api/cookies.ts';
+import type { ClientAnswer, FilledRequest } from '../workloads/api/index.ts';
 import { usedHeaders } from '../workloads/api/shapes.ts';
 import { meaningOfAnswer, throwUnlessOk } from './http-answers.ts';
 import { textOf } from './http-body.ts';
@@ -19,6 +19,8 @@ import { HttpSender, pathOf, type SenderOptions } from './http-sender.ts';
 
 interface ApiClientOptions extends SenderOptions {
   readonly requests: ApiRequests;
+  /** Replaces the date of the machine. */
+  readonly wallMs?: () => number;
 }
 
 export class ApiClient implements AnyClient {
@@ -41,19 +43,28 @@ export class ApiClient implements AnyClient {
     return this.#sender.answeredBy;
   }
 
-  async invoke({ f, value }: Invocation): Promise<RequestAnswer> {
-    const request = this.#options.requests[f];
-    if (request === undefined) throw new TypeError(`there is no request ${f}`);
-    const { values, timeoutMs } = value as FilledRequest;
+  async invoke({ f, value }: Invocation): Promise<ClientAnswer> {
+    const { requests, wallMs = Date.now } = this.#options;
+    const written = requests[f];
+    if (written === undefined) throw new TypeError(`there is no request ${f}`);
+    const { values: given, timeoutMs, cookies = [] } = value as FilledRequest;
+    const { request, values } = withPlainCookies(withLink(written, given), given);
     refuseUnsendable(request, values);
     const keptHeaders = this.#keptHeaders.get(f);
-    const answer = await this.#sender.send(request, values, { timeoutMs, keptHeaders, node: this.#nodeFor(request) });
+    const session = new Session(cookies, { wallMs, sent: Object.values(values) });
+    const node = this.#nodeFor(request);
+    const answer = await this.#sender.send(request, values, { timeoutMs, keptHeaders, node, session });
     this.#tokens.note(f, answer);
     const { ok = '2xx', fail, unknown } = request;
     const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
     throwUnlessOk(answer, meaningOfAnswer(answer, { fail, ok, unknown }), advice);
     const { status, text, body = text, headers } = answer;
-    return { status, body, ...(headers && { headers }) };
+    return {
+      status,
+      body,
+      ...(headers && { headers }),
+      ...(session.received.length > 0 && { cookies: session.received }),
+    };
   }
 
   /** Nothing to close: `node:http` keeps connections for later requests. */
@@ -71,11 +82,42 @@ export class ApiClient implements AnyClient {
 
 export const isHeaderText = (text: string): boolean => /^[\t -~]*$/.test(text);
 
+function refuse(text: string, advice = 'send this value in the body'): never {
+  throw new DidNotHappen(`${UNEXPLAINED} not sent, because ${text}: ${advice}`);
+}
+
+/**
+ * Fills in a placeholder that stands for the beginning of the path, as in `GET {{signup.headers.location}}`. Of a whole URL
+ * it takes the path and the query, so the request stays in the cluster.
+ */
+function withLink(request: ApiRequest, values: FilledRequest['values']): ApiRequest {
+  const [, method, slash, template = '', rest] = /^(\w+) (\/?)(\{\{.*?\}\})(.*)$/.exec(request.request) ?? [];
+  const name = singlePlaceholder(template);
+  if (name === undefined || (slash && !/\.headers\.location$/i.test(name))) return request;
+  const link = textOf(values[name]);
+  if (!/^(?:https?:\/)?\//i.test(link) || !URL.canParse(link, 'http://node')) {
+    return slash ? request : refuse(`${template} is ${excerptOf(link)}`, 'write the path before it, from the first /');
+  }
+  const { pathname, search } = new URL(link, 'http://node');
+  // A link is text, and no template.
+  return { ...request, request: `${method} ${pathname}${search.replaceAll('{', '%7B')}${rest}` };
+}
+
+/** In the header `cookie`, `{{login.headers.set-cookie}}` stands for the cookies without their attributes. */
+function withPlainCookies(request: ApiRequest, given: FilledRequest['values']) {
+  const [header, template = ''] = Object.entries(request.headers ?? {}).find(([name]) => /^cookie$/i.test(name)) ?? [];
+  if (header === undefined) return { request, values: given };
+  const values = { ...given };
+  const text = fill(template, (name) => {
+    if (!/\.headers\.set-cookie$/i.test(name)) return `{{${name}}}`;
+    values[`${name}.plain`] = cookiesOfHeader(textOf(given[name]));
+    return `{{${name}.plain}}`;
+  });
+  return { request: { ...request, headers: { ...request.headers, [header]: text } }, values };
+}
+
 /** A line break would begin another header, and `..` would lead to another path, even if it is escaped. */
 function refuseUnsendable({ request, headers = {} }: ApiRequest, values: FilledRequest['values']): void {
-  const refuse = (text: string): never => {
-    throw new DidNotHappen(`${UNEXPLAINED} not sent, because ${text}: send this value in the body`);
-  };
   for (const [name, template] of Object.entries(headers)) {
     const text = fill(template, (placeholder) => textOf(values[placeholder]));
     if (!isHeaderText(text)) refuse(`the header ${name} cannot be ${excerptOf(text)}`);

@@ -34,6 +34,7 @@ function isInput(value: unknown): boolean {
 const input = z
   .custom(isInput, 'expected a range such as 1..100, a list of values, unique, uuid or pool')
   .meta({ anyOf: [{ type: 'string' }, { type: 'array', minItems: 1 }] });
+const REQUEST = 'expected a method and a path such as PUT /kv/{{key}}';
 const TWICE = 'expected true, or a share from 0 to 1';
 
 const rule = strictFields({
@@ -61,6 +62,24 @@ export const apiFields = (http: z.ZodRawShape) => ({
   requests: named(
     strictFields({
       ...http,
+      request: z
+        .string(REQUEST)
+        .regex(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE) (?:\/|\{\{[\w-]+\.)\S*$/, REQUEST)
+        .describe('The method and the path, which may begin with a link from an earlier answer'),
+      after: z
+        .union([z.string(), z.array(z.string()).min(1)], {
+          error: 'expected the name of a request, or a list of names',
+        })
+        .optional()
+        .describe('The requests that the same user sends first; it gets their cookies'),
+      shared: z
+        .boolean('expected true or false')
+        .optional()
+        .describe('Other users use its answer, and meet on the object that it makes'),
+      once: z
+        .boolean('expected true or false')
+        .optional()
+        .describe('Sends it only once, before the load; all requests can use its answer'),
       inputs: named(input, 'expected inputs such as { amount: 1..100 }')
         .optional()
         .describe('Drawn values of placeholders: a range such as 1..100, a list, unique, uuid or pool'),

@@ -10,6 +10,8 @@ import { meaningOf, patternsOf, valueAt } from './questions.ts';
 
 export interface HttpAnswer extends ExchangeAnswer {
   readonly hasGraphQlErrors?: boolean;
+  /** The path of this answer, if the request itself was answered with 301, 302 or 303. */
+  readonly redirectedTo?: string;
 }
 
 /** Whether an answer, or one of a batch, has a list `errors` that is not empty. */
@@ -32,8 +34,20 @@ export function meaningOfAnswer<M extends string>(
     patternsOf(lists[meaning]).some((test) => typeof test === 'object' && passes(answer, test, meaning)),
   );
   if (tested !== undefined) return tested;
-  return answer.hasGraphQlErrors && isSuccess(answer) ? 'unknown' : meaningOf(answer.status, lists);
+  if (answer.hasGraphQlErrors && isSuccess(answer)) return 'unknown';
+  const meaning = meaningOf(answer.status, lists);
+  if (answer.redirectedTo === undefined) return meaning;
+  if (meaning === 'ok' && REFUSING_PAGE.test(answer.redirectedTo)) {
+    const page = answer.redirectedTo.replaceAll(/=[^&]*/g, '=...');
+    const advice = 'test the body under ok or fail, or list the status of the redirect';
+    throw unexplained(answer, `only after a redirect to ${page}, which may be a refusal: ${advice}`);
+  }
+  // A page that cannot be shown does not undo the request before it.
+  return meaning === 'fail' ? 'unknown' : meaning;
 }
+
+/** Many servers refuse with a redirect to such a page, which has the status 200. */
+const REFUSING_PAGE = /\/(?:log|sign)[-_]?in\/?(?:\?|$)|[/?&]errors?\b/i;
 
 /** A server that fails may send the same body as one that refuses, so such a status has to be named. */
 function passes(answer: ExchangeAnswer, { status, ...places }: BodyTest, meaning: string): boolean {

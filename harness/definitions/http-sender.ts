@@ -1,15 +1,16 @@
 /**
  * Sends the HTTP requests that a definition describes, for `operations` and `requests`: fills in their placeholders, and
- * follows the redirects 307 and 308, but only to nodes of the cluster. `http-answers.ts` says what an answer means.
+ * follows redirects, but only to nodes of the cluster. `http-answers.ts` says what an answer means.
  */
 import type { CasRequest, Deployment, HttpRequest, ReadRequest } from '../../targets/definition.ts';
 import { type ExchangeAnswer, exchange, requestTo } from '../../targets/exchange.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { type Addresses, type ClientOptions, hostAndPort } from '../../targets/target.ts';
+import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
 import { secretsIn, secretValue } from '../core/secret-variables.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import { fill, portNamed } from '../placeholders/placeholders.ts';
-import { type HttpAnswer, hasErrors, unexplained } from './http-answers.ts';
+import type { Session } from '../workloads/api/cookies.ts';
+import { type HttpAnswer, hasErrors, meaningOfAnswer, unexplained } from './http-answers.ts';
 import { bodyOf, encoded, isGraphQl, textOf, type Values } from './http-body.ts';
 import { meaningOf } from './questions.ts';
 
@@ -29,6 +30,8 @@ interface Sending {
   /** It counts only if it is shorter than that of the client. */
   readonly timeoutMs?: number | undefined;
   readonly keptHeaders?: readonly string[] | undefined;
+  /** Then it acts as a browser: it sends and takes cookies, and follows 301, 302 and 303 with a GET. */
+  readonly session?: Session | undefined;
 }
 
 export class HttpSender {
@@ -47,31 +50,47 @@ export class HttpSender {
   async send(definitionOfRequest: HttpRequest, given: Values, sending: Sending = {}): Promise<HttpAnswer> {
     const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
-    const { node = this.#node, keptHeaders = [] } = sending;
+    const { node = this.#node, keptHeaders = [], session } = sending;
     const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
     const values: Values = { ...given, ...Object.fromEntries(secrets) };
     const [method = ''] = request.split(' ');
     const port = portNamed(definition, definitionOfRequest.port, node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
     const filledHeaders = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, text(value)]));
-    const content = {
+    const asked = session === undefined ? keptHeaders : [...keptHeaders, 'set-cookie', 'date'];
+    let content = {
       method,
       headers: filledHeaders,
       body: body === undefined ? undefined : bodyOf(body, values, filledHeaders),
       timeoutMs: Math.min(timeoutMs, sending.timeoutMs ?? timeoutMs),
-      ...(keptHeaders.length > 0 && { keptHeaders }),
+      ...(asked.length > 0 && { keptHeaders: asked }),
     };
     let next = { node, path: pathOf(request, values) };
+    let isServed = false;
+    const kept = new Map<string, string>();
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       this.answeredBy = next.node;
       const destination = requestTo(this.#endpoints.route('client', next.node, port), next.path);
-      const answer = await send({ ...destination, ...content });
-      if (!isFollowed(answer, definitionOfRequest)) {
-        return hasErrors(answer) && isGraphQl({ ...content, path: next.path })
-          ? { ...answer, hasGraphQlErrors: true }
-          : answer;
+      const withCookies = session && { headers: session.headersFor(next.path, content.headers) };
+      const sent = send({ ...destination, ...content, ...withCookies });
+      const { headers: received = {}, ...answer } = await (isServed ? sent.catch(asUnknown) : sent);
+      session?.take(next.path, received);
+      for (const [name, value] of Object.entries(received)) if (keptHeaders.includes(name)) kept.set(name, value);
+      const isPage = session !== undefined && leadsToPage(answer, definitionOfRequest);
+      if (!isPage && !isFollowed(answer, definitionOfRequest)) {
+        return {
+          ...answer,
+          ...(kept.size > 0 && { headers: Object.fromEntries(kept) }),
+          ...(hasErrors(answer) && isGraphQl({ ...content, path: next.path }) && { hasGraphQlErrors: true }),
+          ...(isServed && { redirectedTo: next.path }),
+        };
       }
       next = this.#destinationOf(answer, destination.url, port);
+      if (!isPage) continue;
+      isServed = true;
+      const others = Object.entries(content.headers).filter(([name]) => !/^content-/i.test(name));
+      const page = { method: method === 'HEAD' ? method : 'GET', headers: Object.fromEntries(others), body: undefined };
+      content = { ...content, ...page };
     }
     throw new Error(`redirected more than ${MAX_REDIRECTS} times`);
   }
@@ -89,7 +108,8 @@ export class HttpSender {
     if (url?.protocol === new URL(base).protocol && node !== undefined)
       return { node, path: url.pathname + url.search };
     const place = hideSecrets(location).slice(0, MAX_SHOWN);
-    throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under fail or unknown`);
+    const lists = answer.status < 307 ? 'ok, fail' : 'fail';
+    throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under ${lists} or unknown`);
   }
 }
 
@@ -102,6 +122,17 @@ function isFollowed({ status, location }: ExchangeAnswer, request: ReadRequest &
   if ((status !== 307 && status !== 308) || location === undefined) return false;
   const { ok, fail, unknown, absent, refused } = request;
   return meaningOf(status, { ok, fail, unknown, absent, refused }) === undefined;
+}
+
+/** An answer that the file lists keeps its meaning. */
+function leadsToPage(answer: ExchangeAnswer, { ok, fail, unknown }: HttpRequest): boolean {
+  if (![301, 302, 303].includes(answer.status) || answer.location === undefined) return false;
+  return meaningOfAnswer(answer, { ok, fail, unknown }) === undefined;
+}
+
+/** The server has got the request already, even if its next page cannot be reached. */
+function asUnknown(error: unknown): never {
+  throw error instanceof DidNotHappen ? new Error(`after a redirect: ${error.message}`) : error;
 }
 
 const withoutLocalhost = (address: string): string => address.replace(/^localhost:/, '127.0.0.1:');

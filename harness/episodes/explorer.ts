@@ -23,6 +23,7 @@ import { Survey, type Watched } from './survey.ts';
 
 /** The round in which groups begin. */
 const RACES: readonly { readonly size: number; readonly relation: Relation; readonly round: number }[] = [
+  { size: 2, relation: 'sharing', round: 0 },
   { size: 2, relation: 'copy', round: 0 },
   { size: 2, relation: 'same', round: 0 },
   { size: 2, relation: 'varied', round: 0 },

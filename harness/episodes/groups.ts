@@ -7,8 +7,16 @@ import type { ApiInput } from '../../targets/api-definition.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import { joinNames } from '../core/wording.ts';
+import { isOfMaker, plannedUses, type User } from '../workloads/api/chains.ts';
 import { Inputs } from '../workloads/api/inputs.ts';
-import { type RequestShape, rangeOf, usedBy } from '../workloads/api/shapes.ts';
+import {
+  type RequestShape,
+  rangeOf,
+  repeatingInputs,
+  shapeNamed,
+  stepsBefore,
+  usedBy,
+} from '../workloads/api/shapes.ts';
 import type { Request } from './stage.ts';
 
 export interface Group {
@@ -21,15 +29,16 @@ export interface Group {
 
 /**
  * `same`: on one object or key. `varied`: also, but with different values from a list or range, as two doctors who leave one
- * ward. `copy`: one request, sent twice. `meeting`: on objects of their own that have a key in
- * common, as two carts with one coupon. `apart`: they can collide only on what all requests share.
+ * ward. `copy`: one request, sent twice. `sharing`: of different users, on an object that is `shared`, as two carts with one
+ * coupon. `meeting`: on objects of their own that have a key in common. `apart`: they can collide only on what all requests share.
  */
-export type Relation = 'same' | 'varied' | 'copy' | 'meeting' | 'apart';
+export type Relation = 'same' | 'varied' | 'copy' | 'sharing' | 'meeting' | 'apart';
 
 const SUFFIXES = {
   same: '',
   varied: ' with different values',
   copy: '',
+  sharing: ' of different users',
   meeting: ' with one key',
   apart: ' on different objects',
 };
@@ -77,7 +86,8 @@ export class Groups {
 
   /** All groups of this size in which the requests have this relation. */
   all(size: number, relation: Relation): readonly Group[] {
-    return multisets(this.#shapes, size)
+    // Users compete for a shared object in their last steps.
+    return multisets(relation === 'sharing' ? this.#shapes.toReversed() : this.#shapes, size)
       .filter((members) => this.#fits(members, relation))
       .map((members) => this.of(members, relation));
   }
@@ -85,34 +95,37 @@ export class Groups {
   of(members: readonly RequestShape[], relation: Relation): Group {
     const before: Request[] = [];
     let numbers = 0;
-    const draft = (shape: RequestShape, scope: Scope, client: number): Request => {
+    const draft = (shape: RequestShape, user: User, client: number): Request => {
       const first = this.preparers.get(shape);
-      if (first !== undefined) make(first, scope);
-      const uses = Object.fromEntries(shape.uses.map((name) => [name, make(this.#shapeNamed(name), scope)]));
+      if (first !== undefined && !user.made.has(first.name)) user.made.set(first.name, plan(first, user));
+      const uses = plannedUses(shape, user, { shapes: this.#shapes, plan });
       const request = ++numbers;
       // Equal requests get equal values from lists and ranges, so that they meet on a seat or an account.
-      const random = this.#random.fork(relation === 'apart' ? `${shape.name}/${scope.key}` : shape.name);
-      const drawn = this.#inputs.draw(shape, { request, random, keyOf: () => scope.key });
-      const inputs = relation === 'varied' ? laterValues(shape, drawn, client) : drawn;
-      return { client, f: shape.name, value: { request, inputs, ...(shape.uses.length > 0 && { uses }) } };
+      const random = this.#random.fork(relation === 'apart' ? `${shape.name}/${user.key}` : shape.name);
+      const drawn = this.#inputs.draw(shape, { request, random, keyOf: () => user.key });
+      // The inputs of a first step say who the user is.
+      const isOther = shape.uses.length === 0 && (relation === 'sharing' || user.maker === undefined);
+      const inputs = laterValues(shape, drawn, isOther ? user.key : relation === 'varied' ? client : 0);
+      return { client, f: shape.name, value: { request, inputs, ...uses } };
     };
-    const make = (shape: RequestShape, scope: Scope): number => {
-      const known = scope.made.get(shape);
-      if (known !== undefined) return known;
-      const request = draft(shape, scope, 0);
+    const plan = (shape: RequestShape, user: User): number => {
+      const request = draft(shape, user, 0);
       before.push(request);
-      scope.made.set(shape, request.value.request);
       return request.value.request;
     };
-    const common = { key: 0, made: new Map() };
+    const makerOf = (client: number): User => ({ key: members.length + client, made: new Map() });
+    const common = { key: 0, made: new Map(), maker: makerOf(0) };
+    const userOf = (client: number): Required<User> => {
+      if (relation === 'apart') return { key: client, made: new Map(), maker: makerOf(client) };
+      if (relation === 'sharing') return { ...common, key: client, made: new Map() };
+      return relation === 'meeting' ? { ...common, made: new Map() } : common;
+    };
     const racing: Request[] = [];
     for (const [client, shape] of members.entries()) {
-      const own = { key: relation === 'apart' ? client : 0, made: new Map() };
+      const user = userOf(client);
       const [original] = relation === 'copy' ? racing : [];
       racing.push(
-        original
-          ? { ...original, client }
-          : draft(shape, relation === 'same' || relation === 'varied' ? common : own, client),
+        original ? { ...original, client } : draft(shape, isOfMaker(shape, this.#shapes) ? user.maker : user, client),
       );
     }
     const hasTwin = relation === 'copy' && this.#fits(members, 'same');
@@ -135,10 +148,14 @@ export class Groups {
       };
       const drawn = Object.entries(this.#inputs.draw(shape, { request, random: this.#random.fork('new'), keyOf }));
       const renewed = drawn.filter(([input]) => isNewEachTime(shape, input) || !(input in inputs));
+      const renumbered = ([used, one]: [string, number]) => [
+        used,
+        Object.hasOwn(shape.setup, used) ? one : numberOf(one),
+      ];
       const value: RequestInput = {
         request,
         inputs: { ...this.#rotated(shape, inputs, turns), ...Object.fromEntries(renewed) },
-        ...(uses && { uses: Object.fromEntries(Object.entries(uses).map(([used, one]) => [used, numberOf(one)])) }),
+        ...(uses && { uses: Object.fromEntries(Object.entries(uses).map(renumbered)) }),
       };
       return { client, f, value };
     };
@@ -164,19 +181,28 @@ export class Groups {
     if (first === undefined) return false;
     const isCopied = members.every((one) => one === first) && Boolean(first.definition.twice || first.definition.retry);
     if (relation === 'copy') return isCopied;
-    if (relation === 'apart') return true;
+    // Requests that have only an object of the setup cannot be apart.
+    if (relation === 'apart') return !this.#share(members) || members.some((one) => ownObjectsOf(one).length > 0);
+    if (relation === 'sharing') {
+      // Without a step in common, they are of different users in each group.
+      const steps = members.map((one) => (isOfMaker(one, this.#shapes) ? [] : namesOf(stepsBefore(one, this.#shapes))));
+      const shared = members.map((one) => namesOf(usedBy(one, this.#shapes).filter((used) => used.definition.shared)));
+      return haveOneInCommon(steps) && haveOneInCommon(shared);
+    }
     if (relation === 'varied') {
       const choicesOf = (shape: RequestShape): readonly string[] =>
         [...shape.inputs].flatMap(([name, kind]) =>
           !isNewEachTime(shape, name) && valuesOf(kind).count > 1 ? [name] : [],
         );
-      const objectsOf = (shape: RequestShape) => this.#chainOf(shape).flatMap(({ uses, pools }) => [...uses, ...pools]);
+      const objectsOf = (shape: RequestShape) =>
+        this.#chainOf(shape).flatMap(({ uses, pools, setup }) => [...uses, ...pools, ...Object.keys(setup)]);
       return haveOneInCommon(members.map(choicesOf)) && haveOneInCommon(members.map(objectsOf));
     }
     if (relation === 'meeting') {
       // A key that the first request of a chain has would make the objects the same.
+      const inputsOf = this.#fits(members, 'sharing') ? ({ pools }: RequestShape) => pools : sharedInputs;
       const keysOf = (shape: RequestShape): readonly string[] =>
-        this.#chainOf(shape).flatMap((one) => (one.uses.length === 0 ? [] : sharedInputs(one)));
+        [...stepsBefore(shape, this.#shapes), shape].flatMap((one) => (one.uses.length === 0 ? [] : inputsOf(one)));
       return haveOneInCommon(members.map(keysOf));
     }
     const isLikeCopy = isCopied && ![...first.inputs.values()].some((kind) => kind === 'unique' || kind === 'uuid');
@@ -185,7 +211,7 @@ export class Groups {
 
   #share(members: readonly RequestShape[]): boolean {
     const objectsOf = (shape: RequestShape): readonly string[] =>
-      this.#chainOf(shape).flatMap((one) => [...one.uses, ...sharedInputs(one)]);
+      this.#chainOf(shape).flatMap((one) => [...ownObjectsOf(one), ...Object.keys(one.setup)]);
     return haveOneInCommon(members.map(objectsOf));
   }
 
@@ -194,16 +220,8 @@ export class Groups {
   }
 
   #shapeNamed(name: string): RequestShape {
-    const shape = this.#shapes.find((one) => one.name === name);
-    if (shape === undefined) throw new RangeError(`there is no request ${name}`);
-    return shape;
+    return shapeNamed(name, this.#shapes);
   }
-}
-
-/** The requests that have made the objects of one or more members. */
-interface Scope {
-  readonly key: number;
-  readonly made: Map<RequestShape, number>;
 }
 
 const isNewEachTime = ({ inputs }: RequestShape, name: string): boolean =>
@@ -218,6 +236,7 @@ function valuesOf(kind: ApiInput): { readonly count: number; at(place: number): 
 
 /** Moves each value of a list or range on by so many places. */
 function laterValues(shape: RequestShape, inputs: RequestInput['inputs'], by: number): RequestInput['inputs'] {
+  if (by === 0) return inputs;
   const moved = [...shape.inputs].flatMap(([name, kind]) => {
     if (isNewEachTime(shape, name)) return [];
     const values = valuesOf(kind);
@@ -230,9 +249,11 @@ function laterValues(shape: RequestShape, inputs: RequestInput['inputs'], by: nu
   return { ...inputs, ...Object.fromEntries(moved) };
 }
 
-/** Pools, lists and ranges: two requests can have the same value. */
-const sharedInputs = ({ inputs }: RequestShape): readonly string[] =>
-  [...inputs].flatMap(([name, kind]) => (kind === 'unique' || kind === 'uuid' ? [] : [`input ${name}`]));
+const sharedInputs = (shape: RequestShape): readonly string[] => repeatingInputs(shape).map((name) => `input ${name}`);
+
+const ownObjectsOf = (shape: RequestShape): readonly string[] => [...shape.uses, ...sharedInputs(shape)];
+
+const namesOf = (shapes: readonly RequestShape[]): readonly string[] => shapes.map(({ name }) => name);
 
 const haveOneInCommon = ([first = [], ...others]: readonly (readonly string[])[]): boolean =>
   first.some((one) => others.every((list) => list.includes(one)));

@@ -11,7 +11,7 @@ import { SERIAL } from '../episodes/serial/verdict.ts';
 import { type Stage, Waiter } from '../episodes/stage.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
-import { shapesOf } from '../workloads/api/shapes.ts';
+import { drawnOf, shapesOf } from '../workloads/api/shapes.ts';
 import { healAndRecover, type RunContext } from './phases.ts';
 
 export interface EpisodeContext extends RunContext {
@@ -60,7 +60,7 @@ function stageOf(context: EpisodeContext): Stage {
     clock,
     isReal,
     inspector,
-    shapes: shapesOf(requests),
+    shapes: drawnOf(shapesOf(requests)),
     services,
     serial: serialCheckOf(context),
     history: recorder.history,

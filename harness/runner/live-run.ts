@@ -328,6 +328,12 @@ export class LiveRun {
         this.#phase = phase;
       },
     };
+    const prepared = this.#companion?.prepare?.((invocation) => this.#interpreter.perform(0, invocation), context.load);
+    // Without its first requests, a correct system may break the rules. So nothing is checked, and the verdict is unknown.
+    return prepared?.then((isReady) => (isReady ? this.#phasesOf(context) : undefined)) ?? this.#phasesOf(context);
+  }
+
+  #phasesOf(context: RunContext): Promise<void> {
     this.#companion?.start();
     if (hasEpisodes(context.plan)) {
       return runEpisodes({

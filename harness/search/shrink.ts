@@ -5,6 +5,7 @@
  */
 
 import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
+import { isSentOnce } from '../../histories/api-requests.ts';
 import { decisionsIn, type FaultEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { isService } from '../../targets/target.ts';
@@ -286,7 +287,7 @@ function toOperation(
   { process, type, f, value, time }: Op,
   contactOf: (client: number) => string,
 ): ScriptedOperation[] {
-  if (process === 'nemesis' || type !== 'invoke') return [];
+  if (process === 'nemesis' || type !== 'invoke' || isSentOnce(value)) return [];
   return [{ atMs: msOf(time), client: process, contact: contactOf(process), f, value: hideReversibly(value) }];
 }
 

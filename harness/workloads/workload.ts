@@ -83,6 +83,8 @@ export interface Companion {
   invoke(client: AnyClient, invocation: Invocation): Promise<Json>;
   /** Whether an operation of a reproduction needs the answer to one that is in progress. */
   mustWait(invocation: Invocation): boolean;
+  /** @internal Sends what has to succeed before the load and the faults. Resolves with whether it has. */
+  prepare?(send: (invocation: Invocation) => Promise<'ok' | 'fail' | 'info'>, options: LoadOptions): Promise<boolean>;
   /** The load begins. */
   start(): void;
   /** @internal For episodes: checks between two of them. With `isPatient`, it waits as `finish` does. */

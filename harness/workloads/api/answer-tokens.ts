@@ -12,6 +12,9 @@ import { tokens } from '../../core/tokens.ts';
 import { placeholdersIn } from '../../placeholders/placeholders.ts';
 
 const CREDENTIAL_HEADER = /auth(?!or\b)|cookie|(?:api|access)[-_]?key|token|secret|session|jwt|[cx]srf/i;
+/** Whether this header says who the user is, so that no cookie has to. */
+export const replacesCookies = (header: string): boolean =>
+  CREDENTIAL_HEADER.test(header) && !/cookie|[cx]srf|idempoten/i.test(header);
 /** These fields are credentials in every answer, also if no header uses them. */
 const CREDENTIAL_FIELD = /^(?:(?:access|refresh|id|session|auth|bearer)[-_]?token|jwt)$/i;
 /** A server may store or log only a part of a token, such as the id in a signed cookie. */
@@ -51,6 +54,16 @@ export class AnswerTokens {
     ];
     for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) hide(token);
   }
+}
+
+/**
+ * Hides the value of a cookie, unless it is a word as in `theme=dark`, or a value that the request itself has sent: a
+ * reproduction needs its inputs.
+ */
+export function noteCookie(name: string, value: string, sent: readonly Json[]): void {
+  const plain = value.replace(/^"(.*)"$/, '$1');
+  const isCredential = plain.length >= MIN_LENGTH_OF_OTHERS || CREDENTIAL_HEADER.test(name) || /sid|sess/i.test(name);
+  if (isCredential && !sent.flatMap(textsIn).includes(percentDecoded(plain))) hide(plain);
 }
 
 /** A shorter value that is in no answer is a word of the rule itself, as in `Bearer wrong`. */

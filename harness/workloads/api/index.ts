@@ -13,41 +13,54 @@ import type { Json } from '../../core/json.ts';
 import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import { RuleTokens } from './answer-tokens.ts';
+import { type Cookie, cookieValue, Jars } from './cookies.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
 import { Ledger, NOT_SENT, placeholderValue } from './ledger.ts';
 import { requestLoad } from './load.ts';
 import { withRefusalsAsService } from './recovery.ts';
 import { RuleWatch } from './rule-watch.ts';
-import { type RequestShape, shapesOf } from './shapes.ts';
+import { sendSetup } from './setup.ts';
+import { drawnOf, namedBy, onceIn, type RequestShape, shapesOf } from './shapes.ts';
 import { requestsChecker, ruleChecker } from './verdicts.ts';
 import { withoutWrongPaths } from './wrong-paths.ts';
 
 /** What the client of the target gets: the value of each placeholder. */
-export type FilledRequest = { readonly values: { readonly [placeholder: string]: Json }; readonly timeoutMs?: number };
+export type FilledRequest = {
+  readonly values: { readonly [placeholder: string]: Json };
+  readonly timeoutMs?: number;
+  /** Those of the user that have not expired. */
+  readonly cookies?: readonly Cookie[];
+};
+
+/** What it returns. The cookies that were set stay out of the history. */
+export type ClientAnswer = RequestAnswer & { readonly cookies?: readonly Cookie[] };
 
 export const API_WORKLOAD = 'requests';
 
 export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]): AnyWorkload {
   const shapes = shapesOf(requests);
+  const drawn = drawnOf(shapes);
   return {
     name: API_WORKLOAD,
     summary: 'Clients send the named requests of the target file, and its rules must hold.',
     // Without reads, a visitor takes its request from the load, so that each number stands for one request.
     independent: { reads: [] },
-    generator: (options) => requestLoad(shapes, options),
-    finalGenerator: (options) => lastRequests(shapes, options),
+    generator: (options) => requestLoad(drawn, options, onceIn(requests).length + 1),
+    finalGenerator: (options) => lastRequests(drawn, options),
     checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
     adjust(checker, options) {
-      if (checker.name === 'liveness') return withRefusalsAsService(checker, shapes, options);
+      if (checker.name === 'liveness') return withRefusalsAsService(checker, drawn, options);
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     requests,
-    companion: (host) => companionOf(shapes, rules, host),
+    companion: (host) => companionOf(requests, rules, host),
   };
 }
 
-function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[], host: CompanionHost): Companion {
+function companionOf(requests: ApiRequests, rules: readonly NamedRule[], host: CompanionHost): Companion {
+  const shapes = shapesOf(requests);
+  const jars = new Jars(shapes, host.clock);
   const ledger = new Ledger(host.history);
   const tokens = new RuleTokens();
   const inspector: Inspector = {
@@ -59,7 +72,10 @@ function companionOf(shapes: readonly RequestShape[], rules: readonly NamedRule[
   };
   const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector });
   return {
-    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, tokens, settings: host.settings }),
+    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, tokens, jars, settings: host.settings }),
+    ...(onceIn(requests).length > 0 && {
+      prepare: (perform, { keyPrefix }) => sendSetup(requests, perform, { clock: host.clock, keyPrefix }),
+    }),
     mustWait: ({ value }) =>
       isRequestInput(value) && Object.values(value.uses ?? {}).some((request) => ledger.isAwaited(request)),
     start: () => watch.start(),
@@ -73,30 +89,34 @@ interface Known {
   readonly shapes: readonly RequestShape[];
   readonly ledger: Ledger;
   readonly tokens: RuleTokens;
+  readonly jars: Jars;
   readonly settings: Settings;
 }
 
 async function send(
   client: AnyClient,
   { f, value }: Invocation,
-  { shapes, ledger, tokens, settings }: Known,
+  { shapes, ledger, tokens, jars, settings }: Known,
 ): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
   const { inputs, uses = {}, timeoutMs } = value;
-  const [lacking] = [...shape.inputs.keys(), ...shape.uses].filter((name) => !(name in inputs || name in uses));
+  const [lacking] = [...shape.inputs.keys(), ...namedBy(shape)].filter((name) => !(name in inputs || name in uses));
   if (lacking !== undefined) throw new ClientDefect(`the request ${f} needs ${lacking}, which was not recorded`);
   const earlier: { [name: string]: AcknowledgedRequest } = {};
   for (const [name, request] of Object.entries(uses)) {
     const answer = ledger.answerTo(request);
-    if (answer === undefined) throw new DidNotHappen(`${NOT_SENT} ${requestLabel(name, request)} has no answer`);
+    if (answer?.name !== name) throw new DidNotHappen(`${NOT_SENT} ${requestLabel(name, request)} has no answer`);
     earlier[name] = answer;
   }
   const values: { [placeholder: string]: Json } = {};
   // Secrets are filled in where the request is sent.
   for (const placeholder of shape.placeholders.filter((one) => !isSecret(one))) {
     const [head = '', name = ''] = placeholder.split('.');
-    const found = head === 'settings' ? settings[name] : placeholderValue({ inputs, earlier }, placeholder);
+    const found =
+      head === 'settings'
+        ? settings[name]
+        : (placeholderValue({ inputs, earlier }, placeholder) ?? cookieValue(placeholder, earlier, jars));
     if (found === undefined) {
       const answer = `the answer to ${head} was ${excerptOf(earlier[head]?.body)}`;
       throw new DidNotHappen(
@@ -105,8 +125,15 @@ async function send(
     }
     values[placeholder] = found;
   }
-  const filled: FilledRequest = { values, ...(timeoutMs !== undefined && { timeoutMs }) };
-  const answer = (await client.invoke({ f, value: filled })) as RequestAnswer;
+  const jar = jars.before(shape, value);
+  const cookies = jars.cookiesIn(jar);
+  const filled: FilledRequest = {
+    values,
+    ...(timeoutMs !== undefined && { timeoutMs }),
+    ...(cookies.length > 0 && { cookies }),
+  };
+  const { cookies: received = [], ...answer } = (await client.invoke({ f, value: filled })) as ClientAnswer;
+  jars.keep(value.request, jar, received);
   tokens.noteAnswer(f, answer);
   return { ...value, ...answer };
 }

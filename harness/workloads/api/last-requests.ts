@@ -18,7 +18,7 @@ import type { FinalOptions } from '../workload.ts';
 import { Inputs } from './inputs.ts';
 import { isRefusal, Ledger } from './ledger.ts';
 import { ENOUGH_REFUSALS, endsAfterHealing, Refusals } from './refusals.ts';
-import { type RequestShape, usedBy } from './shapes.ts';
+import { type RequestShape, stepsBefore, usedBy, usesOf } from './shapes.ts';
 
 type Request = Invocation<RequestOps>;
 
@@ -91,8 +91,7 @@ class LastRequests implements Unfolding<State, Request> {
     const [shape = goal.shape] = attempt.steps;
     const request = this.#ledger.nextNumber;
     const inputs = this.#inputs.draw(shape, { request, random, keyOf: () => attempt.sharedKey ?? request });
-    const uses = shape.uses.map((name) => [name, attempt.chain[name]]);
-    const value = { request, inputs, ...(uses.length > 0 && { uses: Object.fromEntries(uses) }) };
+    const value = { request, inputs, ...usesOf(shape, (name) => attempt.chain[name] ?? unreached(name)) };
     return { op: { f: shape.name, value }, state: { ...state, goals, attempt }, at: goal.notBeforeNs };
   }
 
@@ -149,7 +148,7 @@ class LastRequests implements Unfolding<State, Request> {
    * them, as a refund needs a capture.
    */
   #attemptAt({ shape, attempts, chains }: Goal, random: Random): Attempt {
-    const needed = [...usedBy(shape, this.#shapes), shape];
+    const needed = this.#stepsTo(shape);
     if (attempts % 3 === 0) return { steps: needed, chain: {} };
     if (attempts % 3 === 1) {
       const longest = Math.max(...chains.map((one) => Object.keys(one).length));
@@ -164,11 +163,23 @@ class LastRequests implements Unfolding<State, Request> {
     return { steps: [...steps, shape], chain: {}, sharedKey: this.#ledger.nextNumber };
   }
 
+  /** Another user makes the shared objects first, because a seller cannot bid in their own auction. */
+  #stepsTo(shape: RequestShape): readonly RequestShape[] {
+    const own = [...stepsBefore(shape, this.#shapes), shape];
+    const foreign = this.#shapes.filter(({ name }) => own.some((step) => step.foreign.includes(name)));
+    const others = foreign.flatMap((one) => [...usedBy(one, this.#shapes), one]);
+    return [...this.#shapes.filter((one) => others.includes(one)), ...own];
+  }
+
   #isHopeless({ shape, attempts, refusals, isWitness }: Goal): boolean {
     if (isWitness) return attempts >= ENOUGH_REFUSALS;
     if (!this.#working.includes(shape)) return attempts >= MAX_ATTEMPTS;
     return refusals >= ENOUGH_REFUSALS && this.#refusals.areRight(shape.name, endsAfterHealing(this.#history));
   }
+}
+
+function unreached(name: string): never {
+  throw new Error(`the attempt has left out the request ${name}`);
 }
 
 const goalOf = (shape: RequestShape): Goal => ({ shape, attempts: 0, refusals: 0, notBeforeNs: 0, chains: [] });

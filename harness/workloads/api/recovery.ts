@@ -6,6 +6,7 @@
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { FEW } from '../../../checkers/each-kind.ts';
 import { hadFaults, healedAt, healingText, isRecoveryOver, underLoad } from '../../../checkers/nemesis.ts';
+import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { Op } from '../../../histories/op.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
 import { RETRY_DELAY_MS } from '../ending.ts';
@@ -26,7 +27,7 @@ export const withRefusalsAsService = (
 ): AnyChecker => ({
   ...liveness,
   async check(history, signal): Promise<Verdict> {
-    const working = succeededIn(history);
+    const working = succeededIn(history.filter(({ value }) => !isSentOnce(value)));
     if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
     // A request that has never succeeded says nothing about the recovery.
     const judged = withoutUnsent(history).filter((op) =>

@@ -133,7 +133,7 @@ const isRare = (answers: readonly SentRequest[]): boolean => answers.filter(isOk
 function freshnessIn(requests: readonly SentRequest[], shapes: readonly RequestShape[]) {
   const byName = new Map(shapes.map((shape) => [shape.name, shape]));
   const objectsOf = ({ name, inputs, earlier }: SentRequest) => [
-    ...Object.values(earlier).map(({ request }) => request),
+    ...(byName.get(name)?.uses ?? []).flatMap((used) => earlier[used]?.request ?? []),
     ...(byName.get(name)?.pools ?? []).map((pool) => inputs[pool]),
   ];
   const changes = new Map<unknown, SentRequest[]>();

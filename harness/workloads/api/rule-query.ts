@@ -5,7 +5,7 @@
 import type { ApiInput, SentRequest } from '../../../targets/api-definition.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 import { fill, placeholdersIn } from '../../placeholders/placeholders.ts';
-import type { RequestShape } from './shapes.ts';
+import { namedBy, type RequestShape } from './shapes.ts';
 
 /** The columns that each table of requests has beside its inputs and the numbers of the requests that it uses. */
 export const COLUMNS = {
@@ -52,11 +52,11 @@ const FINAL_SEMICOLON = /;(?=(?:\s|--[^\n']*(?:\n|$))*$)/;
 /** No table of the user has such a name. */
 const nameOf = (table: string): string => `"{{${table}}}"`;
 
-function columnsOf({ inputs, uses }: RequestShape): string {
+function columnsOf(shape: RequestShape): string {
   return [
     ...Object.entries(COLUMNS),
-    ...[...inputs].map(([name, input]) => [name, typeOf(input)]),
-    ...uses.map((name) => [name, 'int']),
+    ...[...shape.inputs].map(([name, input]) => [name, typeOf(input)]),
+    ...namedBy(shape).map((name) => [name, 'int']),
   ]
     .map(([name, type]) => `"${name}" ${type}`)
     .join(', ');

@@ -222,6 +222,7 @@ export class ServiceCluster extends SimCluster {
       timeoutMs,
       route,
       send: (request) => session.exchange(request),
+      wallMs: () => this.hostOf(name).clock.wall(),
     });
     return { invoke: (invocation) => client.invoke(invocation), close: () => session.close() };
   }
