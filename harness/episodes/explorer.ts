@@ -52,7 +52,7 @@ export interface Exploration {
   readonly budget: number;
   readonly hasKills: boolean;
   /** Replaces the groups of the target. `kills`: of its one request, in place of orders. */
-  readonly only?: { readonly group: Group; readonly kind: TriedGroup['kind'] } | undefined;
+  readonly only?: { readonly groups: readonly Group[]; readonly kind: TriedGroup['kind'] } | undefined;
   onProgress?(spent: number): void;
 }
 
@@ -98,7 +98,7 @@ class Explorer {
   async run(): Promise<boolean> {
     const { only } = this.#exploration;
     await this.#survey.watchIdle();
-    const lines = only === undefined ? await this.#linesOfTarget() : await this.#linesOf(only.group, only.kind);
+    const lines = only === undefined ? await this.#linesOfTarget() : await this.#linesOf(only);
     for (let round = 0; !this.#isOver && lines.some((line) => line.isOpen()); round++) {
       for (const line of lines.filter((one) => one.round <= round)) {
         const turn = FIRST_TURN[line.kind] * 2 ** (round - line.round);
@@ -138,12 +138,14 @@ class Explorer {
     return [...races, ...kills].sort((a, b) => a.round - b.round);
   }
 
-  async #linesOf(group: Group, kind: TriedGroup['kind']): Promise<readonly Line[]> {
-    const alone = group.racing.map((request) => ({ ...group, racing: [request] }));
-    for (const one of alone) await this.#watch(one, false);
-    if (kind === 'kills') return this.#killLines(group);
-    for (const one of alone) await this.#watch(one, false);
-    return [this.#orderLine(group, 0)];
+  async #linesOf({ groups, kind }: NonNullable<Exploration['only']>): Promise<readonly Line[]> {
+    const lines: Line[] = [];
+    for (const group of groups) {
+      const alone = group.racing.map((request) => ({ ...group, racing: [request] }));
+      for (const one of kind === 'kills' ? alone : [...alone, ...alone]) await this.#watch(one, false);
+      lines.push(...(kind === 'kills' ? await this.#killLines(group) : [this.#orderLine(group, 0)]));
+    }
+    return lines;
   }
 
   /** The group of this request alone, with a request before it if it needs one to succeed. */

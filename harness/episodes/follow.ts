@@ -2,16 +2,15 @@
  * Plays the episodes of a reproduction. Statements are recognized by their labels, because a new cluster sends some that a
  * warm one did not, and changed code sends others.
  */
-import { isRequestInput } from '../../histories/api-requests.ts';
 import type { Episode, EpisodeStep } from '../../histories/episodes.ts';
 import { nsToMs } from '../core/time.ts';
 import { joinNames } from '../core/wording.ts';
 import type { Mismatch, Reproduction, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
-import type { Exploration } from './explorer.ts';
 import { Following } from './following.ts';
 import { playKill } from './kill.ts';
 import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
+import { groupsIn, requestOf } from './reproduced-groups.ts';
 import { Comparison } from './serial/comparison.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from './stage.ts';
 import { Survey } from './survey.ts';
@@ -32,7 +31,7 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
   const { operations, episodes = [] } = reproduction;
   const referee = new Referee(stage);
   if (!stage.isReal) await new Waiter(stage.clock).sleep((operations[0]?.atMs ?? 0) - nsToMs(stage.clock.now()));
-  const group = stage.serial && groupIn(reproduction)?.group;
+  const group = stage.serial && groupsIn(reproduction)?.groups[0];
   const serial = group && (await comparisonOn(stage, referee, episodes[0]?.order ?? []));
   let next = 0;
   for (const { requests: places, order, kill } of episodes) {
@@ -71,29 +70,5 @@ async function comparisonOn(stage: Stage, referee: Referee, order: readonly Epis
   return stage.serial && new Comparison(stage, stage.serial, host);
 }
 
-const requestOf = ({ client, f, value }: ScriptedOperation): Request[] =>
-  isRequestInput(value) ? [{ client, f, value }] : [];
-
 const requestsAt = (operations: readonly ScriptedOperation[], places: Episode['requests']): readonly Request[] =>
   places.flatMap((place) => operations.slice(place, place + 1)).flatMap(requestOf);
-
-const MAX_RACING = 3;
-
-/**
- * What to enumerate for a reproduction that has passed. In one of a random run, the requests race whose answers no other
- * one uses. Undefined if there are too many of them, or if the failure needed a fault at a chosen time.
- */
-export function groupIn({ operations, episodes = [], faults, messages }: Reproduction): Exploration['only'] {
-  const all = operations.flatMap(requestOf);
-  if (all.length < operations.length || episodes.length > 1 || faults.length + messages.length > 0) return undefined;
-  const used = new Set(all.flatMap(({ value }) => Object.values(value.uses ?? {})));
-  const [episode] = episodes;
-  const places = episode?.requests ?? all.flatMap(({ value }, at) => (used.has(value.request) ? [] : [at]));
-  const racing = requestsAt(operations, places);
-  const kind = episode?.kill === undefined ? 'orders' : 'kills';
-  const clients = new Set(racing.map(({ client }) => client));
-  if (kind === 'orders' && (racing.length < 2 || racing.length > MAX_RACING || clients.size < racing.length))
-    return undefined;
-  const before = all.filter((_, at) => !places.includes(at));
-  return { kind, group: { name: joinNames(racing.map(({ f }) => f)), before, racing } };
-}

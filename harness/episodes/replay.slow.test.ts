@@ -12,12 +12,12 @@ const sandbox = new Sandbox();
 const pathOf = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 
 /** Copies an example, and makes it fail. */
-async function failureOf(example: string, target: string) {
+async function failureOf(example: string, target: string, flags = '--seed 1 --episodes 100 --nemesis kill') {
   const folder = sandbox.path(example);
   cpSync(pathOf(`examples/${example}`), folder, { recursive: true });
   symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
   const { code, result } = await sandbox.json<StoredResult & Pick<Cause, 'interleaving'>>(
-    `test --target ${join(folder, target)} --seed 1 --episodes 100 --nemesis kill`,
+    `test --target ${join(folder, target)} ${flags}`,
     { isExplained: true },
   );
   expect(code).toBe(1);
@@ -67,6 +67,16 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
       const refused = await sandbox.run(`replay ${file}`);
       expect([refused.code, refused.err.replaceAll(/\s+/g, ' ')]).toEqual([254, expect.stringContaining(message)]);
     }
+  });
+
+  // With this seed, the witness also has a refund of one of the two payments.
+  test('of a random run is stored as an order of statements', async () => {
+    const { folder, file, reproduction } = await failureOf('payments', 'target.yaml', '--seed 2 --time-limit 1');
+    expect([reproduction.operations.map(({ f }) => f), reproduction.episodes?.length]).toEqual([['pay', 'pay'], 1]);
+    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
+    cpSync(join(folder, 'repaired'), folder, { recursive: true });
+    const { code, result } = await sandbox.json(`replay ${file}`);
+    expect([code, result.nearby]).toMatchObject([0, { schedules: 0, episodes: { groups: [{ left: 0 }] } }]);
   });
 
   test('is not ruled out if no statement reaches the gate', async () => {

@@ -24,7 +24,7 @@ import type { Trying } from '../runner/run-options.ts';
 import { START } from '../runner/start-collision.ts';
 import { costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
-import { witnessRun } from '../search/witness-run.ts';
+import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
 import { observedCause } from './cause/observed.ts';
 import { replayedCause } from './cause/replayed.ts';
 import { type Cause, causeOf, eventCount, MOST_EVENTS, provenCause } from './cause/steps.ts';
@@ -132,11 +132,19 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
 
 /** No time limit ends this replay, because it takes about as long as the run took. */
 async function replayStored(search: CauseSearch, { signal }: SearchContext): Promise<FirstReplay | undefined> {
-  const { run, known, target, checker } = search;
+  const { run, known, plan, target, checker, shrinks } = search;
   const trying = { target, signal };
   if (known !== undefined) return firstReplay(known, trying);
   const failure = search.failure ?? storedFailure(run.results, checker) ?? (await failureIn(search, trying));
-  const first = failure && (await firstReplay(untilViolation(search, run.history().history, failure), trying));
+  if (failure === undefined) return undefined;
+  const { history } = run.history();
+  // An order of statements needs no shrinking, is short to replay, and has few others to try after a repair.
+  const mayBeRace = shrinks !== 'always' && !failedIn(history);
+  const witness = mayBeRace ? storyOf(run, { checker: failure.checker }).witness : [];
+  const episode = mayBeRace ? await witnessEpisode({ plan, history, failure, witness }, trying) : undefined;
+  const first =
+    (episode && (await firstReplay(episode, trying))) ??
+    (await firstReplay(untilViolation(search, history, failure), trying));
   if ((first?.plan.reproduction.episodes?.length ?? 0) < 2 || first === undefined) return first;
   // A replay checks the rules after each episode, so its history tells which one it was.
   const one = toReproductionPlan({ plan: first.plan, target }, first.traced.history, first.plan.reproduction.failure);

@@ -6,7 +6,8 @@ import { randomOf } from '../core/random.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { explore } from '../episodes/explorer.ts';
-import { follow, groupIn } from '../episodes/follow.ts';
+import { follow } from '../episodes/follow.ts';
+import { groupsIn } from '../episodes/reproduced-groups.ts';
 import { SERIAL } from '../episodes/serial/verdict.ts';
 import { type Stage, Waiter } from '../episodes/stage.ts';
 import { DEFAULTS } from '../plan/plan.ts';
@@ -37,7 +38,7 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
           budget,
           // Only rules can judge what a kill leaves behind.
           hasKills: plan.nemesis === KILL && !stage.serial?.decides,
-          only: reproduction && groupIn(reproduction),
+          only: reproduction && groupsIn(reproduction),
           onProgress,
         });
   if (hasFound) return;

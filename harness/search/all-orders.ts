@@ -1,19 +1,23 @@
-/** Tries all orders of the statements of a reproduction that has passed, or all its kills, in one cluster. */
-import type { TriedEpisodes } from '../../histories/episodes.ts';
+/** Tries all orders of the statements of a reproduction, or all its kills, in one cluster. */
+import { failedIn, type TriedEpisodes } from '../../histories/episodes.ts';
 import type { Op } from '../../histories/op.ts';
 import { environmentOf } from '../definitions/names.ts';
-import { groupIn } from '../episodes/follow.ts';
+import { groupsIn } from '../episodes/reproduced-groups.ts';
 import { isComplete } from '../episodes/verdict.ts';
 import { EPISODE_CLIENTS, EPISODES_BY_DEFAULT, type ReproductionPlan } from '../plan/plan.ts';
 import { obstacleToEpisodes } from '../plan/plan-of.ts';
+import { failsAs } from '../runner/failure.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { succeededIn } from '../workloads/api/recovery.ts';
+import { toReproductionPlan } from './shrink.ts';
 
 export interface AllOrders {
   readonly tried: TriedEpisodes | undefined;
   /** The plan of the run, if it has failed. */
   readonly found?: ReproductionPlan;
+  /** The episode that failed in the way of the reproduction. */
+  readonly episode?: ReproductionPlan;
   /** Why it does not show a repair. */
   readonly doubt?: string;
   /** No order is left, and there was more than one. */
@@ -24,33 +28,38 @@ export interface AllOrders {
 export async function tryAllOrders(
   plan: ReproductionPlan,
   trying: Trying,
-  onSpent: (spent: number) => void,
+  { episodes = EPISODES_BY_DEFAULT, onSpent }: { episodes?: number; onSpent?(spent: number): void },
 ): Promise<AllOrders | undefined> {
   const { target } = trying;
-  const only = groupIn(plan.reproduction);
+  const only = groupsIn(plan.reproduction);
   const obstacle = obstacleToEpisodes(plan.workload, target, environmentOf(target, plan.env, plan));
   if (only === undefined || obstacle !== undefined) return undefined;
   const { healAtMs: _, ...reproduction } = plan.reproduction;
-  const all = { ...plan, reproduction, episodes: EPISODES_BY_DEFAULT, concurrency: EPISODE_CLIENTS };
+  const all = { ...plan, reproduction, episodes, concurrency: EPISODE_CLIENTS };
   let history: readonly Op[] = [];
   const result = await tryRun(all, trying, {
-    onProgress: ({ spent = 0 }) => onSpent(spent),
+    onProgress: ({ spent = 0 }) => onSpent?.(spent),
     onHistory(recorded) {
       history = recorded;
     },
   });
   if (result === undefined) return undefined;
   const tried = result.tested?.episodes;
-  if (result.valid === false) return { tried, found: all, isExhaustive: false };
-  const refusal = refusalDoubt([...only.group.before, ...only.group.racing], history);
+  if (result.valid === false) {
+    const isSame = failsAs(result.checkers, reproduction.failure) && failedIn(history) !== undefined;
+    const episode = isSame && toReproductionPlan({ plan: all, target }, history, reproduction.failure);
+    return { tried, found: all, ...(episode && { episode }), isExhaustive: false };
+  }
+  const refusal = refusalDoubt(reproduction.operations, history);
   if (refusal !== undefined) return { tried, doubt: refusal, isExhaustive: false };
-  const [group] = tried?.groups ?? [];
+  const groups = tried?.groups ?? [];
   const why = Object.values(result.checkers).find((verdict) => verdict.valid === 'unknown')?.because;
-  if (why !== undefined || tried === undefined || !group?.tried) {
+  if (why !== undefined || tried === undefined || !groups[0]?.tried) {
     const doubt = `${why ?? 'No episode went as planned.'} ${NO_PROOF}`;
     return { tried, doubt, isExhaustive: false };
   }
-  return { tried, isExhaustive: isComplete(group, tried) && group.tried > 1 };
+  const isWhole = only.isWhole && tried.groupsLeft === 0 && groups.every((group) => isComplete(group, tried));
+  return { tried, isExhaustive: isWhole && groups.some((group) => group.tried > 1) };
 }
 
 const NO_PROOF = 'So the run does not show whether the failure is repaired.';

@@ -66,7 +66,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const { failure } = plan.reproduction;
   const { target } = options;
   const search = new NearbySearch(failure, options);
-  const orders = await tryAllOrders(plan, options, (spent) => options.onProgress?.({ runs: 0, spent }));
+  const orders = await tryAllOrders(plan, options, { onSpent: (spent) => options.onProgress?.({ runs: 0, spent }) });
   search.orders = orders;
   if (orders?.found !== undefined) return { nearby: search.nearby, found: orders.found };
   if (plan.reproduction.episodes !== undefined) {

@@ -9,6 +9,7 @@ import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { type Failure, msOf, type ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import type { Trying } from '../runner/run-options.ts';
+import { tryAllOrders } from './all-orders.ts';
 import { repeated } from './search.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -21,6 +22,8 @@ interface Witnessed {
 }
 
 const ATTEMPTS = 12;
+/** Orders with few preemptions come first, and a race that random load has hit is among them. */
+const EPISODES = 150;
 /** The time that remains after the last operation. */
 const SLACK_MS = 500;
 /** Operations that begin closer to each other may race. */
@@ -28,31 +31,46 @@ const CLOSE_MS = 20;
 
 /** Undefined if the operations alone, with the faults until then, do not fail in the same way. */
 export async function witnessRun(
-  { plan, history, failure, witness }: Witnessed,
+  witnessed: Witnessed,
   trying: Trying,
   mostRuns = ATTEMPTS,
 ): Promise<ReproductionPlan | undefined> {
-  const { target, signal } = trying;
-  if (!isService(target) || plan.reproduction !== undefined || plan.bug !== null) return undefined;
-  const whole = toReproductionPlan({ plan, target }, history, failure);
+  const whole = witnessPlan(witnessed, trying);
+  if (whole === undefined) return undefined;
   const { healAtMs = Number.POSITIVE_INFINITY, ...reproduction } = whole.reproduction;
-  const invocations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke');
-  const operations = reproduction.operations.filter((_, at) => witness.some(({ id }) => id === invocations[at]?.index));
-  const endMs = msOf(Math.max(0, ...witness.map(({ fromNs, toNs = fromNs }) => toNs)));
-  if (operations.length === 0 || healAtMs <= endMs) return undefined;
-  for (let attempt = 0; attempt < Math.min(ATTEMPTS, mostRuns) && signal?.aborted !== true; attempt++) {
-    const seed = (plan.seed + attempt) % Number.MAX_SAFE_INTEGER;
+  const { operations, untilMs: endMs } = reproduction;
+  if (healAtMs <= endMs) return undefined;
+  for (let attempt = 0; attempt < Math.min(ATTEMPTS, mostRuns) && trying.signal?.aborted !== true; attempt++) {
+    const seed = (whole.seed + attempt) % Number.MAX_SAFE_INTEGER;
     const small = {
       ...reproduction,
       timing: { messages: 'constant', syncs: 'constant' },
       operations: attempt === 0 ? operations : withOtherGaps(operations, randomOf(seed)),
-      faults: reproduction.faults.filter(({ atMs }) => atMs <= endMs),
       untilMs: endMs + SLACK_MS,
     } as const;
     const candidate = { ...whole, seed, reproduction: small };
     if ((await repeated(candidate, trying)).reproduction?.failed === true) return candidate;
   }
   return undefined;
+}
+
+/** The operations as an episode. Undefined if a fault came before them, or if no early order fails in the same way. */
+export async function witnessEpisode(witnessed: Witnessed, trying: Trying): Promise<ReproductionPlan | undefined> {
+  const plan = witnessPlan(witnessed, trying);
+  return plan && (await tryAllOrders(plan, trying, { episodes: EPISODES }))?.episode;
+}
+
+/** It ends with the last operation of the witness. */
+function witnessPlan({ plan, history, failure, witness }: Witnessed, { target }: Trying): ReproductionPlan | undefined {
+  if (!isService(target) || plan.reproduction !== undefined || plan.bug !== null) return undefined;
+  const { reproduction, ...whole } = toReproductionPlan({ plan, target }, history, failure);
+  const invocations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke');
+  const operations = reproduction.operations.filter((_, at) => witness.some(({ id }) => id === invocations[at]?.index));
+  const untilMs = msOf(Math.max(0, ...witness.map(({ fromNs, toNs = fromNs }) => toNs)));
+  const faults = reproduction.faults.filter(({ atMs }) => atMs <= untilMs);
+  return operations.length === 0
+    ? undefined
+    : { ...whole, reproduction: { ...reproduction, operations, faults, untilMs } };
 }
 
 /** Without load and with constant latencies, requests take other times, so each short gap is scaled by 1/16 to 4. */
