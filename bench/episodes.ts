@@ -1,7 +1,8 @@
 /**
  * `npm run bench episodes [-- FOLDER]`: measures what it costs to find a narrow race, to explain a failure, and to replay
  * it after the repair. The unit is the processor time in which the service starts as a real process. FOLDER is another
- * built version to compare with. `--only NAME,NAME` chooses races or `payments`, and `--seeds` their number. Linux only.
+ * built version to compare with. `--only NAME,NAME` chooses races, `payments` or released
+ * applications, and `--seeds` their number. Linux only.
  */
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -11,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
+import { APPLICATIONS, secondsToExplain } from './episodes/applications.ts';
 import { measured } from './episodes/processor-time.ts';
 
 const BAD_ARGUMENTS = 254;
@@ -31,8 +33,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { only: { type: 'string' }, seeds: { type: 'string', default: '3' } },
 });
-const names = [...Object.keys(RACES), 'payments'];
-const chosen = values.only?.split(',') ?? names;
+const own = [...Object.keys(RACES), 'payments'];
+const names = [...own, ...Object.keys(APPLICATIONS)];
+const chosen = values.only?.split(',') ?? own;
 const seeds = Array.from({ length: Number(values.seeds) }, (_, at) => String(at + 1));
 const bins = [ROOT, ...positionals].map((one) => resolve(one, 'bin/harness.js'));
 if (!bins.every(existsSync) || seeds.length === 0 || chosen.some((name) => !names.includes(name))) {
@@ -46,6 +49,14 @@ try {
   line(`starts of the service for each seed (goal ${GOAL})`, ['this version', ...positionals]);
   for (const [name, files] of Object.entries(RACES)) if (chosen.includes(name)) await race(name, files);
   if (chosen.includes('payments')) await payments();
+  for (const [name, application] of Object.entries(APPLICATIONS)) {
+    if (!chosen.includes(name)) continue;
+    const cells = bins.map((): string[] => []);
+    for (const seed of seeds)
+      for (const [at, bin] of bins.entries())
+        cells[at]?.push(await secondsToExplain(application, { root: ROOT, bin, seed }));
+    line(`${name}: seconds to start + to explain (goal 60)`, cells.map(String));
+  }
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

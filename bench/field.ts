@@ -4,14 +4,13 @@
  * examples/field/README.md has the options.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { shellWord } from '../harness/core/wording.ts';
 import { type Bug, readBugs, SIDES, type Side } from './field/bugs.ts';
 import { explain, flagsOf, type Place, search } from './field/campaign.ts';
-import { install } from './field/install.ts';
+import { CACHE, install } from './field/install.ts';
 import { type Result, type Results, tableOf } from './field/table.ts';
 
 const BAD_ARGUMENTS = 254;
@@ -22,7 +21,7 @@ const { values, positionals } = parseArgs({
     minutes: { type: 'string', default: '5' },
     'repaired-minutes': { type: 'string' },
     seed: { type: 'string', default: '1' },
-    cache: { type: 'string', default: join(homedir(), '.cache', 'consistency-harness-field') },
+    cache: { type: 'string', default: CACHE },
     results: { type: 'string' },
     missing: { type: 'boolean', default: false },
     'skip-explanation': { type: 'boolean', default: false },

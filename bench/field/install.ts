@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
 import type { Bug, Side } from './bugs.ts';
@@ -16,6 +17,7 @@ export interface Installed {
   readonly programs: readonly string[];
 }
 
+export const CACHE = join(homedir(), '.cache', 'consistency-harness-field');
 const INSTALL_LIMIT_MS = 30 * 60_000;
 const COMPLETE = '.installed';
 
