@@ -71,6 +71,8 @@ export type ComparedEpisodes = {
   readonly records: readonly string[];
   /** The tables with too many rows. */
   readonly tooLarge: readonly string[];
+  /** The names under `ignore.tables` that fit no table. */
+  readonly unknownTables?: readonly string[];
   readonly races: readonly SerialRace[];
 };
 

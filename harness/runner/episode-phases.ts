@@ -27,9 +27,15 @@ export interface EpisodeContext extends RunContext {
 
 /** After a violation the run ends at once. Otherwise it ends as any other run does. */
 export async function runEpisodes(context: EpisodeContext): Promise<void> {
-  const { plan, companion, misfits, onProgress } = context;
+  const { plan, clock, companion, misfits } = context;
   const { episodes: budget, reproduction } = plan;
-  const stage = stageOf(context);
+  // Virtual time is free. Real time counts from the first episode, so that a short limit is not spent on the survey.
+  let endNs = Number.POSITIVE_INFINITY;
+  const stage = stageOf(context, () => clock.now() >= endNs);
+  const onProgress = (spent: number): void => {
+    if (stage.isReal && !reproduction) endNs = Math.min(endNs, clock.now() + secondsToNs(plan.timeLimitSeconds));
+    context.onProgress(spent);
+  };
   if (stage.isReal) await untilReady(context);
   const hasFound =
     budget === undefined
@@ -46,20 +52,16 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
   else if (!context.isInterrupted()) await companion?.finish();
 }
 
-function stageOf(context: EpisodeContext): Stage {
+function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
   const { plan, workload, cluster, clock, inspector, companion, recorder, interpreter } = context;
   const [{ gate }, { requests }, { services }] = [cluster, workload, plan];
   if (!(gate && requests && services && inspector && companion?.findsViolation)) {
     throw new Error('the plan has episodes, but the run has no gate or no requests');
   }
-  const isReal = plan.env !== DEFAULTS.env;
-  // Virtual time is free, and rules may wait for much of it.
-  const endNs =
-    isReal && !plan.reproduction ? clock.now() + secondsToNs(plan.timeLimitSeconds) : Number.POSITIVE_INFINITY;
   return {
     gate,
     clock,
-    isReal,
+    isReal: plan.env !== DEFAULTS.env,
     inspector,
     shapes: drawnOf(shapesOf(requests)),
     services,
@@ -78,7 +80,7 @@ function stageOf(context: EpisodeContext): Stage {
     killAndRestart: (node) => killAndRestart(context, node),
     findsViolation: companion.findsViolation.bind(companion),
     record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),
-    isOver: () => context.isInterrupted() || context.hasFailed() || clock.now() >= endNs,
+    isOver: () => context.isInterrupted() || context.hasFailed() || isLate(),
   };
 }
 

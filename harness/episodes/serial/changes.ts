@@ -34,11 +34,13 @@ interface Copy {
 export class Changes {
   /** The tables that are too large to be read. */
   readonly tooLarge = new Set<string>();
+  /** All tables that it has seen. */
+  readonly tables = new Set<string>();
   readonly #copies: readonly Copy[];
 
   constructor(inspector: Inspector, databases: SerialCheck['databases']) {
     this.#copies = databases.map(({ name, kind }) =>
-      kind === 'sql' ? new PostgresCopy(inspector, name, this.tooLarge) : new RedisCopy(inspector, name),
+      kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
     );
   }
 
@@ -81,16 +83,16 @@ type Found = { readonly at: number; readonly n: number; readonly rows: readonly 
 class PostgresCopy implements Copy {
   readonly #inspector: Inspector;
   readonly #database: string;
-  readonly #tooLarge: Set<string>;
+  readonly #names: Pick<Changes, 'tables' | 'tooLarge'>;
   #tables: readonly Table[] = [];
   #listed = 0;
   /** All transactions before this one had ended at the last look. */
   #horizon: string | null = null;
 
-  constructor(inspector: Inspector, database: string, tooLarge: Set<string>) {
+  constructor(inspector: Inspector, database: string, names: Pick<Changes, 'tables' | 'tooLarge'>) {
     this.#inspector = inspector;
     this.#database = database;
-    this.#tooLarge = tooLarge;
+    this.#names = names;
   }
 
   get cost(): number {
@@ -125,10 +127,11 @@ class PostgresCopy implements Copy {
       ),
       MAX.rows + 1,
     );
-    for (const { at, n } of counts) if (n > MAX.rows) this.#tooLarge.add(all[at]?.name ?? '');
+    for (const { name } of all) this.#names.tables.add(name);
+    for (const { at, n } of counts) if (n > MAX.rows) this.#names.tooLarge.add(all[at]?.name ?? '');
     const rowsOf = (name: string) => this.#tables.find((one) => one.name === name)?.rows ?? new Map();
     this.#tables = all
-      .filter(({ name }) => !this.#tooLarge.has(name))
+      .filter(({ name }) => !this.#names.tooLarge.has(name))
       .map((one) => ({ ...one, rows: rowsOf(one.name) }));
     this.#horizon = null;
   }

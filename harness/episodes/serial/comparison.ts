@@ -20,7 +20,7 @@ import type { Referee } from '../referee.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from '../stage.ts';
 import { type Change, Changes, Unreadable } from './changes.ts';
 import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
-import { type Fact, type Outcome, Outcomes } from './outcome.ts';
+import { type Fact, type Outcome, Outcomes, unknownTables } from './outcome.ts';
 import { paced, type TimedStep, timing } from './pace.ts';
 
 /** Fresh objects, and the requests that race for them. */
@@ -156,6 +156,7 @@ export class Comparison {
     }
     const doubts = [...this.#known.values()].flatMap((known) => doubtIn(known) ?? []);
     const [doubt = 'no episode was played'] = doubts;
+    const unknown = this.#compared === 0 ? [] : unknownTables(this.#check.ignore, [...this.#changes.tables]);
     const result: ComparedEpisodes = {
       decides: this.#check.decides,
       episodes: this.#compared,
@@ -163,6 +164,7 @@ export class Comparison {
       varying: [...changed].filter((name) => !compared.has(name)).sort(),
       records: [...this.#outcomes.records].sort(),
       tooLarge: [...this.#changes.tooLarge],
+      ...(unknown.length > 0 && { unknownTables: unknown }),
       races: this.#races,
       ...(this.#compared === 0 && { doubt }),
       ...(this.#undecided &&

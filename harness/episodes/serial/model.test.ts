@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../core/json.ts';
 import { shapesOf } from '../../workloads/api/shapes.ts';
 import type { Change } from './changes.ts';
 import { ordersFor, SerialModel } from './model.ts';
-import { Outcomes } from './outcome.ts';
+import { Outcomes, unknownTables } from './outcome.ts';
 
 const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}' }, read: { request: 'GET /{{unique}}' } });
 
@@ -56,6 +56,7 @@ test('a second row differs, and ids and times do not', () => {
   expect(differences(one, one)).toEqual([]);
   expect(differences(one, two)).toContain('new rows of users');
   expect(differences(one, two, { ignore: { tables: ['us*'] } })).toEqual([]);
+  expect(unknownTables({ tables: ['us*', 'bills', 'usres'] }, ['users', 'old.bills'])).toEqual(['usres']);
 });
 
 test.each([

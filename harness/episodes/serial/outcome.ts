@@ -76,6 +76,12 @@ const wordsOf = (name: string): string =>
     .replace(/(?: :)+$/, '')
     .toLowerCase();
 
+/** The names under `ignore.tables` that fit none of these tables. */
+export const unknownTables = ({ tables = [] }: Ignored, known: readonly string[]): readonly string[] =>
+  tables.filter((name) => !patternsOf(name).some((pattern) => known.some((table) => pattern.test(table))));
+
+const patternsOf = (name: string): readonly RegExp[] => [name, `*.${name}`].map(patternOf);
+
 const patternOf = (glob: string): RegExp =>
   new RegExp(`^${glob.replaceAll(/[\\^$.+?()[\]{}|]/g, '\\$&').replaceAll('*', '.*')}$`, 's');
 
@@ -101,9 +107,9 @@ export class Outcomes {
     this.#shapes = shapes;
     this.#fields = fields;
     this.#ignored = {
-      table: tables.flatMap((name) => [name, `*.${name}`]).map(patternOf),
+      table: tables.flatMap(patternsOf),
       key: keys.map(patternOf),
-      field: fields.flatMap((name) => [name, `*.${name}`]).map(patternOf),
+      field: fields.flatMap(patternsOf),
     };
   }
 

@@ -72,7 +72,14 @@ const listOf = (names: readonly string[]): string =>
   );
 
 /** Beside rules, only races and a comparison that failed are worth a line. */
-export function serialLines(result: ComparedEpisodes): readonly string[] {
+export const serialLines = (result: ComparedEpisodes): readonly string[] => [
+  ...resultLines(result),
+  ...(result.unknownTables ?? []).map((name) =>
+    printable(`Warning: ignore.tables has ${name}, but no table has this name.`),
+  ),
+];
+
+function resultLines(result: ComparedEpisodes): readonly string[] {
   const { decides, episodes, compared, varying, records, tooLarge, races, doubt } = result;
   const warnings = races.map(({ group, differences: [first] }) => {
     const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
