@@ -192,6 +192,11 @@ export type OpsOf<W> = Merged<VocabularyOf<W>>;
 export interface SessionClient<V> {
   readonly invoke: (invocation: InvocationOf<V>) => Promise<OutputOf<V>>;
   close?(): unknown;
+  /**
+   * The node that gave the last answer, which the history records and findings name. Default: `node` of the session. A
+   * client that may ask other nodes sets it, to `undefined` if it does not know.
+   */
+  readonly answeredBy?: string | undefined;
 }
 
 type InvocationOf<V> = {

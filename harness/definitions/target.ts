@@ -197,7 +197,7 @@ function clientOf(definition: AnyDefinition, opening: Opening, origin: Origin | 
       },
     };
   }
-  return new UserClient(open, { owner: origin.source.file, code: origin.code, model: opening.model });
+  return new UserClient(open, { owner: origin.source.file, code: origin.code, model: opening.model, node });
 }
 
 /** The simulation starts all nodes of a service, and an existing cluster has them all. */

@@ -22,6 +22,8 @@ interface UserClientOptions {
   readonly code: UserCode | undefined;
   /** The model of the workload, which determines the type of every output. */
   readonly model: string | undefined;
+  /** The node that the session is opened for. */
+  readonly node?: string;
 }
 
 export class UserClient implements AnyClient {
@@ -45,7 +47,8 @@ export class UserClient implements AnyClient {
     let output: Json | undefined;
     try {
       output = await this.#call(() => session.invoke(invocation));
-      this.answeredBy = typeof session.answeredBy === 'string' ? session.answeredBy : undefined;
+      const node = 'answeredBy' in session ? session.answeredBy : this.#options.node;
+      this.answeredBy = typeof node === 'string' ? node : undefined;
     } catch (error) {
       throw isDefect(error) ? this.#defect(error, String(error)) : error;
     }

@@ -69,12 +69,13 @@ export function openClient(
     close: () => client.close(),
   };
   const user = recipe?.open(isolated, hostOf(test, cluster, name)) ?? isolated;
-  // In the simulation the messages show it.
+  // The clients of programs choose their nodes, as the messages show. Shrinking reads this node as the client's contact.
   const isReal = isService(target) && cluster.openClient === undefined;
+  const contact = cluster.openClient === undefined ? movedTo : opening.node;
   return {
     invoke: (invocation) => user.invoke(invocation),
     get answeredBy() {
-      return isReal ? client.answeredBy : movedTo;
+      return isReal ? client.answeredBy : contact;
     },
     close() {
       const closing = user.close();

@@ -6,7 +6,7 @@ import { encoded, keyOf, type SqlAnswer, SqlClient, type SqlOperation, valueIn }
 import { POSTGRES_DIALECT, READ, WRITE } from './dialect.ts';
 import type { Role, Session } from './session.ts';
 
-type Sessions = Pick<Session, 'connection' | 'forget' | 'close'>;
+type Sessions = Pick<Session, 'connection' | 'forget' | 'close'> & Partial<Pick<Session, 'node'>>;
 
 /** A register without a value has no row, or one in which the value is null. */
 const SWAP_NOTHING = `${WRITE} where objects.value is null`;
@@ -26,6 +26,10 @@ export class PostgresClient {
       },
       POSTGRES_DIALECT,
     );
+  }
+
+  get answeredBy(): string | undefined {
+    return this.#session.node;
   }
 
   async invoke(operation: Invocation<RegisterOps> | SqlOperation): Promise<Output<RegisterOps> | SqlAnswer> {

@@ -28,7 +28,10 @@ export interface SessionOptions {
 export class Session {
   readonly #options: SessionOptions;
   readonly #connections = new Map<Role, Client>();
+  readonly #nodes = new WeakMap<Client, NodeId>();
   #isClosed = false;
+  /** The node of the connection that was asked for last. */
+  node: NodeId | undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -37,8 +40,9 @@ export class Session {
   /** Rejects with `DidNotHappen` if there is no such server, because nothing was sent. */
   async connection(role: Role): Promise<Client> {
     const known = this.#connections.get(role);
+    const found = known ?? (await this.#find(role));
+    this.node = this.#nodes.get(found);
     if (known !== undefined) return known;
-    const found = await this.#find(role);
     if (this.#isClosed) disconnect(found);
     else this.#connections.set(role, found);
     return found;
@@ -69,6 +73,7 @@ export class Session {
           // Replicas have no serializable transactions. This level is the next one.
           const level = role === 'replica' && isolation === 'serializable' ? 'repeatable read' : isolation;
           await db.query(POSTGRES_DIALECT.isolation(level));
+          this.#nodes.set(db, node);
           return db;
         }
         problems.push(`${node} is no ${role}`);
