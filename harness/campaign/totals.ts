@@ -92,7 +92,10 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
   const outcomes = { valid: 0, invalid: 0, unknown: 0, crashed: 0, idle: 0 };
   for (const { outcome } of records) outcomes[outcome]++;
   const environments = countBy(records, ({ env }) => env);
-  const notTried = ineffectiveNemeses(campaign, records);
+  const ineffective = ineffectiveNemeses(campaign, records);
+  // `compound` pauses nodes, too.
+  const families = [...new Set(records.flatMap(({ bit }) => bit))];
+  const asParts = families.flatMap((family) => traitsOf(family).tries?.([], false) ?? []);
   return {
     runs: records.length,
     outcomes,
@@ -106,9 +109,9 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     episodes: episodesIn(records),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
-    notTried,
+    notTried: records.length < MIN_RUNS ? ineffective.filter((family) => !asParts.includes(family)) : ineffective,
     notReached: notReachedIn(records),
-    toothless: records.length < MIN_RUNS ? [] : notTried,
+    toothless: records.length < MIN_RUNS ? [] : ineffective,
     failures: failuresIn(records),
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
