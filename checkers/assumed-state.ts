@@ -9,6 +9,7 @@ import { type Json, type JsonObject, stringifyJson } from '../harness/core/json.
 import { addTo } from '../harness/core/lists.ts';
 import type { Operation } from '../histories/op.ts';
 import type { LinearizabilityResult } from './linearizable/index.ts';
+import { isSame } from './linearizable/kinds/suspect.ts';
 import type { AnyModel } from './models/index.ts';
 import { modelFor } from './models/index.ts';
 
@@ -26,14 +27,22 @@ interface IllegalHistory {
   readonly model: string;
 }
 
+/** An object is not linearizable, however it began. */
+export interface ViolatedAnyway {
+  /** The violation with the state that explains the most, and the operation that rules out the others. */
+  readonly violation: Extract<LinearizabilityResult, { valid: false }>;
+  /** That state. Undefined if it is the default. */
+  readonly state: Json | undefined;
+}
+
 /**
- * Returns the model with the initial state, such as `cas-register:0`; undefined if no state makes the history
- * linearizable.
+ * Returns the model with the initial state, such as `cas-register:0`. If no state makes the history linearizable, it
+ * returns a violation that does not depend on the state, or undefined if the known one is as good.
  */
 export async function stateThatFits(
   { operations, attempts, blocked, model }: IllegalHistory,
   judge: Judge,
-): Promise<string | undefined> {
+): Promise<string | ViolatedAnyway | undefined> {
   const guess = Object.hasOwn(guesses, model) ? guesses[model] : undefined;
   if (guess === undefined) return undefined;
   const states = new Map(byKey(attempts).map(([key, part]) => [key, guess(part)]));
@@ -47,9 +56,15 @@ export async function stateThatFits(
     const plain = await judge(part, modelFor(model));
     if (plain.valid === true) continue;
     if (plain.valid === 'unknown' || found.size === MOST_KEYS) return undefined;
-    const state = await firstThatFits(part, model, states.get(key) ?? [], judge);
-    if (state === undefined) return undefined;
-    found.set(key ?? null, state);
+    const tried: ViolatedAnyway[] = [{ violation: plain, state: undefined }];
+    for (const state of states.get(key) ?? []) {
+      const result = await judge(part, modelFor(named(model, state)));
+      if (result.valid === false) tried.push({ violation: result, state });
+      if (result.valid !== true) continue;
+      found.set(key ?? null, state);
+      break;
+    }
+    if (!found.has(key ?? null)) return violatedAnyway(tried, blocked);
   }
   // In most cases all keys have the same initial state.
   const [first] = found.values();
@@ -70,16 +85,22 @@ function byKey(operations: readonly Operation[]): readonly (readonly [Json | und
   return [...parts];
 }
 
-async function firstThatFits(
-  part: readonly Operation[],
-  model: string,
-  states: readonly Json[],
-  judge: Judge,
-): Promise<Json | undefined> {
-  for (const state of states) {
-    if ((await judge(part, modelFor(named(model, state)))).valid === true) return state;
-  }
-  return undefined;
+/** `tried` begins with the default state. */
+function violatedAnyway(tried: readonly ViolatedAnyway[], blocked: number | undefined): ViolatedAnyway | undefined {
+  const reachOf = ({ violation }: ViolatedAnyway): number => violation.witness.blocked;
+  const best = tried.reduce((one, other) => (reachOf(other) > reachOf(one) ? other : one));
+  const { finding } = best.violation;
+  // The witness alone may be legal with a state that an earlier answer rules out.
+  const rival = tried.find(
+    (one) => reachOf(one) < reachOf(best) && (one.state === undefined || isSame(one.state, finding.facts.value)),
+  );
+  const earlier = rival?.violation.finding.operations.filter(
+    ({ role, id }) => role === 'culprit' && !finding.operations.some((one) => one.id === id),
+  );
+  if (rival === undefined) return reachOf(best) === blocked ? undefined : best;
+  const operations = [...(earlier ?? []).map((one) => ({ ...one, role: 'first-state' })), ...finding.operations];
+  const whole = { ...finding, operations: operations.sort((a, b) => a.id - b.id) };
+  return { ...best, violation: { ...best.violation, finding: whole } };
 }
 
 function named(model: string, state: Json): string {

@@ -19,7 +19,7 @@ import type {
 import type { Checker } from './checker.ts';
 import type { Kind } from './kinds.ts';
 import { valueText } from './models/texts.ts';
-import { invalid, shownAs, type Timed, type Violation } from './violation.ts';
+import { affecting, invalid, shownAs, type Timed, together, type Violation } from './violation.ts';
 
 /** The newest acknowledged version of each key, or a newer one, is on at least one replica at the end. */
 export const acknowledgedWrites: Checker<VersionedOps> = {
@@ -30,10 +30,8 @@ export const acknowledgedWrites: Checker<VersionedOps> = {
     const acknowledged = keys.flatMap(({ writes }) => writes.filter((write) => write.acknowledged)).length;
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
     const evidence = { keys: keys.length, acknowledged };
-    for (const key of keys) {
-      const wrong = judge(key);
-      if (wrong !== undefined) return { ...wrong, evidence };
-    }
+    const wrong = together(keys.flatMap((key) => judge(key) ?? []));
+    if (wrong !== undefined) return { ...wrong, evidence };
     if (acknowledged === 0) return { valid: 'unknown', because: 'No write was acknowledged, so none can be lost.' };
     return { valid: true, evidence };
   },
@@ -176,7 +174,8 @@ function violation(kind: Kind, because: string, { key, writes, final }: KeyHisto
       final ? { ...shownAs(final.read, 'replica', heldBy(state)), process: state.node } : [],
     ),
   ];
-  return invalid(kind, because, { operations, nodes: states.map(({ node }) => node), facts: { key } });
+  const verdict = invalid(kind, because, { operations, nodes: states.map(({ node }) => node), facts: { key } });
+  return affecting(verdict, 'lost', lost === undefined ? [] : [lost.op]);
 }
 
 /**
@@ -191,6 +190,7 @@ export const lastWrite: Checker<VersionedOps> = {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
     const evidence = { keys: keys.length };
+    const violations: Violation[] = [];
     for (const { key, writes, final } of keys) {
       const finalValues = final?.states.flatMap(({ found }) => found.map(({ value }) => value)) ?? [];
       // A tombstone does not say which removal it came from, and a value may have several writes.
@@ -209,10 +209,10 @@ export const lastWrite: Checker<VersionedOps> = {
           lost: { op: later.op, stamp: later.stamp },
           states: final?.states,
         };
-        return { ...violation('older-write-won', because, { key, writes, final }, later), witness, evidence };
+        violations.push({ ...violation('older-write-won', because, { key, writes, final }, later), witness });
       }
     }
-    return { valid: true, evidence };
+    return { ...(together(violations) ?? { valid: true }), evidence };
   },
 };
 
@@ -231,12 +231,13 @@ export const siblings: Checker<VersionedOps> = {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
     if (keys.length === 0) return { valid: 'unknown', because: REPLICAS_NOT_READ };
     let [acknowledged, kept, most] = [0, 0, 0];
+    const losses: Violation[] = [];
     for (const { key, writes, final } of keys) {
       const found = final?.states.flatMap((state) => state.found) ?? [];
       const versions = new Set(found.map(({ stamp }) => describeStamp(stamp)));
       most = Math.max(most, versions.size);
       const unwritten = found.find(({ value }) => !writes.some((write) => write.value === value));
-      if (unwritten !== undefined) {
+      if (unwritten !== undefined && losses.length === 0) {
         const because = `The replicas of key ${key} hold ${valueText(unwritten.value)}, which nobody wrote.`;
         return {
           ...violation('unwritten-value', because, { key, writes, final }),
@@ -256,10 +257,12 @@ export const siblings: Checker<VersionedOps> = {
             write: { op: write.op, process: write.process, stamp: write.stamp },
             states: final?.states,
           };
-          return { ...violation('lost-write', because, { key, writes, final }, write), witness };
+          losses.push({ ...violation('lost-write', because, { key, writes, final }, write), witness });
         }
       }
     }
+    const lost = together(losses);
+    if (lost !== undefined) return lost;
     const evidence = { keys: keys.length, acknowledged, kept, overwritten: acknowledged - kept, mostSiblings: most };
     if (acknowledged === 0) {
       return { valid: 'unknown', because: 'No write was acknowledged, so none can be lost.', evidence };

@@ -29,11 +29,32 @@ export function invalid(kind: string, headline: string, parts: Partial<Finding> 
 }
 
 /** Lists all operations that a violation affects, each once. */
-export function affecting<T extends Violation>(verdict: T, how: Affected['how'], ids: Iterable<number>): T {
-  const sorted = [...new Set(ids)].sort((a, b) => a - b);
-  return sorted.length === 0
-    ? verdict
-    : { ...verdict, finding: { ...verdict.finding, affected: { how, ids: sorted } } };
+export function affecting<T extends Violation>(
+  verdict: T,
+  how: Affected['how'],
+  ids: Iterable<number>,
+  more: Omit<Affected, 'how' | 'ids'> = {},
+): T {
+  const affected = { how, ids: [...new Set(ids)].sort((a, b) => a - b), ...more };
+  return affected.ids.length === 0 ? verdict : { ...verdict, finding: { ...verdict.finding, affected } };
+}
+
+export const idsOf = (operations: readonly { readonly id: number }[]): number[] => operations.map(({ id }) => id);
+
+/** The first violation, with the affected operations of all that have its kind, such as those of other keys. */
+export function together(violations: readonly Violation[]): Violation | undefined {
+  const [first] = violations;
+  if (first?.finding.affected === undefined) return first;
+  const all = violations.flatMap(({ finding }) => (finding.kind === first.finding.kind && finding.affected) || []);
+  const joined = (name: 'lackedBy' | 'foundBy') =>
+    all.every((one) => one[name] !== undefined) && { [name]: all.flatMap((one) => one[name] ?? []) };
+  const atLeast = all.reduce((sum, one) => sum + (one.atLeast ?? one.ids.length), 0);
+  return affecting(
+    first,
+    first.finding.affected.how,
+    all.flatMap(({ ids }) => ids),
+    { ...(all.some((one) => one.atLeast !== undefined) && { atLeast }), ...joined('lackedBy'), ...joined('foundBy') },
+  );
 }
 
 /** Adds sentences to `because`, after the headline. */

@@ -26,17 +26,60 @@ export type Finding = {
   readonly dependencies?: readonly DependencyStep[];
   /** All operations that the violation affects, and not only the few that prove it. Missing if the checker cannot list them. */
   readonly affected?: Affected;
+  /** Size, time and place of the violation. The harness adds it to what the checker has found. */
+  readonly extent?: Extent;
 };
 
 /** The operations that one violation affects. */
 export type Affected = {
   /**
-   * `lost`: acknowledged writes that are missing. `repeated`: writes that took effect several times. `wrong`: operations
-   * with an answer that the checker forbids.
+   * `lost`: acknowledged writes that are missing. `missed`: writes that a watcher or a poll did not get. `repeated`:
+   * operations whose value or effect came several times. `wrong`: operations with an answer that the checker forbids.
    */
-  readonly how: 'lost' | 'repeated' | 'wrong';
+  readonly how: 'lost' | 'missed' | 'repeated' | 'wrong';
   /** The indexes of their invocations in the history, in ascending order. */
   readonly ids: readonly number[];
+  /** Set if only so many of them are certainly affected: a dequeue of unknown outcome may have taken a missing value. */
+  readonly atLeast?: number;
+  /** The reads at the end that lack a lost write. The harness replaces them by their nodes in `extent`. */
+  readonly lackedBy?: readonly number[];
+  /** All reads that found a lost write. The harness replaces them by a sentence in `extent`. */
+  readonly foundBy?: readonly number[];
+};
+
+/** The affected operations of a violation in time and place. If they are not listed, the operation with the wrong answer. */
+export type Extent = Omit<Period, 'count'> & {
+  /** The number of affected operations. Missing if they are not listed. */
+  readonly count?: number;
+  /** The nodes through which they were answered. Empty if the history does not say it for all. */
+  readonly nodes: readonly string[];
+  /** The nodes through which reads at the end lacked a lost write. */
+  readonly lackingNodes?: readonly string[];
+  /** The affected operations, split where a fault begins or ends. */
+  readonly periods?: readonly Period[];
+  /** The same for people. */
+  readonly sentences: readonly string[];
+};
+
+/** Operations that were answered under the same faults. */
+export type Period = {
+  readonly count: number;
+  /** The first and the last answer. */
+  readonly fromNs: number;
+  readonly toNs: number;
+  readonly activeFaults?: readonly NearFault[];
+  /** The first fault that was complete after these answers. It need not be the cause. */
+  readonly nextFault?: NearFault;
+};
+
+/** A fault, which took effect between `decidedNs` and `fromNs`. */
+export type NearFault = {
+  /** `kill:all` */
+  readonly nemesis: string;
+  /** `n1, n2 and n3 are killed` */
+  readonly text: string;
+  readonly decidedNs: number;
+  readonly fromNs: number;
 };
 
 /** An operation that takes part in a violation. */
@@ -51,6 +94,8 @@ export type FindingOperation = {
   readonly role: string;
   /** A client, or the node of a `replica`. */
   readonly process: number | string;
+  /** The node through which it was answered, if the history has it. */
+  readonly node?: string;
   readonly fromNs: number;
   /** Missing if the outcome is unknown. */
   readonly toNs?: number;
@@ -100,7 +145,7 @@ const isListOf = (list: unknown, fits: (one: unknown) => boolean): boolean => Ar
 const isOperation = (one: unknown): boolean =>
   isFields(one) &&
   [one.id, one.fromNs].every(Number.isFinite) &&
-  [one.role, one.text].every(isText) &&
+  [one.role, one.text, one.node ?? ''].every(isText) &&
   [one.toNs, one.completion].every(isOptionalNumber) &&
   (isText(one.process) || Number.isFinite(one.process));
 
@@ -117,6 +162,7 @@ export function isFinding(value: unknown): value is Finding {
     isOptionalNumber(timeNs) &&
     isFields(facts) &&
     (value.affected === undefined || isAffected(value.affected)) &&
+    (value.extent === undefined || (isFields(value.extent) && isListOf(value.extent.sentences, isText))) &&
     isListOf(tried, (one) => isFields(one) && isListOf(one.order, isText) && [one.state, one.rejected].every(isText)) &&
     isListOf(dependencies, (one) => isFields(one) && [one.from, one.to, one.relation, one.because].every(isText))
   );

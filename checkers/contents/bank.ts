@@ -10,7 +10,7 @@ import type { Checker } from '../checker.ts';
 import { exactSum } from '../models/counter.ts';
 import { scalarText } from '../models/texts.ts';
 import { bank } from '../models/transactions.ts';
-import { returned } from '../violation.ts';
+import { affecting, idsOf, returned } from '../violation.ts';
 import { type Undecided, unknown, type Violation, violation } from './history.ts';
 
 interface BankTotalsOptions {
@@ -33,11 +33,20 @@ export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotal
     const transfers = operations.filter(({ f, outcome }) => f === 'transfer' && outcome === 'ok').length;
     let expected = total === undefined ? undefined : { total, by: undefined as Read | undefined };
     let reads = 0;
-    for (const read of operations) {
-      if (read.f !== 'read' || read.outcome !== 'ok') continue;
+    const all = operations.filter((one): one is Read => one.f === 'read' && one.outcome === 'ok');
+    const totals = () => all.map((read) => totalOf(read, accounts, allowNegative));
+    for (const read of all) {
       reads++;
       const found = totalOf(read, accounts, allowNegative);
-      if (typeof found === 'object') return { ...found, evidence: { reads, transfers } };
+      if (typeof found === 'object') {
+        const evidence = { reads, transfers };
+        if (found.valid !== false) return { ...found, evidence };
+        const kinds = totals().map((one) => typeof one === 'object' && one.valid === false && one.finding.kind);
+        return {
+          ...affecting(found, 'wrong', idsOf(all.filter((_, at) => kinds[at] === found.finding.kind))),
+          evidence,
+        };
+      }
       expected ??= { total: found, by: read };
       if (found === expected.total) continue;
       const { by } = expected;
@@ -46,7 +55,11 @@ export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotal
           ? `the accounts hold ${expected.total} together`
           : `client ${by.process} had found ${expected.total} at ${returned(by)}`;
       const because = `The total changed: client ${read.process} found ${found} at ${returned(read)}, but ${was}, and transfers do not change it.`;
-      return { ...violation('total-changed', because, bank.describe, by, read), evidence: { reads, transfers } };
+      // Without a given total, the first read may be the wrong one.
+      const sums = total === undefined ? [] : totals();
+      const wrong = all.filter((_, at) => typeof sums[at] === 'number' && sums[at] !== total);
+      const verdict = affecting(violation('total-changed', because, bank.describe, by, read), 'wrong', idsOf(wrong));
+      return { ...verdict, evidence: { reads, transfers } };
     }
     const evidence = { reads, transfers };
     if (reads === 0)

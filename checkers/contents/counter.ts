@@ -8,7 +8,7 @@ import { precedes } from '../../histories/operations.ts';
 import type { CounterOps, Key } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { counter } from '../models/counter.ts';
-import { returned } from '../violation.ts';
+import { affecting, idsOf, returned } from '../violation.ts';
 import { afterAll, finalPhaseOf, type Judgement, judgeKeys, ofKey, unknown, violation } from './history.ts';
 
 type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
@@ -42,15 +42,18 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
   const counts = { acknowledged: acknowledged.length, finalReads: final.length };
   const sum = acknowledged.reduce((total, { input }) => total + BigInt(input.delta), 0n);
   let undecided = final.length === 0 ? `No client ended with a read${of} after the last acknowledged add.` : undefined;
+  const openAt = (read: Read) => adds.filter((add) => add.outcome === 'info' && !precedes(read, add));
   for (const read of final) {
-    const open = adds.filter((add) => add.outcome === 'info' && !precedes(read, add));
+    const open = openAt(read);
     const isPossible = isSumOfSome(open, BigInt(read.output.value) - sum);
     if (isPossible === undefined) undecided = `The ${open.length} adds${of} of unknown outcome allow too many sums.`;
     if (isPossible !== false) continue;
     const others =
       open.length === 0 ? '' : `, and no choice among the ${open.length} of unknown outcome makes up for it`;
     const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${returned(read)}, but the acknowledged adds sum to ${sum}${others}.`;
-    return { verdict: violation('wrong-count', because, counter.describe, acknowledged.at(-1), read), counts };
+    const wrong = final.filter((one) => isSumOfSome(openAt(one), BigInt(one.output.value) - sum) === false);
+    const verdict = violation('wrong-count', because, counter.describe, acknowledged.at(-1), read);
+    return { verdict: affecting(verdict, 'wrong', idsOf(wrong)), counts };
   }
   if (acknowledged.length === 0) undecided = `No add${of} was acknowledged, so none can be lost.`;
   return { verdict: undecided === undefined ? undefined : unknown(undecided), counts };

@@ -12,7 +12,7 @@ import type { Verdict } from '../checker.ts';
 import type { Kind } from '../kinds.ts';
 import { scalarText } from '../models/texts.ts';
 import { healedAt, isCutShort } from '../nemesis.ts';
-import { invalid, shownWithCulprit, type Violation } from '../violation.ts';
+import { invalid, shownWithCulprit, together, type Violation } from '../violation.ts';
 
 export type { Violation };
 export type Undecided = Extract<Verdict, { valid: 'unknown' }>;
@@ -33,7 +33,7 @@ function byKey<V extends KeyedOps>(history: readonly Op<V>[]): Map<Key | undefin
 
 /**
  * Judges each key separately. One violation makes the result invalid; otherwise one undecided key makes it unknown. The
- * counts of all keys are added.
+ * counts of all keys are added, and so are the affected operations.
  */
 export function judgeKeys<V extends KeyedOps>(
   history: readonly Op<V>[],
@@ -43,12 +43,16 @@ export function judgeKeys<V extends KeyedOps>(
   if (keys.size === 0) return unknown('No operation took effect: there is nothing to judge.');
   const evidence: { [name: string]: number } = {};
   let undecided: Undecided | undefined;
+  const violations: Violation[] = [];
   for (const [key, operations] of keys) {
     const { verdict, counts } = judge(operations, key);
     for (const [name, count] of Object.entries(counts)) evidence[name] = (evidence[name] ?? 0) + count;
-    if (verdict?.valid === false) return { ...verdict, evidence };
-    undecided ??= verdict;
+    if (verdict?.valid !== false) undecided ??= verdict;
+    else violations.push(verdict);
+    if (violations[0] !== undefined && violations[0].finding.affected === undefined) break;
   }
+  const wrong = together(violations);
+  if (wrong !== undefined) return { ...wrong, evidence };
   return undecided === undefined ? { valid: true, evidence } : { ...undecided, evidence };
 }
 

@@ -13,7 +13,7 @@ import type { Checker } from '../checker.ts';
 import { greatestBefore } from '../greatest-before.ts';
 import { exactSum } from '../models/counter.ts';
 import { describeElements, describeOperation, scalarText } from '../models/texts.ts';
-import { returned, withAdvice } from '../violation.ts';
+import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
@@ -129,7 +129,31 @@ export function judgePartition(partition: Partition, rules: PartitionRules): Jud
     recordWithoutAppend(partition, known, ahead, duplicates) ??
     lostRecord(partition, known, knownBefore, unread ? undefined : final) ??
     (acknowledged.length === 0 ? unknown(`No append${of} was acknowledged, so no record can be lost.`) : undefined);
-  return { verdict, counts };
+  return { verdict: verdict?.valid === false ? withAffected(verdict, partition) : verdict, counts };
+}
+
+/** The checks stop at the first wrong record. This lists the appends of all that were replaced or repeated. */
+function withAffected(verdict: Violation, { acknowledged, appends, polls }: Partition): Violation {
+  const { kind } = verdict.finding;
+  if (kind !== 'offset-reused' && kind !== 'duplicate-element') return verdict;
+  const last = new Map<number, KnownRecord>();
+  const offsets = new Map<Element, Set<number>>();
+  for (const by of [...acknowledged, ...polls].sort((a, b) => a.call - b.call)) {
+    for (const [offset, value] of by.f === 'poll' ? by.output.records : [[by.output.offset, by.input.value] as const]) {
+      last.set(offset, { offset, value, by });
+      offsets.set(value, (offsets.get(value) ?? new Set<number>()).add(offset));
+    }
+  }
+  const placesOf = ({ input }: Appended): number => offsets.get(input.value)?.size ?? 0;
+  if (kind === 'duplicate-element') {
+    const repeated = acknowledged.filter((one) => placesOf(one) > 1 && appends.get(one.input.value)?.length === 1);
+    return affecting(verdict, 'repeated', idsOf(repeated));
+  }
+  const replaced = acknowledged.filter((one) => {
+    const now = last.get(one.output.offset);
+    return now !== undefined && now.value !== one.input.value && precedes(one, now.by) && placesOf(one) === 1;
+  });
+  return affecting(verdict, 'lost', idsOf(replaced));
 }
 
 /** The record with the greatest offset that a client had received when an operation began. */
@@ -314,14 +338,19 @@ function lostRecord(
     const skipped = skippedBy(poll, records);
     if (skipped === undefined) continue;
     const because = `Client ${poll.process}'s poll from offset ${poll.input.from}${of} skipped offset ${skipped.offset} at ${returned(poll)}: ${holds(skipped)}.`;
-    return violation('skipped-offset', because, describeLogOperation, skipped.by, poll);
+    const wrong = polls.filter((one) => skippedBy(one, records) !== undefined);
+    return affecting(
+      violation('skipped-offset', because, describeLogOperation, skipped.by, poll),
+      'wrong',
+      idsOf(wrong),
+    );
   }
   return final && truncatedRecord(partition, records, knownBefore, final);
 }
 
 /** Finds a record at or after the end of the log, as polls found it after the last acknowledged append. */
 function truncatedRecord(
-  { polls, of }: Partition,
+  { acknowledged, polls, of }: Partition,
   records: readonly KnownRecord[],
   knownBefore: KnownBefore,
   final: readonly Poll[],
@@ -340,7 +369,10 @@ function truncatedRecord(
     if (greatest === undefined || greatest.offset < end.input.from) continue;
     const record = records.find(({ offset, by }) => offset >= end.input.from && precedes(by, end)) ?? greatest;
     const because = `Offset ${record.offset}${of} is lost: ${holds(record)}, but client ${end.process}'s poll from offset ${end.input.from} found the end of the log there at ${returned(end)}.`;
-    return withAdvice(violation('lost-element', because, describeLogOperation, record.by, end), LATER);
+    const lost = acknowledged.filter((one) => one.output.offset >= end.input.from && precedes(one, end));
+    const verdict = violation('lost-element', because, describeLogOperation, record.by, end);
+    const lackedBy = idsOf(ends.filter(({ input }) => input.from === end.input.from));
+    return withAdvice(affecting(verdict, 'lost', idsOf(lost), { lackedBy }), LATER);
   }
   const unread = records.find(({ offset }) => !polled.has(offset));
   if (unread === undefined) return undefined;

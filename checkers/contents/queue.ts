@@ -12,7 +12,7 @@ import type { Element, Key, QueueOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { describeQueueOperation } from '../models/queues.ts';
 import { scalarText } from '../models/texts.ts';
-import { returned, withAdvice } from '../violation.ts';
+import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
@@ -102,16 +102,20 @@ function queueOf(
 function judge(queue: Queue, redelivers: boolean, inFinalPhase: InFinalPhase): Judgement {
   const { acknowledged, deliveries, ambiguous, open } = queue;
   const delivered = new Map<Element, Dequeue>();
-  let again = 0;
+  const repeated: Element[] = [];
   let wrong: Violation | Undecided | undefined;
   for (const [value, by] of deliveries) {
     const first = delivered.get(value);
     if (!ambiguous.has(value)) wrong ??= inventedBy(queue, value, by);
     if (first === undefined) delivered.set(value, by);
     else {
-      again++;
+      repeated.push(value);
       if (!redelivers && !ambiguous.has(value)) wrong ??= deliveredTwice(queue, value, first, by);
     }
+  }
+  if (wrong?.valid === false && wrong.finding.kind === 'duplicate-element') {
+    const enqueues = repeated.flatMap((value) => (ambiguous.has(value) ? [] : (queue.enqueues.get(value) ?? [])));
+    wrong = affecting(wrong, 'repeated', idsOf(enqueues));
   }
   const missing = acknowledged.filter(({ input }) => !delivered.has(input.value) && !ambiguous.has(input.value));
   const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, inFinalPhase);
@@ -119,7 +123,7 @@ function judge(queue: Queue, redelivers: boolean, inFinalPhase: InFinalPhase): J
   const counts = {
     acknowledged: acknowledged.length,
     delivered: delivered.size,
-    ...(redelivers ? { redelivered: again } : {}),
+    ...(redelivers ? { redelivered: repeated.length } : {}),
     missing: missing.length,
     dequeuesOfUnknownOutcome: open,
     ...waitedFor(queue, acknowledged, delivered),
@@ -220,5 +224,6 @@ function lossOf(
     ...missing.slice(0, open + 1),
     drained,
   );
-  return withAdvice(verdict, LATER);
+  const certain = open === 0 ? {} : { atLeast: missing.length - open };
+  return withAdvice(affecting(verdict, 'lost', idsOf(missing), certain), LATER);
 }

@@ -8,13 +8,14 @@
  */
 import { addTo } from '../../harness/core/lists.ts';
 import { nsToMs } from '../../harness/core/time.ts';
+import { number } from '../../harness/core/wording.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { gSet } from '../models/sets.ts';
 import { scalarText } from '../models/texts.ts';
-import { affecting, returned, withAdvice } from '../violation.ts';
+import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
   failedValues,
@@ -167,9 +168,13 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
     const [add] = missing;
     if (add !== undefined) {
       const { element } = add.input;
-      const lost = `Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
-      const ids = missing.map(({ id }) => id);
-      const verdict = affecting(violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read), 'lost', ids);
+      const gone = new Set(missing.map(({ input }) => input.element));
+      const total = new Set(acknowledged.map(({ input }) => input.element)).size;
+      const size =
+        gone.size === 1 ? '' : `${number(gone.size)} of ${number(total)} acknowledged elements${set.of} are lost. `;
+      const lost = `${size}Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
+      const found = violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read);
+      const verdict = affecting(found, 'lost', idsOf(missing), readsOf(gone, set.reads, final));
       return isMarked || firstReadOf.has(element) || final.length === 1 ? verdict : withAdvice(verdict, LATER);
     }
     for (const [element, first] of firstReadOf) {
@@ -181,6 +186,16 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
     }
   }
   return undefined;
+}
+
+/** A read that lacks an element does not count if a later read of the same client has all. */
+function readsOf(lost: ReadonlySet<Element>, reads: readonly Read[], final: readonly Read[]) {
+  const found = ({ output }: Read): number => new Set(output.elements.filter((one) => lost.has(one))).size;
+  const last = [...new Map(final.map((read) => [read.process, read])).values()];
+  return {
+    lackedBy: idsOf(last.filter((read) => found(read) < lost.size)),
+    foundBy: idsOf(reads.filter((read) => found(read) > 0)),
+  };
 }
 
 /** For each element, the read of it that was called last. */

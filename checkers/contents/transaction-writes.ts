@@ -116,7 +116,7 @@ export class TransactionWrites {
 const misreadOf = (is: Misread['is'], [first, ...others]: readonly EndedWrite[]): Misread | undefined =>
   first && { is, writes: [first, ...others] };
 
-const valuesOf = (found: Json): readonly string[] => [found ?? []].flat().map(String);
+export const valuesOf = (found: Json): readonly string[] => [found ?? []].flat().map(String);
 
 /** A client may answer anything. */
 export function stepsOf({ value }: Invocation): Event['value'] {

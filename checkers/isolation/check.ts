@@ -7,6 +7,7 @@
  */
 import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
+import type { Key } from '../../histories/vocabularies.ts';
 import { intAt } from '../out-of-range.ts';
 import { Analysis } from './analysis.ts';
 import { Budget, unlessGivenUp } from './budget.ts';
@@ -24,6 +25,8 @@ export interface Anomaly {
   readonly because: string;
   /** The transactions of the example, as indices of their invocations in the history. */
   readonly transactions: readonly number[];
+  /** The keys that the example is about, if they are known. */
+  readonly keys?: readonly Key[];
   /** The dependencies of a cycle. Each one leads to the transaction at which the next one begins. */
   readonly cycle?: CycleText['steps'];
 }
@@ -63,13 +66,14 @@ export function checkTransactions(history: readonly Op[], options: IsolationOpti
     if (analysis === undefined) return undecided(OUT_OF_TIME);
     const { levels, findings } = judge(analysis, options.level, deadlineMs);
     const { observations, seenBy } = analysis.inferred;
-    const anomalies = findings.map(({ name, because, transactions, steps }): Anomaly => {
+    const anomalies = findings.map(({ name, because, transactions, keys, steps }): Anomaly => {
       const count = observations.counts.get(name);
       return {
         name,
         ...(count === undefined ? {} : { count }),
         because,
         transactions: transactions.map((txn) => intAt(txns.ids, txn)),
+        ...(keys === undefined ? {} : { keys: [...new Set(keys)] }),
         ...(steps === undefined ? {} : { cycle: steps }),
       };
     });

@@ -1,6 +1,7 @@
 /** Tells in words why the transactions of a cycle fit into no order. */
 
 import type { DependencyStep } from '../../histories/finding.ts';
+import type { Key } from '../../histories/vocabularies.ts';
 import { outOfRange } from '../out-of-range.ts';
 import { ANY_RW, ANY_WW, PROCESS, REALTIME, SEEN_BEFORE, type Step, WR } from './graph.ts';
 import type { Inferred } from './inferred.ts';
@@ -13,6 +14,8 @@ export interface CycleText {
   readonly because: string;
   /** The transactions of the cycle, and those that show the dependencies between them. */
   readonly transactions: readonly number[];
+  /** The keys of the dependencies. Undefined if one of them rests on other keys, too. */
+  readonly keys?: readonly Key[] | undefined;
   /** Transactions are named by the indices of their invocations. `because` follows "from must come before to". */
   readonly steps: readonly {
     readonly from: number;
@@ -42,6 +45,11 @@ export function explainCycle(cycle: readonly Step[], inferred: Inferred, txns: T
   return {
     because: lateText(cycle, inferred, txns) ?? mixedText(cycle, inferred, txns) ?? contradictionOf(reasons).join(' '),
     transactions: [...new Set(cycle.flatMap((step) => transactionsOfStep(step, inferred)))],
+    keys: cycle.some(({ relation }) => relation === SEEN_BEFORE)
+      ? undefined
+      : cycle.flatMap(({ relation, write }) =>
+          relation === PROCESS || relation === REALTIME ? [] : inferred.writes.keyIn(write),
+        ),
     steps: cycle.map((step, at) => ({
       from: txns.ids[step.from] ?? -1,
       to: txns.ids[step.to] ?? -1,

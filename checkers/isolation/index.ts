@@ -1,8 +1,9 @@
 /** Isolation levels of transactions: `checkTransactions` for histories, `isolation` as a checker of workloads. */
-import type { AnyChecker } from '../checker.ts';
+import type { Finding } from '../../histories/finding.ts';
+import type { AnyChecker, Evidence } from '../checker.ts';
 import { checkTransactions, type IsolationOptions, type IsolationResult } from './check.ts';
-import { type LevelName, levelNames, weakestViolated } from './levels.ts';
-import { verdictOf } from './verdict.ts';
+import { ANOMALIES, type AnomalyName, type LevelName, levelNames, weakestViolated } from './levels.ts';
+import { nameText, verdictOf } from './verdict.ts';
 
 export { type Anomaly, checkTransactions, type IsolationOptions, type IsolationResult } from './check.ts';
 export { type AnomalyName, type LevelName, type Levels, levelNames } from './levels.ts';
@@ -24,6 +25,27 @@ export const isolation = (
 function evidenceOf({ strongest, anomalies, committed }: IsolationResult, level: LevelName) {
   return { level, strongest: [...strongest], anomalies: anomalies.map(({ name }) => name), committed };
 }
+
+/** The other anomalies and the levels that held, for a violation of `isolation`. Its evidence may come from a file. */
+export function levelSentences(verdict: {
+  readonly evidence?: Evidence;
+  readonly finding?: Finding | undefined;
+}): string[] {
+  const { strongest, anomalies } = verdict.evidence ?? {};
+  if (!Array.isArray(strongest) || !Array.isArray(anomalies)) return [];
+  const others = anomalies
+    .filter(
+      (name): name is AnomalyName => Object.hasOwn(ANOMALIES, String(name)) && name !== verdict.finding?.facts.anomaly,
+    )
+    .map((name) => nameText({ name }));
+  return [
+    ...(others.length === 0 ? [] : [`Other anomalies: ${others.join(', ')}.`]),
+    `Levels held: ${heldText(levelNames.filter((level) => strongest.includes(level)))}.`,
+  ];
+}
+
+export const heldText = (strongest: readonly LevelName[]): string =>
+  strongest.length === 0 ? 'none' : `${strongest.join(', ')}, and all weaker ones`;
 
 /** As in Elle: `not` has the weakest levels that were violated, and `alsoNot` the others. */
 function violatedIn({ levels }: IsolationResult) {

@@ -12,6 +12,7 @@ export interface Observation {
   readonly name: AnomalyName;
   readonly because: string;
   readonly transactions: readonly number[];
+  readonly keys: readonly Key[];
 }
 
 /** A version of a key, and the transactions that read it. */
@@ -60,10 +61,10 @@ export class Observations {
   readonly first = new Map<AnomalyName, Observation>();
   readonly counts = new Map<AnomalyName, number>();
 
-  add(name: AnomalyName, transactions: readonly number[], because: () => string): void {
+  add(name: AnomalyName, transactions: readonly number[], keys: readonly Key[], because: () => string): void {
     const count = this.counts.get(name) ?? 0;
     this.counts.set(name, count + 1);
-    if (count === 0) this.first.set(name, { name, transactions: [...new Set(transactions)], because: because() });
+    if (count === 0) this.first.set(name, { name, transactions: [...new Set(transactions)], keys, because: because() });
   }
 }
 
@@ -162,6 +163,10 @@ export class Writes {
     return this.keyOf[write] ?? outOfRange();
   }
 
+  keyIn(write: number): Key {
+    return this.keys[this.keyNumberOf(write)] ?? outOfRange();
+  }
+
   txnOf(write: number): number {
     const txn = this.txns[write];
     if (txn === undefined) throw new RangeError(`unknown write ${write}`);
@@ -189,7 +194,7 @@ export function abortedRead(
   write: number,
 ): void {
   const writer = writes.txnOf(write);
-  observations.add('G1a', [writer, reader], () => {
+  observations.add('G1a', [writer, reader], [writes.keyIn(write)], () => {
     return `${nameOf(txns, reader)} read ${nameOf(txns, writer)}'s write of ${writes.text(write)}, but ${nameOf(txns, writer)} had failed.`;
   });
 }
@@ -210,7 +215,7 @@ export function repeatedElement(
     return;
   }
   const writer = writes.txnOf(write);
-  observations.add('duplicate-elements', [writer, reader], () => {
+  observations.add('duplicate-elements', [writer, reader], [writes.keyIn(write)], () => {
     const [element, verb] = [valueText(writes.values[write] ?? null), txns.kind === 'list' ? 'appended' : 'added'];
     return `${nameOf(txns, reader)} read ${element} in ${writes.keyText(write)} twice, but ${nameOf(txns, writer)} ${verb} it once.`;
   });

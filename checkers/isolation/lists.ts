@@ -153,7 +153,7 @@ class ListInference {
     const known = lastRead === undefined ? appended : [...lastRead.value, ...appended];
     const isConsistent = lastRead === undefined ? endsWith(value, known) : isEqual(value, known);
     if (!isConsistent) {
-      this.#observations.add('internal', [txn], () => {
+      this.#observations.add('internal', [txn], [this.#writes.keys[key] ?? outOfRange()], () => {
         const expected = `${lastRead === undefined ? 'a list that ends in ' : ''}${readText(known)}`;
         const name = valueText(this.#writes.keys[key] ?? null);
         return `${this.#name(txn)} read key ${name} as ${readText(found)}, but after its own earlier operations it must find ${expected}.`;
@@ -195,7 +195,7 @@ class ListInference {
   #seen(reader: number, key: number, element: TxnValue): number | undefined {
     const write = this.#writes.of(key, element);
     if (write === undefined) {
-      this.#observations.add('garbage-read', [reader], () => {
+      this.#observations.add('garbage-read', [reader], [this.#writes.keys[key] ?? outOfRange()], () => {
         const name = valueText(this.#writes.keys[key] ?? null);
         return `${this.#name(reader)} read ${valueText(element)} in key ${name}, but no transaction that can have taken effect appended it.`;
       });
@@ -239,7 +239,7 @@ class ListInference {
     const other = order.replacing.get(value.length);
     if (other === undefined) order.replacing.set(value.length, txn);
     else if (other !== txn) {
-      this.#observations.add('lost-update', [other, txn], () => {
+      this.#observations.add('lost-update', [other, txn], [this.#writes.keys[key] ?? outOfRange()], () => {
         return `${this.#name(other)} and ${this.#name(txn)} both read ${found()}, and then both appended to it.`;
       });
     }
@@ -251,7 +251,7 @@ class ListInference {
     if (!isFirst || nextAppend === -1 || writer === txn || this.#observations.first.has('lost-update')) return;
     const place = intAt(this.#placeOf, nextAppend);
     if (place !== NO_PLACE && place < value.length) return;
-    this.#observations.add('lost-update', [writer, txn, order.reader], () => {
+    this.#observations.add('lost-update', [writer, txn, order.reader], [this.#writes.keyIn(between)], () => {
       const [own, other] = [nextAppend, between].map((write) => valueText(this.#writes.values[write] ?? null));
       const read = `${this.#name(txn)} read ${this.#writes.keyText(between)} as ${readText(value)} and then appended ${own} to it`;
       return `${read}, but ${this.#name(writer)}'s append of ${other} came between, as ${this.#name(order.reader)} shows.`;
@@ -273,7 +273,7 @@ class ListInference {
   #addSkipped(first: number, second: number): void {
     const writer = this.#writes.txnOf(first);
     const { reader } = this.#orders[this.#writes.keyNumberOf(first)] ?? outOfRange();
-    this.#observations.add('incompatible-order', [writer, reader], () => {
+    this.#observations.add('incompatible-order', [writer, reader], [this.#writes.keyIn(first)], () => {
       const [one, other] = [first, second].map((write) => valueText(this.#writes.values[write] ?? null));
       return `${this.#name(writer)} appended ${one} to ${this.#writes.keyText(first)} before ${other}, but ${this.#name(reader)} read ${other} without ${one}.`;
     });
@@ -305,7 +305,7 @@ class ListInference {
     order.isDisputed = true;
     this.#disputing.push({ places: [...found], reader: txn });
     if (!isKnown) return;
-    this.#observations.add('incompatible-order', [txn, order.reader], () => {
+    this.#observations.add('incompatible-order', [txn, order.reader], [this.#writes.keys[key] ?? outOfRange()], () => {
       const name = valueText(this.#writes.keys[key] ?? null);
       return `${this.#name(txn)} read key ${name} as ${readText(value)}, and ${this.#name(order.reader)} read it as ${readText(order.longest)}: they disagree about the order of its elements.${differenceText(value, order.longest)}`;
     });
@@ -316,13 +316,13 @@ class ListInference {
     if (write === -1 || !this.#writes.isIntermediate(write)) return;
     const writer = this.#writes.txnOf(write);
     if (writer === txn) return;
-    this.#observations.add('G1b', [writer, txn], () => {
+    this.#observations.add('G1b', [writer, txn], [this.#writes.keyIn(write)], () => {
       return `${this.#name(txn)} read ${this.#name(writer)}'s append of ${this.#writes.text(write)}, but not its later append to the same key.`;
     });
   }
 
   #addFutureRead(txn: number, write: number): void {
-    this.#observations.add('future-read', [txn], () => {
+    this.#observations.add('future-read', [txn], [this.#writes.keyIn(write)], () => {
       return `${this.#name(txn)} read its own append of ${this.#writes.text(write)} before it had made it.`;
     });
   }
@@ -341,9 +341,14 @@ class ListInference {
       }
       if (failed !== -1) {
         const aborted = failed;
-        this.#observations.add('dirty-update', [this.#writes.txnOf(aborted), writer, reader], () => {
-          return `${this.#name(writer)} appended ${this.#writes.text(write)} after ${this.#name(this.#writes.txnOf(aborted))}'s append of ${valueText(this.#writes.values[aborted] ?? null)}, which had failed.`;
-        });
+        this.#observations.add(
+          'dirty-update',
+          [this.#writes.txnOf(aborted), writer, reader],
+          [this.#writes.keyIn(write)],
+          () => {
+            return `${this.#name(writer)} appended ${this.#writes.text(write)} after ${this.#name(this.#writes.txnOf(aborted))}'s append of ${valueText(this.#writes.values[aborted] ?? null)}, which had failed.`;
+          },
+        );
       }
       if (write < before && this.#writes.txnOf(before) === writer) this.#addReversed(reader, write, before);
       const isCertain = this.#isCertain(write);
@@ -363,7 +368,7 @@ class ListInference {
 
   #addReversed(reader: number, first: number, second: number): void {
     const writer = this.#writes.txnOf(first);
-    this.#observations.add('incompatible-order', [writer, reader], () => {
+    this.#observations.add('incompatible-order', [writer, reader], [this.#writes.keyIn(first)], () => {
       const [one, other] = [first, second].map((write) => valueText(this.#writes.values[write] ?? null));
       return `${this.#name(writer)} appended ${one} to ${this.#writes.keyText(first)} before ${other}, but ${this.#name(reader)} read them in the opposite order.`;
     });
@@ -415,7 +420,7 @@ class ListInference {
           const other = byKey.get(writes.keyNumberOf(write));
           const place = intAt(this.#placeOf, write);
           if (other === undefined || other.key === key || (place !== NO_PLACE && place < other.length)) continue;
-          this.#observations.add('fractured-read', [writer, txn], () => {
+          this.#observations.add('fractured-read', [writer, txn], [writes.keyIn(seen), writes.keyIn(write)], () => {
             const appended = `${this.#name(writer)}'s append of ${writes.text(seen)}`;
             return `${this.#name(txn)} read ${appended}, but not its append of ${writes.text(write)}.`;
           });

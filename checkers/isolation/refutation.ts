@@ -3,6 +3,7 @@
  * transactions from the proof of the search as long as the rest breaks the rule, names the anomaly after the weakest rule
  * that they break, and shows the cycle in the order of writes that comes closest to keeping that rule.
  */
+import type { Key } from '../../histories/vocabularies.ts';
 import { outOfRange } from '../out-of-range.ts';
 import { Analysis } from './analysis.ts';
 import { type Budget, unlessGivenUp } from './budget.ts';
@@ -20,6 +21,8 @@ export interface Finding {
   readonly name: AnomalyName;
   readonly because: string;
   readonly transactions: readonly number[];
+  /** The keys that matter. Missing: all that several of the transactions use. */
+  readonly keys?: readonly Key[] | undefined;
   readonly steps?: CycleText['steps'];
 }
 
@@ -42,7 +45,7 @@ export function explainRefutation(analysis: Analysis, rule: Rule, proof: readonl
     const excerpt = excerptOf(analysis, shown);
     const text = textOfExcerpt(excerpt, weakest, budget);
     const mentioned = text.transactions.map((txn) => excerpt.origins[txn] ?? outOfRange());
-    return { ...text, name: anomalyOf(weakest), transactions: [...new Set([...shown, ...mentioned])] };
+    return { ...text, keys: undefined, name: anomalyOf(weakest), transactions: [...new Set([...shown, ...mentioned])] };
   });
   const because = `No order of the writes of these ${shown.length} transactions explains their reads at ${levelOf(rule)}.`;
   return explained ?? { name: anomalyOf(rule), because, transactions: shown };

@@ -123,7 +123,7 @@ class RegisterInference {
     const { txn, value: expected } = use;
     const writes = this.#writes;
     if (expected !== undefined) {
-      this.#observations.add('internal', [txn], () => {
+      this.#observations.add('internal', [txn], [name], () => {
         return `${this.#name(txn)} read key ${valueText(name)} as ${readText(value)}, but after its own earlier operations it must find ${readText(expected)}.`;
       });
       if (use.writes.some((own) => writes.values[own] === value)) return;
@@ -132,7 +132,7 @@ class RegisterInference {
     const named = writes.of(key, value as TxnValue);
     const isFirstValue = value === this.#txns.firstOf(name);
     if (named === undefined && !isFirstValue) {
-      this.#observations.add('garbage-read', [txn], () => {
+      this.#observations.add('garbage-read', [txn], [name], () => {
         return `${this.#name(txn)} read ${valueText(value)} in key ${valueText(name)}, but nobody wrote it.`;
       });
       return;
@@ -170,7 +170,7 @@ class RegisterInference {
     const [writes, observations] = [this.#writes, this.#observations];
     const writer = writes.txnOf(write);
     if (writer === txn) {
-      observations.add('future-read', [txn], () => {
+      observations.add('future-read', [txn], [writes.keyIn(write)], () => {
         return `${this.#name(txn)} read its own write of ${writes.text(write)} before it had made it.`;
       });
       return false;
@@ -184,7 +184,7 @@ class RegisterInference {
       this.#seenBy.set(writer, txn);
     }
     if (writes.isIntermediate(write)) {
-      observations.add('G1b', [writer, txn], () => {
+      observations.add('G1b', [writer, txn], [writes.keyIn(write)], () => {
         return `${this.#name(txn)} read ${this.#name(writer)}'s write of ${writes.text(write)}, but not its later write to the same key.`;
       });
     }
@@ -225,13 +225,13 @@ class RegisterInference {
     const successor = intAt(this.#successors, version);
     if (earlier !== undefined) {
       if (earlier.write === read.write) return;
-      this.#observations.add('lost-update', [txn], () => {
+      this.#observations.add('lost-update', [txn], [name], () => {
         return `${this.#name(txn)} read key ${valueText(name)} as ${found(earlier)} and as ${found(read)}, and then wrote it. So another write came between one of these reads and its own.`;
       });
     } else if (successor === -1) this.#successors[version] = use.writes.at(-1) ?? outOfRange();
     else {
       const other = writes.txnOf(successor);
-      this.#observations.add('lost-update', [other, txn], () => {
+      this.#observations.add('lost-update', [other, txn], [name], () => {
         return `${this.#name(other)} and ${this.#name(txn)} both read key ${valueText(name)} as ${found(read)}, and then both wrote it.`;
       });
     }
@@ -317,7 +317,7 @@ class RegisterInference {
     const writer = writes.txnOf(seen);
     if (write !== FIRST_VALUE) this.#graph.add(writer, writes.txnOf(write), SEEN_BEFORE, write, txn);
     else {
-      this.#observations.add('fractured-read', [writer, txn], () => {
+      this.#observations.add('fractured-read', [writer, txn], [writes.keyIn(seen), writes.keyIn(missed)], () => {
         return `${this.#name(txn)} read ${this.#name(writer)}'s write of ${writes.text(seen)}, but not its write of ${writes.text(missed)}.`;
       });
     }

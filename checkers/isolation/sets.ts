@@ -82,7 +82,7 @@ class SetInference {
       this.#budget.spend(20 + 10 * elements.length);
       const missing = known.size === 0 ? undefined : firstMissing(known, new Set(elements));
       if (missing !== undefined) {
-        this.#observations.add('internal', [txn], () => {
+        this.#observations.add('internal', [txn], [name], () => {
           return `${this.#name(txn)} read key ${valueText(name)} as ${readText(value)}, without ${valueText(missing)}, which it had added or found before.`;
         });
       }
@@ -103,7 +103,7 @@ class SetInference {
     for (const element of elements) {
       const write = writes.of(key, element);
       if (txns.kind === 'row' && (element === LOST_ROW || element === UNMATCHED_ROW)) {
-        observations.add('predicate-read-miss', [txn], () => {
+        observations.add('predicate-read-miss', [txn], [writes.keys[key] ?? outOfRange()], () => {
           const row = `row ${valueText(writes.keys[key] ?? null)}`;
           return element === LOST_ROW
             ? `${this.#name(txn)} did not find ${row}, which :init wrote and nobody removed. The database lost it, or :init had not reached this node.`
@@ -112,7 +112,7 @@ class SetInference {
         continue;
       }
       if (write === undefined) {
-        observations.add('garbage-read', [txn], () => {
+        observations.add('garbage-read', [txn], [writes.keys[key] ?? outOfRange()], () => {
           return `${this.#name(txn)} read ${valueText(element)} in key ${valueText(writes.keys[key] ?? null)}, but nobody added it.`;
         });
         continue;
@@ -122,7 +122,7 @@ class SetInference {
       const writer = writes.txnOf(write);
       if (hasFailed(txns, writer)) abortedRead({ observations, writes }, txns, txn, write);
       else if (writer === txn && write >= nextWrite) {
-        observations.add('future-read', [txn], () => {
+        observations.add('future-read', [txn], [writes.keyIn(write)], () => {
           return `${this.#name(txn)} read its own write of ${writes.text(write)} before it had made it.`;
         });
       } else if (this.#isCommitted[writer] !== 1) {
@@ -149,7 +149,7 @@ class SetInference {
       const other = seen.get(writer);
       // A transaction does not miss what it adds after the read.
       if (other === undefined || writer === txn) continue;
-      this.#observations.add('fractured-read', [writer, txn], () => {
+      this.#observations.add('fractured-read', [writer, txn], [writes.keyIn(other), writes.keyIn(write)], () => {
         const read = `${this.#name(txn)} read ${this.#name(writer)}'s ${writes.text(other)}`;
         const isSometimes = reads.some(({ found }) => found.has(write));
         return isSometimes

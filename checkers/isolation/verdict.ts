@@ -1,13 +1,16 @@
 /** Turns the isolation levels of a history into a verdict about one of them. */
 import type { Json } from '../../harness/core/json.ts';
 import { kindNamed } from '../../histories/finding.ts';
-import type { Op, Operation } from '../../histories/op.ts';
+import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
+import type { Key, TransactionOps, TxnValue } from '../../histories/vocabularies.ts';
 import type { Verdict } from '../checker.ts';
 import { unknown, violation } from '../contents/history.ts';
+import { missingCommitOf } from '../contents/lost-commits.ts';
+import { describerOf, type Txn } from '../contents/transaction-texts.ts';
 import type { Kind } from '../kinds.ts';
-import { describeTransaction, txnName } from '../models/transactions.ts';
-import { invalid } from '../violation.ts';
+import { txnName } from '../models/transactions.ts';
+import { invalid, withMore } from '../violation.ts';
 import type { Anomaly, IsolationResult } from './check.ts';
 import { contradictionOf } from './explanation.ts';
 import type { LevelName } from './levels.ts';
@@ -27,13 +30,18 @@ export function verdictOf(
   const anomaly = anomalyAgainst(level, anomalies);
   if (anomaly === undefined) return invalid(`not-${level}`, `The transactions are not ${level}.`);
   const shown = new Set(anomaly.transactions);
-  const operations = operationsOf(history).filter(({ id }) => shown.has(id));
-  const describe = describeTransaction as unknown as (operation: Operation) => string;
+  const events = history as readonly Op<TransactionOps>[];
+  const all = operationsOf<TransactionOps>(events);
+  const operations = all.filter(({ id }) => shown.has(id));
+  const describe = describerOf(operations, { keys: anomaly.keys, isOdd: unwrittenIn(all) });
   const because = `${nameText(anomaly)}: ${anomaly.because}`;
-  const verdict = violation(kindNamed(titleOf(anomaly)) as Kind, because, describe, ...operations);
-  const finding = { ...verdict.finding, facts: { anomaly: anomaly.name, level } };
+  const verdict = violation<TransactionOps>(kindNamed(titleOf(anomaly)) as Kind, because, describe, ...operations);
+  const missing = missingCommitOf(events, shown, anomaly.keys);
+  const facts = { anomaly: anomaly.name, level, ...(missing && { missingCommit: missing.id }) };
+  const loss = missing === undefined ? [] : [`This looks like a lost commit: ${missing.sentence}`];
+  const finding = { ...verdict.finding, facts };
   const { cycle } = anomaly;
-  if (cycle === undefined) return { ...verdict, finding };
+  if (cycle === undefined) return { ...verdict, finding: { ...finding, details: loss } };
   const dependencies = cycle.map((step) => ({
     ...step,
     from: txnName({ id: step.from }),
@@ -41,11 +49,28 @@ export function verdictOf(
   }));
   const [opening, ...details] = contradictionOf(dependencies);
   const headline = `${nameText(anomaly)}: ${opening}`;
+  // A short cycle has one sentence of its own.
+  const isLong = because.startsWith(headline);
   return {
-    ...verdict,
-    // A short cycle has one sentence of its own.
-    finding: { ...finding, ...(because.startsWith(headline) && { headline, details }), dependencies },
+    ...(isLong ? withMore(verdict, loss.join()) : verdict),
+    finding: {
+      ...finding,
+      ...(isLong ? { headline, details: [...details, ...loss] } : { details: loss }),
+      dependencies,
+    },
     witness: { ...(verdict.witness as object), cycle } as unknown as Json,
+  };
+}
+
+/** Tells whether no transaction that can have taken effect wrote an element. */
+function unwrittenIn(all: readonly Txn[]): (key: Key, element: TxnValue) => boolean {
+  const written = new Map<Key, Set<unknown>>();
+  return (key, element) => {
+    const values =
+      written.get(key) ??
+      new Set(all.flatMap(({ input }) => input.flatMap(([f, of, value]) => (f !== 'r' && of === key ? [value] : []))));
+    written.set(key, values);
+    return !values.has(element);
   };
 }
 
@@ -64,7 +89,9 @@ const titleOf = ({ name }: Pick<Anomaly, 'name'>): string =>
   TITLES[name.replace(/-(process|realtime)$/, '')] ?? 'Anomaly';
 
 /** `Write skew (G2-item)`, or `Lost update`, whose name is the same. */
-export function nameText({ name }: Pick<Anomaly, 'name'>): string {
-  const title = titleOf({ name });
+export function nameText({ name, cycle = [] }: Pick<Anomaly, 'name' | 'cycle'>): string {
+  // One read that lacks an earlier write sees nothing skewed. Its kind stays, because reproductions store it.
+  const isStale = cycle.length === 2 && /^G-single.*-(process|realtime)$/.test(name);
+  const title = isStale ? 'Stale read' : titleOf({ name });
   return name.startsWith('G') ? `${title} (${name})` : title;
 }

@@ -5,7 +5,7 @@
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import type { Model } from '../models/model.ts';
-import { returned, type Violation } from '../violation.ts';
+import { affecting, idsOf, returned, together, type Violation } from '../violation.ts';
 import { type AttemptOf, attemptsOf, clients, isBefore, isOk, proven, tokens } from './attempts.ts';
 import { byResource } from './tenures.ts';
 
@@ -24,11 +24,14 @@ export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
     const audited = byResource(audits.map((audit) => ({ resource: audit.input.resource, audit })));
     const jobs = runsOf.size;
     const evidence = { jobs, audited: [...audited.keys()].filter((job) => runsOf.has(job)).length };
+    const violations: Violation[] = [];
     for (const job of new Set([...runsOf.keys(), ...audited.keys()])) {
       const all = runsOf.get(job)?.map(({ run }) => run) ?? [];
       const wrong = ranTwice(all) ?? miscountedEffects(job, all, audited.get(job)?.map(({ audit }) => audit) ?? []);
-      if (wrong !== undefined) return { ...wrong, evidence };
+      if (wrong !== undefined) violations.push(wrong);
     }
+    const first = together(violations);
+    if (first !== undefined) return { ...first, evidence };
     if (evidence.audited === 0) {
       return { valid: 'unknown', because: 'No job was run and then read, so there is nothing to check.', evidence };
     }
@@ -37,14 +40,15 @@ export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
 };
 
 function ranTwice(runs: readonly Run[]): Violation | undefined {
-  const [one, other] = runs.filter(({ output }) => output.outcome === 'ran');
+  const [one, ...again] = runs.filter(({ output }) => output.outcome === 'ran');
+  const [other] = again;
   if (one === undefined || other === undefined) return undefined;
   const who = clients(one.process, other.process);
   const both =
     one.process === other.process ? `${who} ran ${one.input.resource} twice` : `${who} both ran ${one.input.resource}`;
   const because =
     `${both}, by ${returned(one)} and by ${returned(other)} ` + `(${tokens(one.output.token, other.output.token)}).`;
-  return proven('job-repeated', because, [one, other]);
+  return affecting(proven('job-repeated', because, [one, other]), 'repeated', idsOf(again));
 }
 
 function miscountedEffects(job: string, runs: readonly Run[], audits: readonly Audit[]): Violation | undefined {
@@ -69,7 +73,7 @@ function miscountedEffects(job: string, runs: readonly Run[], audits: readonly A
     const because =
       `Client ${finished.process} was told at ${returned(finished)} that ${job} was done, ` +
       `but it had no effect until ${returned(audit)}.`;
-    return proven('job-lost', because, [finished, audit]);
+    return affecting(proven('job-lost', because, [finished, audit]), 'lost', [finished.id]);
   }
   return undefined;
 }
@@ -93,13 +97,16 @@ export const lostUpdates: Checker<Pick<LockServiceOps, 'increment' | 'read'>> = 
     const ok = increments.filter(isOk);
     const evidence = { increments: ok.length, reads: reads.length };
     const [incrementsOf, readsOf] = [byResource(increments.map(named)), byResource(reads.map(named))];
+    const violations: Violation[] = [];
     for (const resource of new Set([...incrementsOf.keys(), ...readsOf.keys()])) {
       const all = incrementsOf.get(resource)?.map(({ attempt }) => attempt) ?? [];
       const wrong =
         overwritten(all.filter(isOk)) ??
         miscountedIncrements(all, readsOf.get(resource)?.map(({ attempt }) => attempt) ?? []);
-      if (wrong !== undefined) return { ...wrong, evidence };
+      if (wrong !== undefined) violations.push(wrong);
     }
+    const first = together(violations);
+    if (first !== undefined) return { ...first, evidence };
     if (ok.length === 0) return { valid: 'unknown', because: 'No increment succeeded.', evidence };
     return { valid: true, evidence };
   },
@@ -118,7 +125,9 @@ function overwritten(increments: readonly Incremented[]): Violation | undefined 
     const because =
       `${who} both counted ${resource} up to ${value}, at ${returned(other)} and at ${returned(increment)}: ` +
       `one of the two increments is lost (${tokens(other.output.token, token)}).`;
-    return proven('lost-update', because, [other, increment]);
+    const firsts = new Map(increments.toReversed().map((one) => [one.output.value, one]));
+    const repeated = increments.filter((one) => firsts.get(one.output.value) !== one);
+    return affecting(proven('lost-update', because, [other, increment]), 'repeated', idsOf(repeated));
   }
   return undefined;
 }

@@ -219,18 +219,22 @@ export const txnValueText = (value: TxnValue | null): string => {
 
 type Micro = readonly [f: string, key: TxnValue, value: TxnValue | null | readonly TxnValue[]];
 
-export function describeTransaction(operation: {
-  readonly id: number;
-  readonly outcome: 'ok' | 'info';
-  readonly input: readonly Micro[];
-  readonly output?: readonly Micro[];
-}): string {
+export function describeTransaction(
+  operation: {
+    readonly id: number;
+    readonly outcome: 'ok' | 'info';
+    readonly input: readonly Micro[];
+    readonly output?: readonly Micro[];
+  },
+  listText?: (list: readonly TxnValue[], key: TxnValue) => string,
+): string {
   const isOpen = operation.outcome === 'info';
   const texts = (operation.output ?? operation.input).map(([f, key, value]) => {
     const name = `${wordOf(f)} ${txnValueText(key)}`;
     if (f !== 'r' && f !== 'read') return `${name} ${txnValueText(value as TxnValue | null)}`;
     if (isOpen || (f === 'read' && value === null)) return `${name} -> ?`;
-    return `${name} -> ${Array.isArray(value) ? describeElements(value) : txnValueText(value as TxnValue | null)}`;
+    if (!Array.isArray(value)) return `${name} -> ${txnValueText(value as TxnValue | null)}`;
+    return `${name} -> ${typeof listText === 'function' ? listText(value, key) : describeElements(value)}`;
   });
   return `txn ${txnName(operation)}: ${texts.join(', ')}`;
 }

@@ -8,7 +8,7 @@
 import { countWhile } from '../../harness/core/lists.ts';
 import { precedes } from '../../histories/operations.ts';
 import { unknown, type Violation } from '../contents/history.ts';
-import { returned } from '../violation.ts';
+import { affecting, idsOf, returned, together } from '../violation.ts';
 import { lostChange } from './evidence.ts';
 import type { StoreOptions } from './moves.ts';
 import { covers, eventsOf, type MvccChecker, type Request, requestsOf, spanOf, type Watch } from './requests.ts';
@@ -40,7 +40,7 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
     const log = new RevisionLog(all);
     const wrong =
       first(watches, (one) => disorder(one) ?? wrongCompaction(one, compactions, options)) ??
-      (log.violation === undefined ? first(watches, (one) => missing(one, log)) : undefined) ??
+      (log.violation === undefined ? together(watches.flatMap((one) => missing(one, log) ?? [])) : undefined) ??
       (isImmediate ? first(watches, (one) => late(one, log)) : undefined);
     if (wrong !== undefined) return verdictOf(wrong, evidence);
     const outcome = await search(log, options, signal);
@@ -116,8 +116,10 @@ function wrongCompaction(by: Watch, compactions: readonly Request[], options: St
 
 /** Finds a known change that a watcher did not get. The search finds the loss of changes that nobody saw. */
 function missing(by: Watch, log: RevisionLog): Violation | undefined {
-  const [lost] = notReceived(by, log, spanOf(by).last);
-  return lost && lostChange(by, lost);
+  const all = notReceived(by, log, spanOf(by).last);
+  const writers = all.flatMap(({ mod }) => log.ownerOf(mod)?.request.operation ?? []);
+  const [lost] = all;
+  return lost && affecting(lostChange(by, lost), 'missed', idsOf(writers.filter(({ outcome }) => outcome === 'ok')));
 }
 
 /** Finds a change that a watcher did not have yet when the client that made it got its answer. */

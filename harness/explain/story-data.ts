@@ -38,6 +38,8 @@ export interface WitnessOperation {
   readonly id: number;
   /** The number of a client process, or the name of a node. */
   readonly process: number | string;
+  /** The node through which it was answered, if the history has it. */
+  readonly node?: string;
   readonly fromNs: number;
   /** Undefined if the operation never returned: its outcome is unknown. */
   readonly toNs: number | undefined;

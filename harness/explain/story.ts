@@ -5,6 +5,7 @@
  */
 
 import { relative } from 'node:path';
+import { levelSentences } from '../../checkers/isolation/index.ts';
 import { isHealing } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { UserError } from '../core/errors.ts';
@@ -46,7 +47,11 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
   return {
     verdict,
     headline: explanation.headline,
-    sentences: [...explanation.sentences, ...otherViolations(others)],
+    sentences: [
+      ...explanation.sentences,
+      ...(chosen?.valid === false ? levelSentences(chosen) : []),
+      ...otherViolations(others),
+    ],
     checker: chosen?.valid === true && checker === undefined ? undefined : chosen?.checker,
     ...(explanation.kind !== undefined && { kind: explanation.kind }),
     witness: explanation.witness,

@@ -16,13 +16,15 @@ export interface Found {
   readonly finding: Finding;
 }
 
-/** The headline, what the checker said after it, the details, and the rule of the kind. */
+/** The headline, what the checker said after it, the details, the extent, and the rule of the kind. */
 export function sentencesOf({ because, finding }: Found): readonly [headline: string, ...sentences: string[]] {
-  const { kind, headline, details } = finding;
+  const { kind, headline, details, extent } = finding;
   // A user's checker can wrap a built-in one, and change its reason.
   const told = [[headline, ...details].join(' '), headline].find((start) => because.startsWith(start));
   const [first, rest] = told === undefined ? [because, ''] : [headline, because.slice(told.length).trim()];
-  const sentences = [rest, ...details, ruleOf(kind) ?? ''].filter((sentence) => sentence !== '');
+  const sentences = [rest, ...details, ...(extent?.sentences ?? []), ruleOf(kind) ?? ''].filter(
+    (sentence) => sentence !== '',
+  );
   return [printable(first), ...sentences.map(printable)];
 }
 
@@ -35,9 +37,17 @@ export function explanationOf(found: Found, states: readonly StateChange[] = [])
   const { kind, operations, facts, tried = [], dependencies = [] } = found.finding;
   const key = textOf(facts.part) ?? (facts.key === undefined ? undefined : valueText(facts.key));
   const witness = operations.map((operation): WitnessOperation => {
-    const { id, process, role, fromNs, toNs } = operation;
+    const { id, process, node, role, fromNs, toNs } = operation;
     const isCulprit = role === 'culprit' || (role === 'holding' && kind === 'two-holders');
-    const shown = { id, process, fromNs, toNs, text: operationText(operation), isCulprit };
+    const shown = {
+      id,
+      process,
+      ...(node !== undefined && { node }),
+      fromNs,
+      toNs,
+      text: operationText(operation),
+      isCulprit,
+    };
     return { ...shown, ...(role === 'holding' || role === 'replica' ? { kind: role } : key !== undefined && { key }) };
   });
   return { kind, headline, sentences, witness: [...witness, ...nodeMarks(found.finding, states)], tried, dependencies };

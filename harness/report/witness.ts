@@ -1,5 +1,6 @@
 /** Prints the reasons of verdicts that are not valid. A violation has the sentences of its finding, and its operations. */
 
+import { levelSentences } from '../../checkers/isolation/index.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
 import { valueText } from '../../checkers/models/texts.ts';
 import { isTimed } from '../../checkers/violation.ts';
@@ -14,9 +15,14 @@ const MAX_SHOWN = 12;
 
 /** One block of text per checker that is not valid, violations first. */
 export function problems(verdicts: Verdicts, canvas: Canvas): string[] {
+  const told = new Set<string>();
   return notValid(verdicts).map(([checker, verdict]) => {
     const title = `${verdictWord(verdict.valid, canvas.style)}  ${canvas.style.bold(checker)}`;
-    return [title, ...reasonLines(verdict, canvas, 2)].join('\n');
+    const levels = verdict.valid === false ? levelSentences(verdict) : [];
+    const reason = reasonLines(verdict, canvas, 2, told);
+    // Several checkers can find the same operations.
+    if (verdict.valid === false) for (const text of verdict.finding?.extent?.sentences ?? []) told.add(text);
+    return [title, ...reason, ...levels.map((text) => paragraph(text, canvas.width, 2))].join('\n');
   });
 }
 
@@ -24,8 +30,10 @@ export function reasonLines(
   { because, finding }: { readonly because: string; readonly finding?: Finding | undefined },
   canvas: Canvas,
   indent: number,
+  told: ReadonlySet<string> = new Set(),
 ): string[] {
-  const all = finding === undefined ? [printable(because)] : sentencesOf({ because, finding });
+  const all =
+    finding === undefined ? [printable(because)] : sentencesOf({ because, finding }).filter((text) => !told.has(text));
   // These details tell of states that operations outside of the table have made. `inspect` shows them with the orders.
   const isShownByTable =
     finding?.kind === GENERAL_KIND && finding.facts.minimal === true && finding.operations.length > 1;
@@ -66,17 +74,24 @@ function operationTable(operations: readonly FindingOperation[], canvas: Canvas,
   }));
   const hasTimes = times.every(isTimed);
   const { unit, instant } = clockOf(times);
+  const hasNodes = operations.some(({ node }) => node !== undefined);
   const rows = operations.map((operation) => {
-    const { id, completion = id, fromNs, toNs, process, role } = operation;
+    const { id, completion = id, fromNs, toNs, process, node = '', role } = operation;
     const text = operationText(operation);
     return [
       hasTimes ? instant(fromNs) : String(id),
       toNs === undefined ? '...' : hasTimes ? instant(toNs) : String(completion),
       String(process),
+      ...(hasNodes ? [printable(node)] : []),
       role === 'culprit' ? canvas.style.red(`${text}  <- impossible`) : text,
     ];
   });
   const who = operations.some(({ process }) => typeof process === 'string') ? 'who' : 'client';
   const head = hasTimes ? [`from (${unit})`, `to (${unit})`] : ['call', 'return'];
-  return table([...head, who, 'operation'], rows, { align: ['right', 'right', 'right'], indent }, canvas);
+  return table(
+    [...head, who, ...(hasNodes ? ['node'] : []), 'operation'],
+    rows,
+    { align: ['right', 'right', 'right'], indent },
+    canvas,
+  );
 }

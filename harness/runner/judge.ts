@@ -28,6 +28,7 @@ import { hasEpisodes, nodeNames } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
+import { withExtents } from './extent.ts';
 import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
 import { type NemesisCounts, notValid, type OpCounts, type Verdicts } from './result.ts';
@@ -94,7 +95,7 @@ export async function judgeRun(
   const isStopped = stopsEarly && valid === false && hasEndedEarly(test, history);
   return {
     valid,
-    checkers: isStopped ? withoutUndecided(checkers, exceptions.name) : checkers,
+    checkers: withExtents(isStopped ? withoutUndecided(checkers, exceptions.name) : checkers, history),
     ops,
     nemesis: Object.fromEntries(
       withSteps(nemeses).map(({ name, bites }) => [name, nemesisCounts(history, name, bites)]),

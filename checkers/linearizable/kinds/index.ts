@@ -71,7 +71,8 @@ export function violationOf<V extends Vocabulary, S>(
   const culprit = found?.culprit ?? shown.find(({ id }) => id === witness.blocked);
   if (culprit !== undefined) roles.set(culprit, 'culprit');
   const describeStored = (one: WitnessOperation): string => (classify ? describe(one as Operation) : one.text);
-  const canTry = witness.minimal && (classify !== undefined || isBuiltIn(model));
+  // Orders of the witness alone would end in a value that had been replaced.
+  const canTry = witness.minimal && found?.roles?.newest === undefined && (classify !== undefined || isBuiltIn(model));
   const key = classify && culprit && inputOf(culprit).key;
   const violation = invalid(kindOf(found), found?.headline ?? headline, {
     details: found ? (found.details ?? []) : details,

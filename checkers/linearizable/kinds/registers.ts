@@ -51,7 +51,7 @@ export const register =
     if (wasRefused(culprit)) return wrongRefusal(suspect, initial);
     const value = seenBy(culprit);
     if (value === undefined) return undefined;
-    const saw = `${culprit.f === 'cas' ? 'replaced' : 'read'} ${valueText(value)}${onKey(culprit, culprit.f === 'cas' ? 'in key' : 'from key')}`;
+    const saw = sawText(culprit, value);
     const sources = earlierThan(suspect).filter((one) => isSame(writtenBy(one), value));
     const sighting = { ...suspect, value, saw, sources, isInitial: value === initial };
     if (sources.length === 0 && !sighting.isInitial)
@@ -62,6 +62,41 @@ export const register =
       });
     return replacedTwice(sighting) ?? overwritten(sighting) ?? seenReplaced(sighting);
   };
+
+function sawText(culprit: Operation, value: Json): string {
+  if (culprit.f === 'cas') return `replaced ${valueText(value)}${onKey(culprit, 'in key')}`;
+  // A node of Maelstrom says with an error that a key does not exist.
+  const { error } = outputOf(culprit);
+  if (value === null && typeof error === 'number')
+    return `got error ${error} (no such key)${onKey(culprit, 'for key')}`;
+  return `read ${valueText(value)}${onKey(culprit)}`;
+}
+
+/**
+ * The newest value that a client wrote or saw before the culprit began, if that was after `known`. The smallest witness may
+ * have a write that was replaced long ago, while the newest value is the clue: a node may take 0 for a missing key.
+ */
+function newestAfter(known: Operation, { culprit, all, value }: Sighting): Operation | undefined {
+  const heldBy = (one: Operation): Json | undefined =>
+    one.outcome === 'ok' ? (writtenBy(one) ?? seenBy(one)) : undefined;
+  const newer = all.filter(
+    (one) => precedes(known, one) && precedes(one, culprit) && heldBy(one) !== undefined && !isSame(heldBy(one), value),
+  );
+  const write = newer.findLast((one) => writtenBy(one) !== undefined);
+  // A read shows a write of unknown outcome. Other reads may be stale themselves.
+  const isOpen = (seen: Json | undefined): boolean =>
+    all.some((one) => one.outcome === 'info' && isSame(writtenBy(one), seen));
+  const last = newer.at(-1);
+  const isNews = last !== undefined && !isSame(heldBy(last), heldBy(write ?? known)) && precedes(write ?? known, last);
+  return isNews && isOpen(heldBy(last)) ? last : write;
+}
+
+function newestText(newest: Operation, culprit: Operation): string {
+  const written = writtenBy(newest);
+  const what =
+    written === undefined ? `${valueText(seenBy(newest))} had been read` : `${valueText(written)} had been written`;
+  return `${what} ${gapText(newest, culprit)}`;
+}
 
 /** Returns a test of whether an operation began after all of these had returned. */
 function afterAll(operations: readonly Operation[]): (one: Operation) => boolean {
@@ -88,11 +123,13 @@ function overwritten(sighting: Sighting): Classified | undefined {
   if (newer === undefined) return undefined;
   const [kind, title] =
     culprit.f === 'cas' ? (['lost-update', 'Lost update'] as const) : (['stale-read', 'Stale read'] as const);
-  const headline = `${title}: client ${culprit.process} ${saw}, but ${valueText(writtenBy(newer))} had been written ${gapText(newer, culprit)}.`;
+  const newest = newestAfter(newer, sighting);
+  const headline = `${title}: client ${culprit.process} ${saw}, but ${newestText(newest ?? newer, culprit)}.`;
   const roles = {
     source: sources.at(-1),
     'first-read': isAfterSources(newer) ? undefined : first,
     'newer-write': newer,
+    newest,
   };
   return { kind, headline, roles, value };
 }
@@ -114,14 +151,17 @@ function seenReplaced(sighting: Sighting): Classified | undefined {
   const write = writes.findLast((one) => !sources.some((source) => precedes(one, source)));
   if (write === undefined) return undefined;
   const isCas = culprit.f === 'cas';
+  const newest = newestAfter(reader, sighting);
   return {
     kind: isCas ? 'lost-update' : 'non-monotonic-read',
     headline: `${isCas ? 'Lost update' : 'Stale read'}: client ${culprit.process} ${saw}, but client ${reader.process} had already seen the newer ${valueText(seenBy(reader))}.`,
+    details: newest === undefined ? [] : [`The newest value before it: ${newestText(newest, culprit)}.`],
     roles: {
       source: sources.at(-1),
       'first-read': isAfterSources(reader) ? undefined : first,
       'newer-write': write,
       'newer-read': reader,
+      newest,
     },
     value,
   };

@@ -15,6 +15,7 @@ import { UserError } from '../../core/errors.ts';
 import { count, duration } from '../../core/wording.ts';
 import { type Canvas, labelled, labelledPath, paragraph, verdictWord } from '../../report/layout.ts';
 import { problems, reasonLines } from '../../report/witness.ts';
+import { withExtent, withExtents } from '../../runner/extent.ts';
 import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
@@ -25,7 +26,9 @@ import { legendOf } from './legend.ts';
 export async function judgeFile(file: FileToJudge): Promise<Judgement> {
   refuse(file, changedArgument(file.history));
   const judged = await (file.checkers === undefined ? judgeByDefault(file) : judgeAsChosen(file, file.checkers));
-  return withNotes(judged, [...legendOf(file, judged), ...(file.facts?.notes ?? [])]);
+  const checkers = judged.checkers && withExtents(judged.checkers, file.history);
+  const extended = { ...withExtent(judged, file.history), ...(checkers && { checkers }) };
+  return withNotes(extended, [...legendOf(file, judged), ...(file.facts?.notes ?? [])]);
 }
 
 function withNotes(judged: Judgement, notes: readonly string[]): Judgement {

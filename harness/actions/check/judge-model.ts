@@ -5,9 +5,12 @@
  */
 import { stateThatFits } from '../../../checkers/assumed-state.ts';
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
+import { withFailedWrite } from '../../../checkers/linearizable/kinds/index.ts';
 import { operationsOf } from '../../../histories/index.ts';
 import { countNilReads, showsUnsetAsNil, unknownReadError, withoutNilReads } from '../../../histories/nil-reads.ts';
 import type { Op } from '../../../histories/op.ts';
+import { canonical } from '../../../histories/values.ts';
+import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { count, shellWord } from '../../core/wording.ts';
 import { type JudgedHistory, judgeHistory } from '../../runner/judge.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
@@ -41,18 +44,53 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
       read = ignoring;
     } else if (without.valid === true) notes.push(NIL_WAS_SEEN);
   }
+  if (judged.valid === false && file.model === undefined && readsOnlyEmpty(history))
+    return { ...withoutVerdict(judged, ONLY_EMPTY), source: name, notes };
   if (judged.valid === false && !model.includes(':') && file.facts?.beginsEmpty !== true) {
     const attempts = operationsOf(read.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
     const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
     const fits = await stateThatFits({ operations: operationsOf(read), attempts, blocked, model }, (operations, by) =>
       checkLinearizable(operations, by, judging),
     );
-    if (fits !== undefined) return { ...undecidedByState(judged, fits), source: name, notes };
+    if (typeof fits === 'string') return { ...undecidedByState(judged, fits), source: name, notes };
+    if (fits !== undefined) {
+      const { because, finding, witness } = fits.violation;
+      judged = { ...judged, because, finding: withFailedWrite(finding, read), witness: witness as unknown as Json };
+      if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
+    }
   }
   if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
   if (file.model === undefined) notes.push(...(await otherModels(judged, read, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
 }
+
+/** An empty set, list or counter is no unset register, but nothing else shows which object it is. */
+function readsOnlyEmpty(history: readonly Op[]): boolean {
+  const events = history.filter(({ process }) => process !== 'nemesis');
+  const answers = new Set(
+    events.flatMap(({ type, value }) => (type === 'ok' ? canonical(objectOf(value).value ?? null) : [])),
+  );
+  return events.every(({ f }) => f === 'read') && answers.size === 1 && (answers.has('[]') || answers.has('0'));
+}
+
+const ONLY_EMPTY =
+  'The history has only reads that found nothing, so it does not show which object was tested. Run a test with writes, or name the object with --model.';
+
+function firstStateNote(model: string, state: Json): string {
+  const text = stringifyJson(state);
+  if (text.length > 60)
+    return 'The object was taken to begin with what was read before any write. No other start makes it linearizable.';
+  return `The object was taken to begin at ${text}, as with --model ${shellWord(`${model}:${text}`)}, because that was read first. No other start makes it linearizable.`;
+}
+
+const withoutVerdict = (
+  { witness: _, finding: _finding, ...judged }: JudgedHistory,
+  because: string,
+): JudgedHistory => ({
+  ...judged,
+  valid: 'unknown',
+  because,
+});
 
 const ANY_BALANCES =
   'The accounts may have begun with any balances. To name them, use --model as in: --model \'bank:{"0":10,"1":10}\'.';
@@ -76,17 +114,15 @@ function undecidedByNil(judged: JudgedHistory, reads: number): JudgedHistory {
  * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such
  * as `cas-register:0`.
  */
-function undecidedByState({ witness: _, finding: _finding, ...judged }: JudgedHistory, fits: string): JudgedHistory {
+function undecidedByState(judged: JudgedHistory, fits: string): JudgedHistory {
   const state = fits.slice(fits.indexOf(':') + 1);
   const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
   const flag = shellWord(fits);
-  return {
-    ...judged,
-    valid: 'unknown',
-    because:
-      `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
+  return withoutVerdict(
+    judged,
+    `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
       `It is not linearizable if it began as ${judged.model} does by default.`,
-  };
+  );
 }
 
 /** Notes for other models with the same operations whose verdict differs. */

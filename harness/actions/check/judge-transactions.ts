@@ -4,6 +4,7 @@ import { fittingFirstValues } from '../../../checkers/isolation/first-values.ts'
 import {
   type Anomaly,
   checkTransactions,
+  heldText,
   type IsolationOptions,
   type IsolationResult,
   type LevelName,
@@ -99,7 +100,7 @@ export function levelsText({ levels, anomalies }: IsolationJudgement, canvas: Ca
   const unknown = levelNames.filter((level) => levels[level] === 'unknown');
   // The reason is in the verdict.
   if (unknown.length === levelNames.length) return '';
-  const lines = [labelled('Levels held', held(levels), canvas)];
+  const lines = [labelled('Levels held', heldText(strongestOf(levels)), canvas)];
   for (const level of weakestViolated(levels)) {
     const anomaly = anomalyAgainst(level, anomalies);
     lines.push(
@@ -110,11 +111,7 @@ export function levelsText({ levels, anomalies }: IsolationJudgement, canvas: Ca
       ),
     );
   }
+  if (anomalies.length > 1) lines.push(labelled('Anomalies', anomalies.map(nameText).join(', '), canvas));
   if (unknown.length > 0) lines.push(labelled('Not known', unknown.join(', '), canvas));
   return lines.join('\n');
-}
-
-function held(levels: Levels): string {
-  const strongest = strongestOf(levels);
-  return strongest.length === 0 ? 'none' : `${strongest.join(', ')}, and all weaker ones`;
 }

@@ -80,6 +80,8 @@ function isolationOf(write: Write, { level, bounds }: JudgingOptions): Checker<T
     async check(history, signal) {
       const verdict = await checker.check(history, signal);
       const anomaly = verdict.valid === false ? String(verdict.finding?.facts.anomaly) : '';
+      if (write === 'w' && anomaly === 'garbage-read')
+        return stricter(verdict, 'does not check that somebody wrote the value of a register');
       const needsOrderOfWrites = write === 'w' && /^G(?!1[ab])|^fractured/.test(anomaly);
       return needsOrderOfWrites
         ? stricter(verdict, 'knows less about the order of writes to registers, and may miss such an anomaly')
