@@ -100,9 +100,9 @@ export class CiOutputs {
     if (this.#junit !== undefined) await this.#writeJunit([seriesSuite(series, plan, runs)]);
     if (this.#summary === undefined) return;
     const { seriesMarkdown } = await import('../report/formats/markdown.ts');
-    const { counts, failures, seed, testCount } = series;
+    const { counts, failures, seed, testCount, servers } = series;
     this.#append(
-      seriesMarkdown({ plan: planText(plan, `seeds ${seed} to ${seed + testCount - 1}`), counts, failures }),
+      seriesMarkdown({ plan: planText(plan, `seeds ${seed} to ${seed + testCount - 1}`), counts, failures, servers }),
     );
   }
 

@@ -13,7 +13,7 @@ import { assertWritable, storeOf, writeOutput } from '../output-file.ts';
 
 export const exportRun: Command = {
   name: 'export',
-  summary: 'Export a stored run as Jepsen EDN, JUnit XML, a GitHub job summary, or a plot (SVG, PNG)',
+  summary: 'Export a stored run as Jepsen EDN, JUnit XML, Markdown for a bug report, or a plot (SVG, PNG)',
   positional: { name: 'run', describe: 'Run directory, its path in the store, or "latest" (the default)' },
   flags: {
     format: {
@@ -40,6 +40,7 @@ export const exportRun: Command = {
   },
   examples: [
     ['latest --out history.edn', 'Write a history for tools that read Jepsen, such as Knossos and Elle'],
+    ['latest --out bug.md', 'Write a bug report: versions, witness, steps, and the command that repeats the run'],
     ['latest --format junit', 'Print JUnit XML for CI'],
     ['latest --plot witness --out failure.svg', 'Draw the violation'],
   ],

@@ -6,10 +6,11 @@
 import { causeCounts } from '../../campaign/cause-history.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { verdictOf } from '../../campaign/totals.ts';
+import { harnessVersions } from '../../core/versions.ts';
 import { count, duration, number } from '../../core/wording.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import type { JUnitCase, JUnitSuite } from '../formats/junit.ts';
-import { causeMarkdown } from '../formats/markdown.ts';
+import { causeMarkdown, escaped, fenced, versionsMarkdown } from '../formats/markdown.ts';
 import { type CampaignReport, unreachedSituations } from './summary.ts';
 
 export function campaignSuite({ campaign, totals, findings, refusals }: CampaignReport): JUnitSuite {
@@ -98,7 +99,9 @@ export function campaignMarkdown(report: CampaignReport): string {
     ...refusals.map(([env, because]) => ['Not done', `${env}: ${because}`] as const),
   ];
   return [
-    `## ${word}: campaign ${campaign.name}, seed ${campaign.seed}`,
+    `## ${word}: campaign ${escaped(campaign.name)}, seed ${campaign.seed}`,
+    '',
+    versionsMarkdown(campaign.madeWith ?? harnessVersions()),
     '',
     '| | |',
     '| --- | --- |',
@@ -113,5 +116,13 @@ function failureMarkdown({ failing, replay, cause }: Finding): readonly string[]
   const { target, checker, because, times } = failing;
   const [sentence = ''] = because.split('\n');
   const why = cause === undefined ? [] : [causeMarkdown(cause), ''];
-  return [`### ${target}, ${checker} (${count(times, 'runs')})`, '', sentence, '', ...why, '```sh', replay, '```', ''];
+  return [
+    `### ${escaped(`${target}, ${checker}`)} (${count(times, 'runs')})`,
+    '',
+    escaped(sentence),
+    '',
+    ...why,
+    fenced(replay),
+    '',
+  ];
 }

@@ -7,7 +7,7 @@ import { decodeHistory } from '../../../histories/index.ts';
 import { historyOf, RunStore } from '../../testing/explain/inspect.ts';
 import { formats } from './index.ts';
 import { type JUnitCase, type JUnitSuite, junitXml, suiteOf } from './junit.ts';
-import { markdownOf, seriesMarkdown } from './markdown.ts';
+import { escaped, markdownOf, seriesMarkdown } from './markdown.ts';
 import { pngOf } from './png.ts';
 
 const store = new RunStore();
@@ -117,6 +117,28 @@ describe('Markdown', () => {
     expect(markdown).toContain('⚠️ history.jsonl: gone');
   });
 
+  test.each([
+    ['ask @octocat, see #12 or a/b#3', 'ask `@octocat`, see `#12` or `a/b#3`'],
+    ['![x](https://a.example/x.png) :tada:', '!\\[x\\](`https://a.example/x.png)` `:tada:`'],
+    ['`@a` &lt; $x$', '&#96;`@a`&#96; \\&lt; \\$x\\$'],
+    ['- item', '\\- item'],
+    ['    1. code', '1\\. code'],
+    ['key-1=removed@41 at 1.5 s', 'key-1=removed@41 at 1.5 s'],
+  ])('%s stays text', (text, markdown) => {
+    expect(escaped(text)).toBe(markdown);
+  });
+
+  test('has versions, nodes and the reproduction', () => {
+    const madeWith = { package: '0.2.0', node: '22.1.0', servers: { etcd: '3.4.23' }, code: { 'a_b.js': 'ff' } };
+    const witness = [{ ...story.witness[0], node: 'n2' }];
+    const markdown = markdownOf({ story: { ...story, witness }, plan: 'p', replay: 'r', madeWith, reproduction: '{}' });
+    expect(markdown).toContain(
+      'etcd 3.4.23, consistency-harness 0.2.0, Node.js 22.1.0. Hashes of the tested code: a\\_b.js ff',
+    );
+    expect(markdown).toContain('| never | 0 | n2 |');
+    expect(markdown).toContain('npx harness replay reproduction.json\n```\n\n```json\n{}\n```');
+  });
+
   test('summarizes a series', () => {
     const failure = { seed: 7, outcome: 'invalid', because: 'it is\nwrong', replay: 'again' };
     expect(seriesMarkdown({ plan: 'p', counts: { valid: 1, invalid: 1 }, failures: [failure] })).toMatch(
@@ -128,7 +150,7 @@ describe('Markdown', () => {
   test('tells the cause and its steps directly under the failure', () => {
     const cause = { cause: 'n1 <answered>.', steps: [{ timeMs: 229.4, text: 'n1 becomes *leader*.' }] };
     const why = '**Why it happened:** n1 \\<answered\\>.\n\n1. n1 becomes \\*leader\\*. (0.229 s)\n\n';
-    expect(markdownOf({ story, cause, plan: 'p', replay: undefined })).toContain(`\n\n${why}| `);
+    expect(markdownOf({ story, cause, plan: 'p', replay: undefined })).toContain(`\n\n${why}**The witness`);
     const failure = { seed: 7, outcome: 'invalid', because: 'wrong', replay: 'again' };
     const failures = [failure, { ...failure, seed: 8, ...cause }];
     expect(seriesMarkdown({ plan: 'p', counts: { invalid: 2 }, failures })).toContain(

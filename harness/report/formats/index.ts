@@ -1,9 +1,12 @@
 /** The formats of `harness export`, by name, each with the file ending that selects it. */
 
 import { encodeEdn, type OpenedRun } from '../../../histories/index.ts';
-import { UserError } from '../../core/errors.ts';
-import { objectOf } from '../../core/json.ts';
+import { reproductionOf } from '../../../histories/runs/opened-run.ts';
+import { UserError, warnIfRefused } from '../../core/errors.ts';
+import { objectOf, stringifyJson } from '../../core/json.ts';
+import { isMadeWith } from '../../core/versions.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
+import { hasCause, recordedCause } from '../../explain/cause-search.ts';
 import { textOf } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { junitXml, suiteOf } from './junit.ts';
@@ -27,12 +30,24 @@ export const formats = {
     write: async (run) => junitXml([suiteOf(run)]),
   },
   github: {
-    summary: 'the violation as Markdown, for a job summary on GitHub',
+    summary: 'the violation as Markdown, for a bug report or a job summary on GitHub',
     ending: '.md',
     async write(run) {
       const story = storyOf(run);
-      const replay = textOf(objectOf(run.results).replay);
-      return markdownOf({ story, cause: causeOfStory(story, run), plan: planLine(run), replay });
+      const { replay, madeWith = run.plan.madeWith } = objectOf(run.results);
+      // The story says which files are damaged.
+      const ifReadable = <T>(read: () => T) =>
+        story.verdict === false ? warnIfRefused(read, () => undefined) : undefined;
+      const recorded = () => (hasCause(story.checker) ? recordedCause(run, story.checker) : undefined);
+      const reproduction = ifReadable(() => reproductionOf(run));
+      return markdownOf({
+        story,
+        cause: causeOfStory(story, run) ?? ifReadable(recorded),
+        plan: planLine(run),
+        replay: textOf(replay),
+        madeWith: isMadeWith(madeWith) ? madeWith : undefined,
+        reproduction: reproduction && stringifyJson(reproduction),
+      });
     },
   },
   svg: { summary: 'a plot', ending: '.svg', write: plotted },

@@ -1,8 +1,10 @@
 /**
- * Writes a story, or the summary of a series, as Markdown for a job summary on GitHub. Text from histories is escaped,
- * so it cannot add markup.
+ * Writes a story, or the summary of a series, as Markdown for a job summary or an issue on GitHub. Text from histories is
+ * escaped, so it cannot add markup, links or mentions.
  */
 
+import { harnessVersions, type MadeWith, type Versions } from '../../core/versions.ts';
+import { printable } from '../../core/wording.ts';
 import type { Interleaving } from '../../explain/cause/services/interleaving.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Story } from '../../explain/story-data.ts';
@@ -13,34 +15,32 @@ import { gridOf } from '../interleaving-grid.ts';
 interface Summary {
   readonly story: Story;
   /** Undefined if it was not searched. */
-  readonly cause?: CauseFields | undefined;
+  readonly cause?: (CauseFields & { readonly isRecorded?: boolean }) | undefined;
   /** `raft, workload register, environment sim, seed 3` */
   readonly plan: string;
   readonly replay: string | undefined;
+  /** Undefined for runs of 0.1.0. */
+  readonly madeWith?: MadeWith | undefined;
+  /** The text of `reproduction.json`, if the run was shrunk. */
+  readonly reproduction?: string | undefined;
 }
 
 const MAX_ROWS = 20;
+/** GitHub refuses an issue of more than 65,536 characters. */
+const MAX_REPRODUCTION_LENGTH = 30_000;
 
-export function markdownOf({ story, cause, plan, replay }: Summary): string {
+export function markdownOf({ story, cause, plan, replay, madeWith, reproduction }: Summary): string {
   const { headline, sentences, witness, around, missing } = story;
   return [
     `### ${verdictWord(story)}`,
     escaped(plan),
+    madeWith === undefined ? '' : versionsMarkdown(madeWith),
     `**${escaped(headline)}**`,
     ...sentences.map(escaped),
-    cause === undefined ? '' : causeMarkdown(cause),
-    table(
-      ['', 'from', 'to', 'client or node', 'operation'],
-      witness
-        .slice(-MAX_ROWS)
-        .map(({ isCulprit, fromNs, toNs, process, text }) => [
-          isCulprit ? '❌' : '',
-          instant(fromNs),
-          toNs === undefined ? 'never' : instant(toNs),
-          String(process),
-          text,
-        ]),
-    ),
+    cause === undefined ? '' : causeMarkdown(cause.cause === headline ? { ...cause, cause: '' } : cause),
+    // A shrunk run has other clients, keys and times.
+    cause === undefined || cause.isRecorded || witness.length === 0 ? '' : '**The witness in the whole run:**',
+    witnessMarkdown(witness),
     folded(
       'Faults and leader changes around the violation',
       table(
@@ -49,14 +49,50 @@ export function markdownOf({ story, cause, plan, replay }: Summary): string {
       ),
     ),
     ...missing.map((text) => `⚠️ ${escaped(text)}`),
-    ...(replay === undefined ? [] : [fenced(replay)]),
+    ...(replay === undefined ? [] : ['**Run it again:**', fenced(replay)]),
+    cause?.isRecorded && story.verdict === false ? RECORDED : '',
+    reproduction === undefined ? '' : reproductionMarkdown(reproduction),
   ]
     .filter((block) => block !== '')
     .join('\n\n')
     .concat('\n');
 }
 
+const RECORDED = 'The steps are those of the recorded run, so it is not known whether each one is needed.';
+
+function witnessMarkdown(witness: Story['witness']): string {
+  const hasNodes = witness.some(({ node }) => node !== undefined);
+  const shown = witness.filter(({ isCulprit }, at) => isCulprit || at >= witness.length - MAX_ROWS);
+  const rows = shown.map(({ isCulprit, fromNs, toNs, process, node = '', text }) => [
+    isCulprit ? '❌' : '',
+    instant(fromNs),
+    toNs === undefined ? 'never' : instant(toNs),
+    String(process),
+    ...(hasNodes ? [node] : []),
+    text,
+  ]);
+  const left = witness.length - shown.length;
+  const head = ['', 'from', 'to', ...(hasNodes ? ['client', 'node'] : ['client or node']), 'operation'];
+  return `${table(head, rows)}${left === 0 ? '' : `\n\nEarlier operations that are not shown: ${left}.`}`;
+}
+
+export function versionsMarkdown({ package: harness, node, simulation, servers = {}, code = {} }: MadeWith): string {
+  const own = `consistency-harness ${harness}${simulation === undefined ? '' : ` (simulation ${simulation})`}`;
+  const named = Object.entries(servers).map(([name, version]) => `${name} ${version}`);
+  const hashes = Object.entries(code).map(([file, hash]) => `${file} ${hash}`);
+  const tested = hashes.length === 0 ? '' : `. Hashes of the tested code: ${hashes.join(', ')}`;
+  return `**Versions:** ${escaped(`${[...named, own, `Node.js ${node}`].join(', ')}${tested}`)}`;
+}
+
+function reproductionMarkdown(text: string): string {
+  const command = fenced('npx harness replay reproduction.json');
+  if (text.length > MAX_REPRODUCTION_LENGTH)
+    return `The file reproduction.json in the folder of the run repeats the failure. Attach it:\n\n${command}`;
+  return folded('reproduction.json, which repeats the failure', `${command}\n\n${fenced(text.trimEnd(), 'json')}`);
+}
+
 interface SeriesSummary {
+  readonly servers?: Versions | undefined;
   readonly plan: string;
   readonly counts: { readonly [outcome: string]: number };
   readonly failures: readonly {
@@ -71,12 +107,13 @@ interface SeriesSummary {
   }[];
 }
 
-export function seriesMarkdown({ plan, counts, failures }: SeriesSummary): string {
+export function seriesMarkdown({ plan, counts, failures, servers = {} }: SeriesSummary): string {
   const totals = Object.entries(counts).map(([outcome, n]) => `${n} ${outcome}`);
   const shown = failures.slice(0, MAX_ROWS);
   return [
     `### ${failures.length === 0 ? '✅ VALID' : '❌ NOT ALL RUNS PASSED'}`,
     escaped(plan),
+    versionsMarkdown({ ...harnessVersions(), servers }),
     `**${totals.join(', ')}**`,
     table(
       ['seed', 'outcome', 'reason'],
@@ -97,7 +134,7 @@ export function seriesMarkdown({ plan, counts, failures }: SeriesSummary): strin
 /** The cause in one sentence, and the steps that led to the failure. */
 export const causeMarkdown = ({ cause, steps, interleaving }: CauseFields): string =>
   [
-    `**Why it happened:** ${escaped(cause)}`,
+    `**Why it happened:** ${escaped(cause)}`.trimEnd(),
     steps.map((step, at) => `${at + 1}. ${escaped(stepText(step))}`).join('\n'),
     ...(interleaving === undefined ? [] : interleavingMarkdown(interleaving)),
   ].join('\n\n');
@@ -132,13 +169,26 @@ const folded = (title: string, body: string): string =>
   body === '' ? '' : `<details><summary>${title}</summary>\n\n${body}\n\n</details>`;
 
 /** A fenced code block. The fence is longer than every sequence of backticks in the text. */
-function fenced(text: string): string {
+export function fenced(text: string, language = 'sh'): string {
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([ticks]) => ticks.length));
   const fence = '`'.repeat(longest + 1);
-  return `${fence}sh\n${text}\n${fence}`;
+  return `${fence}${language}\n${text}\n${fence}`;
 }
 
+/** What GitHub turns into a link, a mention or a picture, also after a backslash. Only code stays text. */
+const LINKED =
+  /((?:\b(?:https?:\/\/|www\.)[^\s`|\\<>"]+|[\w.+-]{1,64}@[\w-]+(?:\.[\w-]+)+|(?<!\w)@[\w/-]+|[\w/.-]{0,64}#\d+|\bGH-\d+|(?<!\w):[\w+-]+:)+)/i;
+
 /** Escapes Markdown characters, and puts everything into one line, because a table cell has only one. */
-function escaped(text: string): string {
-  return text.replaceAll(/[\\`*_[\]<>|#~]/g, '\\$&').replaceAll(/\s*\n\s*/g, ' ');
+export function escaped(text: string): string {
+  const parts = printable(text)
+    .replaceAll(/\s*\n\s*/g, ' ')
+    .trim()
+    .split(LINKED);
+  // An entity, because a backtick with a backslash would still close the code that stands before it.
+  const plain = (part: string): string => part.replaceAll(/[\\*_[\]<>|#~&$]/g, '\\$&').replaceAll('`', '&#96;');
+  return parts
+    .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : plain(part)))
+    .join('')
+    .replace(/^([-+=])|^(\d+)([.)])(?= |$)/, (_, mark, digits, dot) => (mark ? `\\${mark}` : `${digits}\\${dot}`));
 }
