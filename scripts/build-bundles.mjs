@@ -41,6 +41,11 @@ const NODE = { node: 'harness/environments/real/node/main.ts' };
 const SERVICE = { 'service-thread': 'harness/environments/sim/process/thread/service-main.ts' };
 /** Only clients that are written in code need the whole harness, which takes 0.15 s to load. It has chunks of its own. */
 const CLIENTS = { 'clients-thread': 'harness/entry/clients-thread.ts' };
+/** The real thread and process in which simulated processes call native addons. */
+const ADDONS = {
+  'addon-relay': 'harness/environments/sim/process/addon-relay.ts',
+  'addon-process': 'harness/environments/sim/process/addon-process.ts',
+};
 /** How long to keep the chunks of older builds. A run that started before a build still needs them. */
 const KEEP_MS = 3_600_000;
 const LIST = '.npmignore';
@@ -109,6 +114,7 @@ const lazyEmojis = {
 const bundleThreads = (root) => [
   bundle(root, SERVICE, { codeSplitting: false, plugins: [httpWithoutFetch] }),
   bundle(root, CLIENTS, { plugins: [httpWithoutFetch] }),
+  bundle(root, ADDONS, {}),
 ];
 
 /** Returns the names of the files. */

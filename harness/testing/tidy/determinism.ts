@@ -12,8 +12,11 @@ const DETERMINISTIC = ['targets/', 'nemesis/', 'checkers/models/', 'harness/envi
 /** Code that runs with replaced clocks and timers, and the HTTP client, which the simulation runs in the same way. */
 const REPLACED = ['harness/environments/sim/process/thread/', 'targets/exchange.ts'];
 
-/** Its timer ends threads that no run uses. */
-const BETWEEN_RUNS = 'harness/environments/sim/process/thread-pool.ts';
+/** Their timers end threads and child processes that no run uses. */
+const BETWEEN_RUNS = [
+  'harness/environments/sim/process/thread-pool.ts',
+  'harness/environments/sim/process/addon-relay.ts',
+];
 
 const MEMBERS: { readonly [object: string]: readonly string[] } = {
   Date: ['now'],
@@ -31,7 +34,7 @@ const isIn = (folders: readonly string[], path: string): boolean => folders.some
 
 export function determinism(sources: readonly Source[]): Violation[] {
   return sources
-    .filter(({ path }) => isIn(DETERMINISTIC, path) && !isIn(REPLACED, path) && path !== BETWEEN_RUNS)
+    .filter(({ path }) => isIn(DETERMINISTIC, path) && !isIn(REPLACED, path) && !isIn(BETWEEN_RUNS, path))
     .flatMap((source) => [...calls(source), ...modules(source)]);
 }
 

@@ -1,8 +1,9 @@
 /**
  * Lets the thread of a process call the compiler of the simulation in the middle of a turn. The simulation answers while
- * it waits for the end of that turn, so a call takes no virtual time.
+ * it waits for the end of that turn, so a call takes no virtual time. The thread also gets its port for addons here.
  */
 import { MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { openAddonPort } from './addon-calls.ts';
 import { answerCompilerCall, type CompilerCall } from './typescript-compiler.ts';
 
 export interface CompilerChannel {
@@ -19,7 +20,14 @@ const { postMessage } = MessagePort.prototype;
 const { wait } = Atomics;
 
 /** For the thread. Returns the text of the answer. */
-export function callCompiler({ port, answers }: CompilerChannel, call: CompilerCall, wake: () => void): string {
+export const callCompiler = (channel: CompilerChannel, call: CompilerCall, wake: () => void): string =>
+  ask(channel, call, wake);
+
+/** For the thread. Few processes use an addon, so the simulation starts nothing for them in advance. */
+export const askForAddonPort = (channel: CompilerChannel, wake: () => void): MessagePort =>
+  ask(channel, 'addons', wake);
+
+function ask<T>({ port, answers }: CompilerChannel, call: CompilerCall | 'addons', wake: () => void): T {
   const before = Atomics.load(answers, 0);
   postMessage.call(port, call);
   do wake();
@@ -31,7 +39,10 @@ export function callCompiler({ port, answers }: CompilerChannel, call: CompilerC
 export function answerCompiler({ port, answers }: CompilerChannel): void {
   const received = receiveMessageOnPort(port);
   if (received === undefined) return;
-  port.postMessage(answerCompilerCall(received.message));
+  if (received.message === 'addons') {
+    const addons = openAddonPort();
+    port.postMessage(addons, [addons]);
+  } else port.postMessage(answerCompilerCall(received.message));
   Atomics.add(answers, 0, 1);
   Atomics.notify(answers, 0);
 }

@@ -2,10 +2,10 @@
  * The worker thread of a simulated process. It sleeps except during its turns. The simulation gets the result of a turn
  * at a fixed virtual time, and waits for it if necessary, so threads do not make the simulation less deterministic.
  */
-import { fileURLToPath } from 'node:url';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { terminate } from '../../../core/terminate.ts';
 import { SLICE_MS } from '../../../core/time-limit.ts';
+import { bundleFile } from './bundle-file.ts';
 import { answerCompiler, type CompilerChannel } from './compiler-channel.ts';
 import type { HostState, ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
 import { countedMs, type ThreadUsage, usageOf } from './thread-time.ts';
@@ -80,7 +80,7 @@ export class ProcessThread {
     this.#compiler = { port: calls.port1, answers: new Int32Array(new SharedArrayBuffer(4)) };
     const compiler = { ...this.#compiler, port: calls.port2 };
     const workerData: ThreadData = { turns: this.#turns, port: port2, compiler, isReusable };
-    this.#worker = new Worker(bundleOf(kind), {
+    this.#worker = new Worker(bundleFile(`${kind}-thread`), {
       workerData,
       transferList: [port2, calls.port2],
       env: {},
@@ -179,10 +179,4 @@ export class ProcessThread {
     this.#compiler.port.close();
     await terminate(this.#worker);
   }
-}
-
-/** The threads run a bundle, because they would load hundreds of modules otherwise. */
-function bundleOf(kind: ThreadKind): string {
-  const root = import.meta.url.endsWith('.ts') ? '../../../../dist/' : '../../../../';
-  return fileURLToPath(new URL(`${root}bundles/${kind}-thread.js`, import.meta.url));
 }

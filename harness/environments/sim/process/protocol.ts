@@ -144,6 +144,8 @@ export type ConnectionEffect =
 export type BlockingRequest =
   | readonly ['sync', inode: number]
   | readonly ['sleep', ms: number]
+  /** Work in the main thread, which takes as long as in the thread pool. */
+  | readonly ['compute', kind: WorkKind]
   /** Gives a UDP socket its port. The answer is EADDRINUSE if another socket has it, unless both are shared. */
   | readonly ['bind', socket: number, binding: Binding, client: string]
   /** For a TCP socket. The answer is its port, a free one in place of 0, or undefined if a server has it. */

@@ -260,6 +260,7 @@ export class SimulatedProcess implements FileObserver {
     else if (request[0] === 'choosePort') unblock(this.#connections.choosePort(request));
     else if (request[0] === 'listen') unblock(this.#connections.listen(request));
     else if (request[0] === 'sleep') this.#main.runtime.timers.after(request[1], () => unblock());
+    else if (request[0] === 'compute') this.#main.handleAfter(this.#workNs(request[1]), () => unblock());
     else this.#main.sync(this.#host.files.file(request[1]), (error) => unblock(codeOf(error)));
   }
 
@@ -339,9 +340,13 @@ export class SimulatedProcess implements FileObserver {
   }
 
   #work(request: number, kind: WorkKind, client: string): void {
-    const [minNs, maxNs] = WORK_NS[kind];
-    const delayNs = Math.round(minNs * (maxNs / minNs) ** this.#random.float());
+    const delayNs = this.#workNs(kind);
     this.#environment.hostOf(client).incarnation.handleAfter(delayNs, () => this.deliver(['worked', request]));
+  }
+
+  #workNs(kind: WorkKind): number {
+    const [minNs, maxNs] = WORK_NS[kind];
+    return Math.round(minNs * (maxNs / minNs) ** this.#random.float());
   }
 
   #setAlarm(timeNs: number, client: string): void {

@@ -12,6 +12,7 @@ import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
 import { watched } from '../real-files.ts';
 import { ownThreadId } from '../thread-time.ts';
+import { installAddons, refusedAddonIn } from './addons.ts';
 import { installClocks } from './clocks.ts';
 import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
@@ -53,6 +54,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
   refuseUnsupported(kernel);
+  installAddons(kernel);
   simulateStandardOutput(kernel);
   endWithProcess(kernel);
   syncBuiltinESMExports();
@@ -142,8 +144,11 @@ function endWithProcess(kernel: ProcessKernel): void {
     const emit = process.emit.bind(process) as (name: string, ...values: unknown[]) => boolean;
     if (kernel.isEnded) return;
     if (capture !== null) capture(error);
-    else if (!emit('uncaughtException', error, origin))
+    else if (!emit('uncaughtException', error, origin)) {
+      const addon = refusedAddonIn(error);
+      if (addon !== undefined) kernel.emit('unsupported', addon);
       kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));
+    }
   });
   replace(process, {
     hasUncaughtExceptionCaptureCallback: () => capture !== null,

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import Module from 'node:module';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isOfBcryptJs, withHashTime } from './native-work.ts';
 import { internalModule, replace } from './replace.ts';
 
 export interface Source {
@@ -137,6 +138,10 @@ export class ModuleHooks {
     const compiled = this.language?.load(file, context.importAttributes?.type !== undefined);
     if (compiled !== undefined) {
       return loaded(compiled.format, compiled.format === 'commonjs' ? required(compiled.source) : compiled.source);
+    }
+    if (isOfBcryptJs(file)) {
+      const { format, source } = next(url, context);
+      if (format === 'module') return loaded(format, withHashTime(String(source)));
     }
     // Services do not change their packages.
     if (url.includes('/node_modules/') || !/\.(?:[cm]?js|json)$/.test(file)) return undefined;

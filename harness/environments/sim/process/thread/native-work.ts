@@ -21,7 +21,19 @@ export function installNativeWork(kernel: ProcessKernel): void {
   dispatchMessagesLater(kernel);
   hideGarbageCollection();
   simulateCompiler(kernel.pending);
+  Object.defineProperty(process, Symbol.for(HASH_HOOK), { value: () => kernel.compute('slow') });
 }
+
+const HASH_HOOK = 'consistency-harness.hash';
+
+export const isOfBcryptJs = (file: string): boolean => file.includes('/node_modules/bcryptjs/');
+
+/**
+ * bcryptjs computes in JavaScript, which takes no virtual time. This stops the process where the package begins its
+ * rounds, so time passes where it really does, and the package yields where it really does. Lines keep their numbers.
+ */
+export const withHashTime = (source: string): string =>
+  source.replace('var start = Date.now();', `globalThis.process[Symbol.for('${HASH_HOOK}')]?.(); $&`);
 
 /** Functions of `node:crypto` and `crypto.subtle` that take milliseconds. */
 const SLOW = /^(?:scrypt|pbkdf2|argon2|generateKeyPair|generatePrime|checkPrime|deriveBits|deriveKey)$/;

@@ -9,6 +9,7 @@ import Module from 'node:module';
 import { dirname, isAbsolute } from 'node:path';
 import vm from 'node:vm';
 import type { PackageModules } from '../protocol.ts';
+import { isOfBcryptJs, withHashTime } from './native-work.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { internalBinding, internalModule } from './replace.ts';
 
@@ -103,7 +104,8 @@ export class PackageLoader {
       if (process.sourceMapsEnabled && source.includes('sourceMappingURL')) return undefined;
       return this.#scriptOf(source, file, importer)?.runInThisContext();
     };
-    loader.prototype._compile = function (source, file, format) {
+    loader.prototype._compile = function (text, file, format) {
+      const source = isOfBcryptJs(file) ? withHashTime(text) : text;
       const wrapper = wrapperOf(source, file, format);
       if (typeof wrapper !== 'function') return compile.call(this, source, file, format);
       Reflect.set(this, kIsExecuting, true);

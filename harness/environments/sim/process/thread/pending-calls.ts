@@ -55,8 +55,9 @@ export class PendingCalls {
   /**
    * Does the work at some moment between this call and its end: at once, when other work ends, or last. So a read that
    * ends after a write can still have the old content. If the work returns a promise, it keeps its thread until then.
+   * `onThread` is called when the work leaves the queue.
    */
-  async endLater<T>(work: () => T, kind: WorkKind = 'quick'): Promise<Awaited<T>> {
+  async endLater<T>(work: () => T, kind: WorkKind = 'quick', onThread?: () => void): Promise<Awaited<T>> {
     if (this.#isAtOnce) return await work();
     const client = this.#kernel.currentClient();
     const pool = this.#pools.get(client) ?? { freeThreads: this.#threads, queue: [] };
@@ -64,6 +65,7 @@ export class PendingCalls {
     this.#kernel.references++;
     if (pool.freeThreads > 0) pool.freeThreads--;
     else await new Promise<void>((resolve) => pool.queue.push(resolve));
+    onThread?.();
     let outcome: Promise<T> | undefined;
     const perform = (): Promise<T> => {
       this.#undone.delete(perform);

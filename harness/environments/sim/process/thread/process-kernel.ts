@@ -15,6 +15,7 @@ import type {
   Turn,
   TurnMessage,
   TurnResult,
+  WorkKind,
 } from '../protocol.ts';
 import type { EventValues, Kernel } from './kernel.ts';
 import { PendingCalls } from './pending-calls.ts';
@@ -89,6 +90,13 @@ export class ProcessKernel implements Kernel {
     for (const event of events) if (event[0] === 'files') this.#bound(event)();
     const answer = events.at(-1);
     return answer?.[0] === 'unblocked' ? answer[1] : undefined;
+  }
+
+  /** Stops the process for the time that such work takes. Events that arrive meanwhile come before its next immediates. */
+  compute(kind: WorkKind): void {
+    if (this.isEnded) return;
+    this.block(['compute', kind]);
+    this.#turnsLeft = 0;
   }
 
   /** Runs the callback in the next turn, as `setImmediate` does. */

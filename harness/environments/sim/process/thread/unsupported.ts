@@ -58,18 +58,4 @@ export function refuseUnsupported(kernel: Kernel): void {
   for (const owner of [globalThis, workerThreads]) replace(owner, { BroadcastChannel });
   // A service is not in a worker thread on a real machine.
   replace(workerThreads, { isMainThread: true, parentPort: null, workerData: null, threadId: 0 });
-  refuseAddons(kernel);
-}
-
-/**
- * Native code could use real files, threads and clocks. Most packages have a replacement in JavaScript, which they use
- * if an addon cannot be loaded, so this alone does not make the verdict unknown.
- */
-function refuseAddons(kernel: Kernel): void {
-  replace(process, {
-    dlopen(_module: unknown, file: string): never {
-      kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated`);
-      throw Object.assign(new NotSimulated(`the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
-    },
-  });
 }
