@@ -7,6 +7,7 @@ import { msToNs } from '../core/time.ts';
 import { isBuiltIn, nemesesOf } from '../definitions/names.ts';
 import { requireSecrets } from '../definitions/needed-secrets.ts';
 import type { Cluster, MessageOverrides } from '../environments/environment.ts';
+import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { optionsIn } from '../environments/options.ts';
 import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
@@ -89,7 +90,7 @@ export async function deploy<T>(
     },
     // Searches do not show the count, and the simulation would ask for the status after each event.
     onStatus: options.isTrial ? undefined : onStatus,
-    observer: options.observer ?? writer.createObserver(nameOf),
+    observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
     inTurn: options.inTurn,
     onThreadReuse: options.onThreadReuse,

@@ -2,16 +2,18 @@
  * Tests the messages and node states of a stored run. They must agree with the counts of the run and with the faults in
  * its history, and recording them must not change the run.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
+import { FATES, type Fate, MAX_BODIES_MEGABYTES, type MessageLog } from '../../histories/codecs/messages.ts';
 import { type OpenedRun, openRun, reportFile } from '../../histories/index.ts';
+import { bodiesFile } from '../../histories/runs/run-directory.ts';
 import type { StateChange } from '../../histories/states.ts';
 import { messageAt } from '../../histories/testing/messages.ts';
 import { runAndReport } from '../actions/test.ts';
 import { planWith, repeatable, withStore } from '../testing/runner.ts';
 import type { TestResult } from './result.ts';
+import { RunWriter } from './run-writer.ts';
 
 const plan = planWith({
   nemesis: 'kill,pause,clock,partition,packet',
@@ -113,3 +115,19 @@ describe('states', () => {
     expect([...leaders.values()].every(({ size }) => size === 1)).toBe(true);
   });
 });
+
+test('bodies are stored until one does not fit, and a damaged file leaves the messages readable', () =>
+  withStore(async (store) => {
+    const writer = RunWriter.create(plan, store, expect.fail);
+    const observer = writer.createObserver(() => 'copy', { withBodies: true });
+    const bodies = ['{"a":1}', '{"b":"ü"}'].map((text) => Buffer.from(text));
+    for (const [at, body] of [...bodies, Buffer.alloc(MAX_BODIES_MEGABYTES * 2 ** 20), ...bodies].entries())
+      observer?.sent(at, at, 'n1', 'n2', body);
+    writer.finish(result, []);
+    writer.close();
+    const stored = () => openRun(writer.path ?? '').messages();
+    expect(new TextDecoder().decode(stored()?.bodies?.lines())).toBe('{"a":1}\n{"b":"ü"}\n');
+    writeFileSync(join(writer.path ?? '', bodiesFile), 'damaged');
+    expect([stored()?.count, stored()?.bodies?.lines().length]).toEqual([5, 0]);
+    expect(messages.bodies).toBeUndefined();
+  }));

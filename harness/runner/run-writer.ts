@@ -5,7 +5,14 @@
  */
 
 import { join } from 'node:path';
-import { checksumOf, FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
+import {
+  checksumOf,
+  FATES,
+  type Fate,
+  MAX_BODIES_MEGABYTES,
+  type MessageLog,
+  Writer,
+} from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
 import { placesOf } from '../../histories/runs/places.ts';
 import { encodeState, FINISHED, type NodeState } from '../../histories/states.ts';
@@ -165,16 +172,20 @@ export class RunWriter {
     this.#store(node, text);
   }
 
-  /** Returns an observer that stores node states and messages; undefined without a store. */
-  createObserver(nameOf: MessageNameOf): ClusterObserver | undefined {
+  /** Returns an observer that stores node states and messages; undefined without a store. Bodies must be lines of text. */
+  createObserver(nameOf: MessageNameOf, { withBodies = false } = {}): ClusterObserver | undefined {
     const directory = this.#directory;
     if (directory === undefined) return undefined;
     this.#tryToRecord(() => {
       this.#states = directory.states();
     });
-    this.#trace = new RunTrace((line) => {
-      if (!this.#closed) this.#tryToRecord(() => this.#states?.write(line));
-    }, nameOf);
+    this.#trace = new RunTrace(
+      (line) => {
+        if (!this.#closed) this.#tryToRecord(() => this.#states?.write(line));
+      },
+      nameOf,
+      withBodies ? new BodyRecorder() : undefined,
+    );
     return this.#trace;
   }
 
@@ -254,9 +265,11 @@ class RunTrace implements ClusterObserver {
   readonly #write: (line: string) => void;
   readonly #nameOf: MessageNameOf;
   readonly #messages = new MessageRecorder();
+  readonly #bodies: BodyRecorder | undefined;
   #hasMessages = false;
 
-  constructor(write: (line: string) => void, nameOf: MessageNameOf) {
+  constructor(write: (line: string) => void, nameOf: MessageNameOf, bodies: BodyRecorder | undefined) {
+    this.#bodies = bodies;
     this.#write = write;
     this.#nameOf = nameOf;
   }
@@ -264,6 +277,7 @@ class RunTrace implements ClusterObserver {
   sent(timeNs: number, _message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void {
     this.#hasMessages = true;
     this.#messages.sent(timeNs, from, to, { name: this.#nameOf(bytes) ?? '', bytes });
+    this.#bodies?.add(bytes);
   }
 
   delivered(timeNs: number, message: number): void {
@@ -279,8 +293,29 @@ class RunTrace implements ClusterObserver {
   }
 
   /** Undefined if the environment reports no messages: only the simulation does. */
-  messages() {
-    return this.#hasMessages ? this.#messages.log() : undefined;
+  messages(): MessageLog | undefined {
+    return this.#hasMessages ? { ...this.#messages.log(), bodies: this.#bodies } : undefined;
+  }
+}
+
+const LINE_FEED = 10;
+
+/** Keeps bodies until one does not fit, so that the number of a line is that of its message. */
+class BodyRecorder {
+  readonly #lines = new Writer();
+  #freeBytes = MAX_BODIES_MEGABYTES * 2 ** 20;
+
+  add(body: Uint8Array): void {
+    this.#freeBytes -= body.length + 1;
+    if (this.#freeBytes < 0) return;
+    this.#lines.raw(body);
+    this.#lines.varint(LINE_FEED);
+  }
+
+  lines(): Uint8Array {
+    const lines = this.#lines.taken();
+    if (!hasSecrets()) return lines;
+    return Buffer.from(new TextDecoder().decode(lines).split('\n').map(hideSecrets).join('\n'));
   }
 }
 

@@ -29,7 +29,18 @@ export interface MessageLog {
   readonly duplicates: readonly { readonly message: number; readonly timeNs: number }[];
   /** `checksumOf` the bytes. They have their own file, which older runs lack. */
   readonly checksums?: Uint16Array | undefined;
+  /** Only under Maelstrom's protocol. They have their own file, which older runs lack. */
+  readonly bodies?: Bodies | undefined;
 }
+
+/** The JSON texts of the first messages of a run, one in each line. */
+export interface Bodies {
+  /** Empty if the file is damaged. */
+  lines(): Uint8Array;
+}
+
+/** The bodies of later messages are not stored. */
+export const MAX_BODIES_MEGABYTES = 64;
 
 /** FNV-1a, folded to 16 bits. */
 export function checksumOf(bytes: Uint8Array): number {

@@ -5,16 +5,17 @@
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, normalize } from 'node:path';
-import { inflateSync } from 'node:zlib';
+import { gunzipSync, inflateSync } from 'node:zlib';
 import { excerptOf, UserError } from '../../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Decoded } from '../codecs/decoded.ts';
-import { decodeMessages, type MessageLog } from '../codecs/messages.ts';
+import { type Bodies, decodeMessages, type MessageLog } from '../codecs/messages.ts';
 import { decodeStates, type StateChange } from '../states.ts';
 import { readStoredHistory } from './history-file.ts';
 import { codeOf, readJsonIfExists, storeError, writeFileAtomically } from './json-file.ts';
 import { latestName, resolveDirectory } from './latest.ts';
 import {
+  bodiesFile,
   causeFile,
   checksumsFile,
   historyFile,
@@ -50,7 +51,7 @@ export interface OpenedRun {
   history(): Decoded;
   /** The changes of node states. Undefined if they were not recorded. */
   states(): readonly StateChange[] | undefined;
-  /** The messages of a simulated run. Undefined for other runs, or if the run was interrupted. */
+  /** The messages of a simulated run, or of nodes that speak Maelstrom's protocol. Undefined for other runs, or if the run was interrupted. */
   messages(): MessageLog | undefined;
 }
 
@@ -96,7 +97,9 @@ export function openRun(
       const file = join(path, messagesFile);
       const bytes = readIfExists(file);
       const log = bytes && decodeMessages(inflateMessages(bytes, file), file);
-      return log && { ...log, checksums: checksumsIn(join(path, checksumsFile), log.count) };
+      if (log === undefined) return undefined;
+      const checksums = checksumsIn(join(path, checksumsFile), log.count);
+      return { ...log, checksums, bodies: bodiesIn(join(path, bodiesFile)) };
     },
   };
 }
@@ -179,6 +182,19 @@ function checksumsIn(file: string, count: number): Uint16Array | undefined {
   const checksums = new Uint16Array(count);
   for (let i = 0; i < count; i++) checksums[i] = (bytes[2 * i] ?? 0) | ((bytes[2 * i + 1] ?? 0) << 8);
   return checksums;
+}
+
+/** They are read when they are needed, because most readers of messages need none. */
+function bodiesIn(file: string): Bodies | undefined {
+  const lines = (): Uint8Array => {
+    try {
+      return gunzipSync(readFileSync(file), { maxOutputLength: MAX_BYTES });
+    } catch {
+      // The steps of a failure then say that bodies are missing.
+      return new Uint8Array();
+    }
+  };
+  return isFile(file) ? { lines } : undefined;
 }
 
 function inflateMessages(bytes: Uint8Array, path: string): Uint8Array {

@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { deflateSync } from 'node:zlib';
+import { constants, deflateSync, gzipSync } from 'node:zlib';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import { encodeOp } from '../codecs/jsonl.ts';
 import { encodeMessages, type MessageLog } from '../codecs/messages.ts';
@@ -25,6 +25,7 @@ export const reportFile = 'report.html';
 export const messagesFile = 'messages.bin';
 /** Two bytes for each message, the lower one first. */
 export const checksumsFile = 'checksums.bin';
+export const bodiesFile = 'bodies.jsonl.gz';
 export const causeFile = 'cause.json';
 
 /** The folder of a run that is being written. */
@@ -71,9 +72,11 @@ export class RunDirectory {
     return new AppendFile(join(this.path, statesFile));
   }
 
-  /** Writes all messages of a simulated run to messages.bin, and the checksums of their contents beside it. */
+  /** Writes all messages of a run to messages.bin, and their bodies and checksums beside it. */
   writeMessages(log: MessageLog): void {
     writeFileAtomically(join(this.path, messagesFile), deflateSync(encodeMessages(log)));
+    if (log.bodies !== undefined)
+      writeFileAtomically(join(this.path, bodiesFile), gzipSync(log.bodies.lines(), { level: constants.Z_BEST_SPEED }));
     if (log.checksums === undefined) return;
     const bytes = Buffer.alloc(2 * log.count);
     for (let i = 0; i < log.count; i++) bytes.writeUInt16LE(log.checksums[i] ?? 0, 2 * i);
