@@ -16,6 +16,8 @@ export interface Said {
 export interface Choosing {
   /** The number of fields that are shown because they have changed. */
   readonly changes?: number;
+  /** The number of all fields that are shown. */
+  readonly limit?: number;
   /** Shown in any case. */
   isWanted?(field: Field): boolean;
 }
@@ -66,22 +68,22 @@ export class FieldChoice {
   }
 
   /** `term 2, voteGranted true`, in the order of the message. Undefined if no field matters. */
-  text(message: Said, { changes = MAX_CHANGES, isWanted }: Choosing = {}): string | undefined {
+  text(message: Said, { changes = MAX_CHANGES, limit = MAX_FIELDS, isWanted }: Choosing = {}): string | undefined {
     const fields = fieldsOf(message.content);
     const verdict = fields.find(({ value }) => isWord(value) || (message.isAnswer && typeof value === 'boolean'));
     const labelled = fields.map((field) => ({ field, label: this.#labelOf(field, message) }));
     const chosen = new Set<Field>();
     const take = (most: number, fits: (field: Field, label: string) => boolean): void => {
       for (const { field, label } of labelled) {
-        if (chosen.size >= Math.min(most, MAX_FIELDS) || chosen.has(field) || !fits(field, label)) continue;
+        if (chosen.size >= Math.min(most, limit) || chosen.has(field) || !fits(field, label)) continue;
         chosen.add(field);
         this.know(label, field.value);
       }
     };
     const isNew = ({ value }: Field, label: string): boolean => !this.#inStep.has(`${label} ${textOfValue(value)}`);
-    take(MAX_FIELDS, (field) => isWanted?.(field) === true);
-    take(MAX_FIELDS, (field, label) => field === verdict && changes > 0 && isNew(field, label));
-    take(MAX_FIELDS, (field, label) => this.#carries(field) && isNew(field, label));
+    take(limit, (field) => isWanted?.(field) === true);
+    take(limit, (field, label) => field === verdict && changes > 0 && isNew(field, label));
+    take(limit, (field, label) => this.#carries(field) && isNew(field, label));
     const most = Math.max(changes, chosen.size + Math.min(1, changes));
     // Words and flags select a branch of the code, so they say more than counters.
     take(most, (field, label) => isFlag(field.value) && this.#hasChanged(field, label));

@@ -12,8 +12,10 @@ import { type Attempt, attemptsOf } from '../attempts.ts';
 import { endText, type ToldFault, toldFaults } from '../faults.ts';
 import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
-import { meanwhileText, withNode } from './observed-messages.ts';
+import { type Act, Exchanges } from './observed-exchanges.ts';
+import { Messages } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
+import { faultsAt, trailOf } from './observed-trail.ts';
 import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import { type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { type Reign, Reigns, roleText } from './reigns.ts';
@@ -40,35 +42,59 @@ const MAX_FAULTS = 2;
 const MAX_CHANGES = 2;
 
 /** Undefined without a violation that operations show, or if no node is known. */
-export function observedCause({ story, history, states, messages }: Recorded): Cause | undefined {
+export function observedCause({ story, history, states: recorded, messages: log }: Recorded): Cause | undefined {
+  if (story.verdict !== false || story.witness.length === 0) return undefined;
+  // The harness stops every node at the end.
+  const states = recorded.filter(({ time, up }) => up || time < (history.at(-1)?.time ?? 0));
   const nodes = [...new Set(states.map(({ node }) => node))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
   const isWitness = ({ id }: Attempt): boolean => story.witness.some((one) => one.id === id);
-  const attempts = attemptsOf(history).map((one) => (isWitness(one) ? withNode(one, messages) : one));
+  const messages = log && new Messages(log, nodes);
+  const attempts = attemptsOf(history).map((one) => (messages && isWitness(one) ? messages.withNode(one) : one));
   const witness = attempts.filter(isWitness);
   const wrong = witness.findLast(({ id }) => story.witness.some((one) => one.id === id && one.isCulprit));
   const last = wrong ?? witness.at(-1);
-  if (story.verdict !== false || last === undefined || nodes.length === 0) return undefined;
+  if (last === undefined || nodes.length === 0) return undefined;
   const told = (attempt: Attempt): Told => ({ attempt, phrase: phraseOf(attempt, attempts) });
   const others = witness.filter((one) => one !== last).map(told);
   const [reigns, faults, culprit] = [new Reigns(states), toldFaults(history), told(last)];
   const seen = observationOf({ culprit: wrong && culprit, others, attempts, reigns, states });
   const named = others.filter((one) => seen.operations.includes(one));
-  const operations = [...new Set([culprit, ...named, ...others.toReversed()])].slice(0, MAX_OPERATIONS);
+  const shown = [...new Set([...named, ...others.toReversed()])].slice(0, MAX_OPERATIONS - 1);
+  const key = story.witness.find((one) => one.key !== undefined)?.key;
+  const trail =
+    messages && trailOf({ messages, witness: [last, ...shown.map(({ attempt }) => attempt)], attempts, faults, key });
+  const operations = [culprit, ...(trail?.operations.map(told) ?? shown)];
+  const toNs = Math.max(...[culprit, ...shown].map(({ attempt }) => endOf(attempt)));
+  const exchanges = messages && trail && new Exchanges(messages, trail, toNs);
+  const sent = exchanges?.all.flatMap(({ sent, returned }) => [...sent, ...returned]) ?? [];
   const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
-  const events = clusterSteps({ span, seen, faults, reigns, states });
+  const lossesNs = sent.filter(({ isLost, againNs }) => isLost || againNs !== undefined).map(({ sentNs }) => sentNs);
+  const effective = faults.filter(
+    ({ event, decidedNs, toNs }) =>
+      !traitsOf(event.nemesis).isBetweenNodes || messages?.hasPeersTalking(decidedNs, toNs) !== false,
+  );
+  const events = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs });
+  const notes: readonly ObservedStep[] = trail?.notes ?? [];
+  const starts = (exchanges?.all ?? []).map(({ sent: [first] }) => ({ timeNs: first.sentNs, node: first.from }));
   const times = [
-    ...events.flatMap(({ timeNs, untilNs = timeNs }) => [timeNs, untilNs]),
+    ...[...events, ...starts, ...notes].flatMap(({ timeNs, untilNs = timeNs }: Omit<ObservedStep, 'text'>) => [
+      timeNs,
+      untilNs,
+    ]),
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
   ];
   const ofOperations = operations.flatMap((one) =>
-    operationSteps(one, times, one.attempt === wrong).map((step) =>
-      step.node === undefined ? step : { ...step, text: step.text + meanwhileText(one.attempt, messages) },
-    ),
+    operationSteps(one, times, { isWrong: one.attempt === wrong, messages }),
   );
-  const steps = [...events, ...ofOperations].sort((a, b) => a.timeNs - b.timeNs);
-  const endNs = Math.max(1, ...times.filter(Number.isFinite));
+  const ends = operations.map(({ attempt }) => ({ timeNs: attempt.toNs, node: attempt.node, isAnswer: true }));
+  const ofMessages = exchanges === undefined ? [] : messageSteps(exchanges, [...starts, ...ends]);
+  const steps = [...events, ...ofOperations, ...ofMessages, ...notes].sort((a, b) => a.timeNs - b.timeNs);
+  const endNs = Math.max(
+    1,
+    ...[...times, ...sent.flatMap((one) => [one.sentNs, one.arrivedNs])].filter(Number.isFinite),
+  );
   return {
     cause: seen.title ?? seen.symptom ?? story.headline,
     kind: seen.kind ?? story.kind,
@@ -96,21 +122,35 @@ export function observedCause({ story, history, states, messages }: Recorded): C
 
 const endOf = ({ fromNs, toNs }: Attempt): number => (Number.isFinite(toNs) ? toNs : fromNs);
 
+const messageSteps = (exchanges: Exchanges, acts: readonly Act[]): readonly ObservedStep[] =>
+  exchanges.all.map((exchange) => {
+    const { sent, returned } = exchange;
+    const arrows = exchanges.arrows([...sent, ...returned]);
+    return { timeNs: sent[0].sentNs, node: sent[0].from, text: exchanges.text(exchange, acts), arrows };
+  });
+
 interface Surroundings extends Pick<Recorded, 'states'> {
   /** From the first operation that is shown to the wrong answer. */
   readonly span: { readonly fromNs: number; readonly toNs: number };
   readonly seen: Observation;
   readonly faults: readonly ToldFault[];
   readonly reigns: Reigns;
+  /** When the messages of the steps were sent that the network lost or repeated. */
+  readonly lossesNs: readonly number[];
 }
 
 /** The faults around the operations, each from its beginning, and the elections and crashes that followed them. */
 function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
-  const { span, seen, faults, reigns } = surroundings;
+  const { span, seen, faults, reigns, lossesNs } = surroundings;
   const begun = faults.filter(({ fromNs }) => fromNs <= span.toNs);
   const during = begun.filter(({ toNs }) => toNs >= span.fromNs);
   const explaining = seen.timesNs.flatMap((timeNs) => faultAt(timeNs, surroundings) ?? []);
-  const shown = [...new Set([...explaining, ...(during.length > 0 ? during : begun.slice(-1)).slice(-MAX_FAULTS)])];
+  // The messages show what the network did, so other faults of the network explain nothing.
+  const losing = lossesNs.flatMap((timeNs) => faultsAt(timeNs, begun));
+  const others = (during.length > 0 ? during : begun.slice(-1)).filter(
+    ({ event }) => losing.length === 0 || traitsOf(event.nemesis).stopsNodes,
+  );
+  const shown = [...new Set([...explaining, ...losing, ...others.slice(-MAX_FAULTS)])];
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;
   const elected = reigns.all.filter(({ isPromoted, fromNs }) => isPromoted && isWithin(fromNs));
@@ -158,20 +198,28 @@ function crashes({ states, faults }: Surroundings): readonly (readonly ObservedS
 }
 
 /** Two steps if something else happens between the request and the answer. */
-function operationSteps(told: Told, times: readonly number[], isWrong: boolean): readonly ObservedStep[] {
+function operationSteps(
+  told: Told,
+  times: readonly number[],
+  { isWrong, messages }: { readonly isWrong: boolean; readonly messages: Messages | undefined },
+): readonly ObservedStep[] {
   const { process, node, fromNs, toNs, outcome, error } = told.attempt;
   const { request, answer, label } = told.phrase;
-  const [start, isViolation] = [`Client ${process} ${request}`, isWrong || undefined];
+  const contact = messages?.of(told.attempt).requests[0]?.to;
+  const isSplit = times.some((timeNs) => timeNs > fromNs && timeNs < toNs);
+  const to = contact === undefined || (contact === node && !isSplit) ? '' : ` to ${contact}`;
+  const [start, isViolation] = [`Client ${process} ${request}${to}`, isWrong || undefined];
   if (outcome === 'info') return [{ timeNs: fromNs, text: `${start}${unknownOutcomeText(told.attempt)}`, isViolation }];
   const failure = `fails${error === undefined ? '' : `: ${error}`}`;
   const arrows = arrowsOf(told);
-  if (!times.some((timeNs) => timeNs > fromNs && timeNs < toNs)) {
-    const end = node === undefined ? `It returns ${answer}` : `${node} answers ${answer}`;
+  const alone = node !== undefined && messages?.isSilent(node, told.attempt) ? ', without asking anyone' : '';
+  if (!isSplit) {
+    const end = node === undefined ? `It returns ${answer}` : `${node} answers ${answer}${alone}`;
     return [
       { timeNs: fromNs, node, text: `${start}. ${outcome === 'ok' ? end : `It ${failure}`}.`, isViolation, arrows },
     ];
   }
-  const result = node === undefined ? `returns ${answer}` : `ends: ${node} answers ${answer}`;
+  const result = node === undefined ? `returns ${answer}` : `ends: ${node} answers ${answer}${alone}`;
   const text = `The "${label}" of client ${process} ${outcome === 'ok' ? result : failure}.`;
   return [
     { timeNs: fromNs, text: `${start}.`, arrows: arrows.slice(0, 1) },

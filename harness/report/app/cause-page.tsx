@@ -82,7 +82,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
 }
 
 function sizeText({ smallest, isReplayed }: ReportedCause): string {
-  if (smallest === undefined) return 'Real processes: messages between nodes are not recorded';
+  if (smallest === undefined) return 'Real processes: one recorded run';
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
   return `${isReplayed ? 'One replay' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}, ${part(size.faults, whole.faults, 'fault events')}`;
