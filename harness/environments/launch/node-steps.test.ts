@@ -10,10 +10,12 @@ const folder = realpathSync(mkdtempSync(join(tmpdir(), 'harness-steps-')));
 afterAll(() => rmSync(folder, { recursive: true }));
 mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
 writeFileSync(join(folder, 'node_modules/.bin/serve'), '#!/usr/bin/env node\n');
+writeFileSync(join(folder, '.env'), '# comment\nA="file"\n');
+writeFileSync(join(folder, 'b.env'), 'A=b\n');
 
 /** Each step as `directory A program parameters`, with the value of the variable A; or the obstacle. */
 function steps(command: string, scripts: object): readonly string[] | string {
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts, dependencies: { knex: '3' } }));
   const [first = '', ...words] = command.split(' ');
   const found = nodeStepsOf({ command: [first, ...words], environment: { A: '0' }, workingDirectory: folder });
   const short = (text: string): string => text.replaceAll(folder, '.');
@@ -33,6 +35,14 @@ test.each([
   ['npm start', { start: 'echo go && export A=2 && cd api && tsx watch a.ts' }, ['./api 2 a.ts']],
   ['npm start', { start: 'serve "a && b"' }, ['. 0 ./node_modules/.bin/serve a && b']],
   ['pnpm exec serve -p 1', {}, ['. 0 ./node_modules/.bin/serve -p 1']],
+  ['npm start', { start: 'env-cmd -- serve x && node a' }, ['. file ./node_modules/.bin/serve x', '. 0 a']],
+  ['npm start', { start: 'env-cmd -f b.env --fallback node a -f c' }, ['. b a -f c']],
+  ['npm start', { start: 'env-cmd --fallback -f none node a' }, ['. file a']],
+  ['npm exec --no -- env-cmd --no-override node a', {}, ['. 0 a']],
+  ['npm start', { start: 'dotenv -e b.env -- node a && dotenv -o -e b.env -- node b' }, ['. 0 a', '. b b']],
+  ['npm start', { start: 'env-cmd -f none node a' }, 'whose script start uses env-cmd, which finds no file ./none'],
+  ['npm start', { start: 'env-cmd -e test node a' }, 'whose script start uses env-cmd, which has the option -e'],
+  ['npm start', { start: 'knex up' }, 'whose script start uses knex, which is not installed (run npm install in .)'],
   ['npm run dev', {}, 'which finds no script dev in ./package.json'],
   ['npm start', { start: 'node a | pino-pretty' }, 'whose script start uses |, which needs a shell'],
   ['npm start', { start: 'node a $(date)' }, 'whose script start uses (, which needs a shell'],

@@ -6,11 +6,13 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { wordsOf } from '../../placeholders/placeholders.ts';
+import { canExecute } from '../executables.ts';
 import { userOf } from './as-user.ts';
 import { isRuntime, type NodeCommand, nodeCommandOf, TSCONFIG_VARIABLES } from './node-command.ts';
 import { findTool, findUp, type Launch, PACKAGE_MANAGERS, withoutNpxOptions } from './project.ts';
 import { machineObstacle, replicationOption, type ServerStep, serverOf } from './server-command.ts';
 import { ASSIGNMENT, commandsIn, NeedsShell, shellWords } from './shell-words.ts';
+import { isVariableTool, unwrapped as withoutTool } from './variable-tools.ts';
 
 export interface NodeStep extends NodeCommand {
   readonly environment: Launch['environment'];
@@ -44,7 +46,7 @@ interface Shell {
 
 /** Programs for Node.js that run the service in a child process. */
 const SUPERVISORS = new Set([
-  ...['concurrently', 'dotenv', 'dotenvx', 'env-cmd', 'nest', 'nodemon', 'npm-run-all', 'nx', 'pm2', 'pm2-runtime'],
+  ...['concurrently', 'dotenvx', 'nest', 'nodemon', 'npm-run-all', 'nx', 'pm2', 'pm2-runtime'],
   ...['run-p', 'run-s', 'ts-node-dev', 'tsnd', 'turbo'],
 ]);
 
@@ -55,7 +57,12 @@ function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
   if (name === 'node' && rest[0] === '--run') return managerSteps(name, ['run', ...rest.slice(1)], shell);
   if (name === 'npx') return toolSteps(withoutNpxOptions(rest), shell);
   if (name === 'env' || name === 'cross-env') return assignedSteps(rest, shell);
-  if (SUPERVISORS.has(name)) throw obstacle(shell, name, 'starts child processes');
+  if (isVariableTool(name) && shell.workingDirectory !== undefined) {
+    const inner = withoutTool(name, { command: rest, environment: shell.environment }, shell.workingDirectory);
+    if (typeof inner === 'string') throw obstacle(shell, name, inner);
+    return toolSteps(inner.command, { ...shell, environment: inner.environment });
+  }
+  if (SUPERVISORS.has(name) || isVariableTool(name)) throw obstacle(shell, name, 'starts child processes');
   // The field `user` has added this, and the simulation does not need it.
   const { user, command: unwrapped } = userOf(words);
   if (user !== undefined) return stepsOf(unwrapped, shell);
@@ -71,6 +78,15 @@ function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
   }
   const command = nodeCommandOf(words, { nodeOptions: wordsOf(environment.NODE_OPTIONS ?? ''), workingDirectory });
   if (command === undefined) {
+    if (
+      shell.scripts.length > 0 &&
+      workingDirectory &&
+      first === name &&
+      !canExecute(name) &&
+      lacksPackages(workingDirectory)
+    ) {
+      throw obstacle(shell, name, `is not installed (run npm install in ${workingDirectory})`);
+    }
     const what = isRuntime(name) ? 'runs no file, or has a loader of its own' : 'is no Node.js program';
     throw obstacle(shell, isRuntime(name) ? words.join(' ') : name, what);
   }
@@ -105,8 +121,21 @@ function toolSteps([name = '', ...words]: readonly string[], shell: Shell): read
   return stepsOf([tool ?? name, ...words], shell);
 }
 
+/** Whether the package of this folder has dependencies that are not installed. */
+export function lacksPackages(folder: string): boolean {
+  const file = findUp('package.json', folder);
+  if (file === undefined) return false;
+  try {
+    const { dependencies } = packageIn(file, 'npm', { environment: {}, workingDirectory: folder, scripts: [] });
+    return Object.keys(Object(dependencies)).some((name) => findUp(`node_modules/${name}`, folder) === undefined);
+  } catch {
+    // The command that reads the file reports it.
+    return false;
+  }
+}
+
 const DIRECTORY_OPTIONS = new Set(['--prefix', '-C', '--dir', '--cwd']);
-const QUIET_OPTIONS = new Set(['--silent', '-s', '--quiet', '-q']);
+const QUIET_OPTIONS = new Set(['--silent', '-s', '--quiet', '-q', '--no']);
 
 /** npm takes options anywhere before `--`. The others give all words after the name of the script to the script. */
 function managerSteps(manager: string, words: readonly string[], shell: Shell): readonly Step[] {
@@ -140,6 +169,7 @@ interface Package {
   readonly name?: unknown;
   readonly version?: unknown;
   readonly packageManager?: unknown;
+  readonly dependencies?: unknown;
   readonly scripts?: { readonly [name: string]: unknown };
 }
 
