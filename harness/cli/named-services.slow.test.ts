@@ -31,7 +31,7 @@ test('without the rule, the end of the worker is a violation', async () => {
 test.each([
   [
     'migration',
-    /^migrate failed \(exit code 3\), so the test cannot begin\n {2}migrate: column "total" does not exist\n/,
+    /^migrate failed \(exit code 3\), so the test cannot begin: column "total" does not exist\n {2}migrate: column "total" does not exist\n/,
   ],
   ['open-pool', /^migrate has not ended within 20 s: close its connections/],
 ])('the mistake %s ends the command with the name of the service', async (mistake, message) => {

@@ -51,6 +51,9 @@ export class StartFailure extends UserError {
     shareError(StartFailure, 'StartFailure');
   }
 
+  /** The node that has failed, if it is known. The logs of the others are not quoted. */
+  node: string | undefined;
+
   /** `details` are printed below the message, one per line: where the logs are, and their last lines. */
   constructor(message: string, details: readonly string[] = []) {
     super(message);

@@ -127,6 +127,7 @@ export class RunWriter {
     if (logFolder !== undefined && this.#logs.size > 0) details.push(`The logs of all nodes are in ${logFolder}`);
     // The output of the one service that has failed says more than the last lines of all.
     for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
+      if (failure.node !== undefined && node !== failure.node) continue;
       // The message already quotes a process that ended unexpectedly.
       if (last.every((line) => message.includes(line))) continue;
       // The process of a named service has the name of its node.

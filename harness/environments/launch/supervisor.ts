@@ -6,6 +6,7 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Inquiry, NodeStatus, Service, ServiceStart } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
+import { reasonIn, remedyFor } from './failure-reason.ts';
 
 const START_TIMEOUT_S = 30;
 /** For each request about readiness or status. */
@@ -127,6 +128,8 @@ export class Supervisor {
   readonly #refusals = new Refusals();
   readonly #setUpBefore: readonly ServiceStart[];
   #isStarting = true;
+  /** For the last login that a built-in PostgreSQL has refused. */
+  #remedy: string | undefined;
 
   /**
    * Without named services, every node may start at any time, and every end is a crash. The services in `setUpBefore`
@@ -164,6 +167,7 @@ export class Supervisor {
     const replica = this.#isStarting ? this.#replicas.get(node) : undefined;
     if (replica === undefined) return;
     if (replica.service.role === 'store') this.#refusals.read(node, line);
+    if (replica.service.use === 'postgres') this.#remedy = remedyFor(node, line) ?? this.#remedy;
     if (line.trim() !== '' && replica.output.push(`${node}: ${line}`) > MAX_OUTPUT_LINES) replica.output.shift();
     replica.hasPrinted ||= line.includes(replica.service.readyLog ?? '');
   }
@@ -221,8 +225,9 @@ export class Supervisor {
       const before = open.size;
       for (const service of open) {
         if (startedAtMs.has(service) || [...open].some(({ name }) => service.dependsOn.includes(name))) continue;
-        startedAtMs.set(service, control.nowMs());
         await this.#startNext(service, control);
+        // Only now, because a real process may have needed long for `prepare`.
+        startedAtMs.set(service, control.nowMs());
       }
       for (const [service, sinceMs] of startedAtMs) {
         if (!open.has(service)) continue;
@@ -254,7 +259,16 @@ export class Supervisor {
       replica.state = 'started';
       replica.startedAtMs = control.nowMs();
     }
-    await Promise.all(next.map(([node]) => control.start?.(node)));
+    await Promise.all(
+      next.map(async ([node]) => {
+        try {
+          await control.start?.(node);
+        } catch (error) {
+          if (!(error instanceof StartFailure && error.message.startsWith('local.prepare'))) throw error;
+          throw new StartFailure(...this.#explained(node, error.message.replace(/(?<=\)): .*/s, '')));
+        }
+      }),
+    );
   }
 
   /** Undefined if its replicas start at once. */
@@ -278,7 +292,27 @@ export class Supervisor {
     const message = /^\S+ ended (?:with |unexpectedly \()exit code 0\b/.test(error)
       ? `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`
       : `node ${node} crashed during its start: ${error}`;
-    throw this.#failureOf(crash, control, message);
+    // The error of a real process ends with its last lines, and that of a simulated one with its stack.
+    const [headline = ''] = message.replace(/(?<=ended unexpectedly \([^)]*\)): .*/s, '').split('\n');
+    const isExplained = message.includes('crashed') && this.#reasonOf(node) !== undefined;
+    const failure = isExplained
+      ? this.#failureOf(crash, control, ...this.#explained(node, headline))
+      : this.#failureOf(crash, control, message);
+    failure.node = node;
+    throw failure;
+  }
+
+  #reasonOf(node: NodeId): string | undefined {
+    return reasonIn((this.#replicas.get(node)?.output ?? []).map((line) => line.slice(`${node}: `.length)));
+  }
+
+  /** The headline with the line that says why, and the output of this node alone. */
+  #explained(node: NodeId, headline: string): [message: string, details: readonly string[]] {
+    const output = this.#replicas.get(node)?.output ?? [];
+    const reason = this.#reasonOf(node);
+    const isSaid = reason === undefined || headline.includes(reason);
+    const details = output.filter((line) => !/^\S+\s+at .*node:internal/.test(line));
+    return [isSaid ? headline : `${headline}: ${reason}`, [...(this.#remedy ? [this.#remedy] : []), ...details]];
   }
 
   #failureOf(
@@ -302,11 +336,11 @@ export class Supervisor {
 
   /** What is known without a request to the service. */
   #complaintAbout(service: ServiceStart, control: StartControl): string | undefined {
-    for (const [node, { state, hasPrinted, lastEnd, output }] of this.#replicasOf(service)) {
+    for (const [node, { state, hasPrinted, lastEnd }] of this.#replicasOf(service)) {
       if (state === 'waiting') continue;
       if (service.role === 'once' && lastEnd !== undefined) {
         const message = `${node} failed (${lastEnd.how}), so the test cannot begin`;
-        throw this.#failureOf({ node, error: lastEnd.how }, control, message, output);
+        throw this.#failureOf({ node, error: lastEnd.how }, control, ...this.#explained(node, message));
       }
       if (service.role === 'once' && state !== 'finished') return `${node} still runs`;
       if (service.readyLog !== undefined && !hasPrinted) {
@@ -319,13 +353,17 @@ export class Supervisor {
   #timeout(service: ServiceStart, complaint: string): StartFailure {
     const seconds = service.startsWithinSeconds ?? START_TIMEOUT_S;
     const replicas = this.#replicasOf(service);
-    const [node, replica] = replicas.find(([, { lastEnd }]) => lastEnd) ?? replicas[0] ?? [];
+    const [node, replica] = replicas.find(([, { lastEnd }]) => lastEnd) ??
+      replicas.find(([one]) => complaint.startsWith(`${one} `)) ??
+      replicas[0] ?? [service.name];
     const why = replica?.lastEnd === undefined ? complaint : `${node} keeps ending (${replica.lastEnd.how})`;
     const text =
       service.role === 'once'
         ? `${service.name} has not ended within ${seconds} s: close its connections, or raise ready.within`
         : `${service.name} was not ready within ${seconds} s of its start: ${why}`;
-    return new StartFailure(text, replica?.output);
+    // A process that still runs may have printed an error that it has overcome.
+    const [message, details] = this.#explained(node, text);
+    return Object.assign(new StartFailure(replica?.lastEnd ? message : text, details), { node });
   }
 }
 

@@ -152,7 +152,8 @@ export class SimulatedService {
     else {
       incarnation.handleAfter(0, () =>
         run([preparation], () => (code, error) => {
-          if (code !== 0) throw new ProcessEnded(`local.prepare failed with exit code ${code}: ${error ?? 'no error'}`);
+          if (code !== 0)
+            throw new ProcessEnded(`local.prepare failed with exit code ${code}${error ? `: ${error}` : ''}`);
           incarnation.handleAfter(0, runAll);
         }),
       );
