@@ -395,6 +395,13 @@ export interface DatabaseService {
   readonly use: DatabaseName;
   /** Settings of the server, such as `{ max_connections: 20 }` or `{ appendfsync: 'everysec' }`. */
   readonly options?: { readonly [name: string]: string | number | boolean } | undefined;
+  /**
+   * For PostgreSQL: the database to create, or several. The first is that of `{{db.url}}` and of `schema`. A rule reads it as
+   * `db`, and another one as `db.NAME`. The default is `postgres`.
+   */
+  readonly database?: string | readonly string[] | undefined;
+  /** For PostgreSQL: the superuser to create, which `{{db.url}}`, `schema` and rules use. The default is `postgres`. */
+  readonly user?: string | undefined;
   /** For PostgreSQL: files of SQL, from the folder of the target file. They run before any other service starts. */
   readonly schema?: string | readonly string[] | undefined;
   /** For Redis and Valkey: the number of independent servers. */

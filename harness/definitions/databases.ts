@@ -1,5 +1,5 @@
 /**
- * The built-in services `postgres`, `redis` and `valkey`: the commands that they stand for, and the schema file. They
+ * The built-in services `postgres`, `redis` and `valkey`: the commands that they stand for, and their set-up. They
  * are ordinary commands, so every environment runs them as it runs those of a user.
  */
 import { readFileSync } from 'node:fs';
@@ -9,7 +9,8 @@ import { POSTGRES, trustedAddresses } from '../../targets/postgres/cluster.ts';
 import { type Driver, loadDriver, withConnection } from '../../targets/postgres/connection.ts';
 import { REDIS } from '../../targets/redis/cluster.ts';
 import type { Binary, Endpoint } from '../../targets/target.ts';
-import { UserError } from '../core/errors.ts';
+import { StartFailure } from '../core/errors.ts';
+import { loginOf } from '../placeholders/named-services.ts';
 import { textOf } from './user-code.ts';
 
 export const databaseDeployment = (service: DatabaseService): Deployment =>
@@ -28,6 +29,8 @@ export const FIXED_OPTIONS: { readonly [name in DatabaseName]: readonly string[]
 const NOT_ROOT = '65534';
 
 const INITDB = '-D data -U postgres -A trust -E UTF8 --locale=C --no-sync --wal-segsize=1';
+/** With it, `lower('É')` is `é`, as in the official image. Few machines have its en_US.utf8, and macOS may lack this one. */
+const LETTERS = '--lc-ctype=C.UTF-8';
 /** With `mmap`, a killed server leaves its shared memory in its own directory, and not in /dev/shm. */
 const SERVER =
   '-D data -h {{host}} -p {{port}} -c hba_file=pg_hba.conf -c unix_socket_directories= -c dynamic_shared_memory_type=mmap';
@@ -37,7 +40,7 @@ const IN_IMAGE = '/var/lib/postgresql';
 const CONTAINER_SCRIPT = [
   `cd ${IN_IMAGE}`,
   'PATH=$PATH:$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -n 1)',
-  `{ [ -d pgdata ] || { rm -rf new && initdb ${INITDB.replace('data', 'new')} && mv new pgdata; }; }`,
+  `{ [ -d pgdata ] || { rm -rf new && initdb ${INITDB.replace('data', 'new')} ${LETTERS} && mv new pgdata; }; }`,
   'rm -f pgdata/postmaster.pid',
   'exec postgres "$@"',
 ].join(' && ');
@@ -54,7 +57,7 @@ function postgres({ options = {}, image = 'postgres:17-bookworm' }: DatabaseServ
     },
     local: {
       user: NOT_ROOT,
-      prepare: ['initdb', ...INITDB.split(' ')],
+      prepare: ['initdb', ...INITDB.split(' '), ...(process.platform === 'linux' ? [LETTERS] : [])],
       command: ['postgres', ...SERVER.split(' '), ...settings],
       requires: [POSTGRES],
     },
@@ -92,7 +95,7 @@ export function postgresCheck(): (endpoint: Endpoint, timeoutMs: number) => Prom
   return async (endpoint, timeoutMs) => {
     // Later checks connect at once. In the simulation, the order of the checks of all services decides the run of a seed.
     driver ??= await loadDriver();
-    return withConnection(endpoint, timeoutMs, (db) => db.query('select 1'), driver).then(
+    return withConnection(endpoint, timeoutMs, (db) => db.query('select 1'), { driver }).then(
       () => undefined,
       (error: unknown) => `does not answer queries: ${textOf(error)}`,
     );
@@ -101,18 +104,83 @@ export function postgresCheck(): (endpoint: Endpoint, timeoutMs: number) => Prom
 
 const SCHEMA_TIMEOUT_MS = 60_000;
 
-/** Runs a file of SQL. Throws a UserError with the line of the mistake, if the server names one. */
-export async function applySchema(endpoint: Endpoint, file: string): Promise<void> {
-  // pg_dump writes these commands of psql around every dump.
-  const sql = readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, '');
+/** Creates the user and the databases, and runs the files of `schema`, whose paths are absolute. Throws StartFailure. */
+export async function setUpPostgres(name: string, service: DatabaseService, server: Endpoint): Promise<void> {
+  const { user, database, others } = loginOf(service);
+  const endpoint = { ...server, user };
+  const create = (one: string) =>
+    withConnection(endpoint, SCHEMA_TIMEOUT_MS, async (db) => {
+      const { rowCount } = await db.query('select from pg_database where datname = $1', [one]);
+      if (rowCount === 0) await db.query(`create database ${db.escapeIdentifier(one)}`);
+    });
+  let what = 'set-up';
   try {
-    await withConnection(endpoint, SCHEMA_TIMEOUT_MS, (db) => db.query(sql));
+    if (user !== 'postgres') {
+      await withConnection(server, SCHEMA_TIMEOUT_MS, (db) =>
+        db.query(`create role ${db.escapeIdentifier(user)} login superuser`),
+      );
+    }
+    if (database !== 'postgres') await create(database);
+    what = 'schema';
+    for (const file of [service.schema ?? []].flat()) {
+      for (const part of partsOf(file, database)) {
+        if (others.includes(part.database)) await create(part.database);
+        await runPart(endpoint, part);
+      }
+    }
+    // Last, because the schema may create them, with another owner.
+    for (const other of others) await create(other);
+  } catch (error) {
+    throw new StartFailure(`the ${what} of ${name} failed: ${textOf(error)}`);
+  }
+}
+
+/** Statements of a schema file that run as one transaction. */
+interface SchemaPart {
+  readonly file: string;
+  readonly line: number;
+  readonly database: string;
+  readonly sql: string;
+}
+
+/** The command of psql that changes the database. */
+export const CONNECT = /^\\c(?:onnect)?[ \t]+"?([\w.-]+)"?[ \t;]*$/m;
+/** Comments and quoted texts, which are skipped, and the statement that no transaction may contain. */
+const DIVIDER = new RegExp(
+  String.raw`--.*|/\*[^]*?\*/|\bE'(?:\\[^]|[^'\\])*'|'[^']*'|"[^"]*"|(\$\w*\$)[^]*?\1|${CONNECT.source}|(?<=(?:^|;)[ \t]*)(create\s+database\s[^;]*;?)`,
+  'gim',
+);
+
+function* partsOf(file: string, first: string): Generator<SchemaPart> {
+  // pg_dump writes these commands of psql around every dump.
+  const text = readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, '');
+  let [database, from] = [first, 0];
+  const partUpTo = (end: number): SchemaPart => {
+    const part = { file, line: text.slice(0, from).split('\n').length, database, sql: text.slice(from, end) };
+    from = end;
+    return part;
+  };
+  for (const { 0: all, 2: next, 3: creation, index } of text.matchAll(DIVIDER)) {
+    if (next === undefined && creation === undefined) continue;
+    yield partUpTo(index);
+    const divider = partUpTo(index + all.length);
+    if (next === undefined) yield divider;
+    else database = next;
+  }
+  yield partUpTo(text.length);
+}
+
+/** Its error has the line of the mistake, if the server names one. */
+async function runPart(endpoint: Endpoint, { file, line, database, sql }: SchemaPart): Promise<void> {
+  if (sql.trim() === '') return;
+  try {
+    await withConnection(endpoint, SCHEMA_TIMEOUT_MS, (db) => db.query(sql), { database });
   } catch (error) {
     // The number of the character at which the server has found the mistake, from 1.
     const { position } = Object(error) as { readonly position?: string };
-    const line = position === undefined ? '' : `:${[...sql].slice(0, Number(position)).join('').split('\n').length}`;
+    const below = [...sql].slice(0, Number(position)).filter((character) => character === '\n').length;
     // `pg` refuses COPY FROM STDIN with these words.
     const text = textOf(error).replace('No source stream defined', 'write INSERT statements');
-    throw new UserError(`${file}${line}: ${text}`);
+    throw new Error(`${file}${position === undefined ? '' : `:${line + below}`}: ${text}`);
   }
 }

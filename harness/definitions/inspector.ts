@@ -17,7 +17,7 @@ import { exactNumber, parseJson } from '../core/input.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
 import { withSecrets, withSecretValues } from '../core/secret-variables.ts';
 import { percentDecoded } from '../core/secrets.ts';
-import { contactsIn, servicesOf } from '../placeholders/named-services.ts';
+import { contactsIn, loginOf, postgresUrl, serviceEntries } from '../placeholders/named-services.ts';
 import { NodePlaceholders, portNamed, portsOf } from '../placeholders/placeholders.ts';
 import { isHeaderText } from './api-client.ts';
 import { NotReading, RedisReads } from './redis-reads.ts';
@@ -26,7 +26,7 @@ import { textOf } from './user-code.ts';
 export interface Database {
   readonly name: string;
   readonly kind: 'sql' | 'redis';
-  /** With placeholders. Missing for a service. */
+  /** With placeholders. Missing for a service without a user or database of its own. */
   readonly url?: string;
 }
 
@@ -35,12 +35,18 @@ export function databasesOf(definition: AnyDefinition): readonly Database[] {
   const own = Object.entries(definition.databases ?? {}).map(
     ([name, url]): Database => ({ name, url, kind: url.startsWith('redis') ? 'redis' : 'sql' }),
   );
-  const ofServices = (servicesOf(definition) ?? []).flatMap(({ name, use }): Database[] =>
-    use === undefined || own.some((one) => one.name === name)
-      ? []
-      : [{ name, kind: use === 'postgres' ? 'sql' : 'redis' }],
-  );
-  return [...own, ...ofServices];
+  const ofServices = serviceEntries(definition).flatMap(([name, fields]): Database[] => {
+    if (fields.use === undefined) return [];
+    if (fields.use !== 'postgres') return [{ name, kind: 'redis' }];
+    if (fields.user === undefined && fields.database === undefined) return [{ name, kind: 'sql' }];
+    const { user, database, others } = loginOf(fields);
+    return [database, ...others].map((one) => ({
+      name: one === database ? name : `${name}.${one}`,
+      kind: 'sql',
+      url: postgresUrl(user, `{{${name}.address}}`, one),
+    }));
+  });
+  return [...own, ...ofServices.filter(({ name }) => !own.some((one) => one.name === name))];
 }
 
 /** The database of this kind that a rule reads, or why there is none. A rule may name one of the other kind. */

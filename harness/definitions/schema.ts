@@ -365,6 +365,13 @@ const databaseService = strictFields({
   )
     .optional()
     .describe('Settings of the server. Without them, a kill loses nothing that was acknowledged.'),
+  database: z
+    .union([nonEmptyText, z.array(nonEmptyText).min(1)], {
+      error: 'expected the name of a database, or a list of them',
+    })
+    .optional()
+    .describe('For postgres: the databases to create. The URL and schema use the first; rules read others as db.NAME.'),
+  user: nonEmptyText.optional().describe('For postgres: the superuser to create, which the URL, schema and rules use.'),
   schema: z
     .union([nonEmptyText, z.array(nonEmptyText)], { error: 'expected a file of SQL, or a list of them' })
     .optional()

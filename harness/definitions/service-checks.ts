@@ -86,7 +86,23 @@ function* nameProblems(definition: AnyDefinition): Generator<Problem> {
   }
 }
 
-function* databaseProblems({ use, schema, replicas = 1, options = {} }: DatabaseService): Generator<Problem> {
+/** PostgreSQL would cut off a longer name. */
+const MAX_NAME_BYTES = 63;
+
+export const isPostgresName = (name: string): boolean =>
+  /^[\p{L}\p{N}_][\p{L}\p{N}_. -]*$/u.test(name) && Buffer.byteLength(name) <= MAX_NAME_BYTES;
+
+function* databaseProblems(service: DatabaseService): Generator<Problem> {
+  const { use, schema, replicas = 1, options = {} } = service;
+  for (const field of ['database', 'user'] as const) {
+    const names = [service[field] ?? []].flat();
+    if (use !== 'postgres' && names.length > 0) yield { path: [field], text: `only postgres has ${field}: remove it` };
+    if (names.every(isPostgresName)) continue;
+    yield {
+      path: [field],
+      text: `expected a name of at most ${MAX_NAME_BYTES} letters, digits and _ . -, such as shop`,
+    };
+  }
   if (use !== 'postgres' && schema !== undefined) {
     yield { path: ['schema'], text: `${use} has no schema: remove it, or add a service with once: true` };
   }

@@ -8,7 +8,7 @@ import type { AnyDefinition, Deployment, OwnService } from '../../targets/defini
 import type { NamedService } from '../../targets/named-service.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Inquiry, Service, ServiceContainer, ServiceContext, ServiceStart } from '../../targets/target.ts';
-import { StartFailure, UserError } from '../core/errors.ts';
+import { UserError } from '../core/errors.ts';
 import { isSecret } from '../core/secret-variables.ts';
 import { clusterContext, nodeContext } from '../environments/launch/contexts.ts';
 import {
@@ -19,7 +19,7 @@ import {
   servicesOf,
 } from '../placeholders/named-services.ts';
 import { NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
-import { applySchema, databaseDeployment, postgresCheck } from './databases.ts';
+import { databaseDeployment, postgresCheck, setUpPostgres } from './databases.ts';
 import type { FieldPath } from './problems.ts';
 import { readyCheckOf, type ServiceOptions, serviceOf } from './service.ts';
 
@@ -197,16 +197,9 @@ function startOf(part: Part, all: readonly Part[], { folder }: ServiceOptions): 
       if (check === undefined) return service.complaint?.(own);
       return (await service.ready(inquiry)) ? undefined : `${named.name}: ${await service.complaint?.(inquiry)}`;
     },
-    ...(schema.length > 0 && {
-      async setup(inquiry) {
-        for (const file of schema) {
-          await applySchema(addressIn(inquiry), file).catch((error: unknown) => {
-            throw error instanceof Error
-              ? new StartFailure(`the schema of ${named.name} failed: ${error.message}`)
-              : error;
-          });
-        }
-      },
-    }),
+    ...(fields.use === 'postgres' &&
+      (schema.length > 0 || (fields.database ?? fields.user) !== undefined) && {
+        setup: (inquiry) => setUpPostgres(named.name, { ...fields, schema }, addressIn(inquiry)),
+      }),
   };
 }

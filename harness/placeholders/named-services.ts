@@ -67,9 +67,19 @@ function backends(definition: Services): ReadonlySet<string> {
   return new Set([...all].flatMap(([name, fields]) => (found.has(name) && listens(fields) ? [name] : [])));
 }
 
+/** The superuser of a built-in PostgreSQL, the database of its URL, and its other databases. */
+export function loginOf({ user = 'postgres', database: named = [] }: Pick<DatabaseService, 'user' | 'database'>) {
+  const [database = 'postgres', ...others] = new Set([named].flat());
+  return { user, database, others };
+}
+
+export const postgresUrl = (user: string, address: string, database: string): string =>
+  `postgres://${encodeURIComponent(user)}@${address}/${encodeURIComponent(database)}`;
+
 /** Services of the user's own are taken for HTTP servers. */
-export function urlAt(use: DatabaseName | undefined, endpoint: Endpoint): string {
+export function urlAt(fields: ServiceFields | undefined, endpoint: Endpoint): string {
   const address = hostAndPort(endpoint);
-  if (use === undefined) return requestTo(endpoint, '').url;
-  return use === 'postgres' ? `postgres://postgres@${address}/postgres` : `redis://${address}`;
+  if (fields?.use === undefined) return requestTo(endpoint, '').url;
+  const { user, database } = loginOf(fields);
+  return fields.use === 'postgres' ? postgresUrl(user, address, database) : `redis://${address}`;
 }

@@ -171,7 +171,7 @@ function servicePlaceholders(name: string, fields: ServiceFields): readonly (rea
   const one = (scope: Scope, port: number, node = first): Endpoint => endpointOf(scope, node, port);
   const all = (scope: Scope, port: number): readonly Endpoint[] =>
     replicas.filter((node) => scope.context.nodes.includes(node)).map((node) => one(scope, port, node));
-  const url = (endpoint: Endpoint): string => urlAt(fields.use, endpoint);
+  const url = (endpoint: Endpoint): string => urlAt(fields, endpoint);
   const placeholders: typeof PORT_PLACEHOLDERS = {
     url: (scope, port) => url(one(scope, port)),
     host: (scope, port) => one(scope, port).host,

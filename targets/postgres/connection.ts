@@ -56,9 +56,9 @@ export async function withConnection<T>(
   endpoint: Endpoint,
   timeoutMs: number,
   work: (db: Client) => Promise<T>,
-  driver?: Driver,
+  { driver, database }: Pick<ConnectionOptions, 'driver' | 'database'> = {},
 ): Promise<T> {
-  const db = await connect(endpoint, { connectTimeoutMs: timeoutMs, queryTimeoutMs: timeoutMs, driver });
+  const db = await connect(endpoint, { connectTimeoutMs: timeoutMs, queryTimeoutMs: timeoutMs, driver, database });
   try {
     return await work(db);
   } finally {

@@ -27,7 +27,7 @@ export function clusterContext(definition: Ports, inquiry: Inquiry, settings: Se
     ...inquiry,
     settings: withSecretValues(settings),
     addressOf,
-    urlOf: (name, port) => urlAt(serviceNamed(definition, name)?.[1].use, addressOf(name, port)),
+    urlOf: (name, port) => urlAt(serviceNamed(definition, name)?.[1], addressOf(name, port)),
     nodesOf: (name) => replicasOf(name).filter((node) => inquiry.nodes.includes(node)),
     first: addressOf(first),
   };
