@@ -12,7 +12,7 @@ const REASONS = [
 const MAX_LENGTH = 300;
 
 export function reasonIn(output: readonly string[]): string | undefined {
-  const lines = output.map((line) => stripVTControlCharacters(line).replace(/^prepare: /, ''));
+  const lines = output.map(stripVTControlCharacters);
   for (const pattern of REASONS) {
     const index = lines.findLastIndex((line) => pattern.test(line) && !NOISE.test(line));
     const [line, next = ''] = index < 0 ? [] : lines.slice(index).map((one) => one.trim());

@@ -3,6 +3,7 @@
  * the whole is ready, its set-up, and the polling of each node's status. It also decides whether a process that has ended
  * starts again. The environments supply the clock and the processes.
  */
+import { stripVTControlCharacters } from 'node:util';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Inquiry, NodeStatus, Service, ServiceStart } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
@@ -163,13 +164,13 @@ export class Supervisor {
   }
 
   /** Receives each line that a node prints. */
-  read(node: NodeId, line: string): void {
+  read(node: NodeId, line: string, step?: 'prepare'): void {
     const replica = this.#isStarting ? this.#replicas.get(node) : undefined;
     if (replica === undefined) return;
     if (replica.service.role === 'store') this.#refusals.read(node, line);
     if (replica.service.use === 'postgres') this.#remedy = remedyFor(node, line) ?? this.#remedy;
     if (line.trim() !== '' && replica.output.push(`${node}: ${line}`) > MAX_OUTPUT_LINES) replica.output.shift();
-    replica.hasPrinted ||= line.includes(replica.service.readyLog ?? '');
+    replica.hasPrinted ||= step === undefined && line.includes(replica.service.readyLog ?? '');
   }
 
   /** Whether the service runs once, and has done so without a failure. */
@@ -311,7 +312,9 @@ export class Supervisor {
     const output = this.#replicas.get(node)?.output ?? [];
     const reason = this.#reasonOf(node);
     const isSaid = reason === undefined || headline.includes(reason);
-    const details = output.filter((line) => !/^\S+\s+at .*node:internal/.test(line));
+    const details = output
+      .filter((line) => !/^\S+\s+at .*(?:node:|service-thread\.js)/.test(line))
+      .map(stripVTControlCharacters);
     return [isSaid ? headline : `${headline}: ${reason}`, [...(this.#remedy ? [this.#remedy] : []), ...details]];
   }
 

@@ -450,7 +450,10 @@ export class ServiceMachine extends Machine {
     const { environment } = prepare;
     const { child } = this.#options.startService(prepare, {
       environment,
-      onLine: (text) => this.logOutput(`prepare: ${text}`),
+      onLine: (text) => {
+        this.logOutput(`prepare: ${text}`);
+        this.#options.supervisor.read(this.id, text, 'prepare');
+      },
     });
     const how = await child.ended;
     if (how === 'exit code 0') return;
