@@ -5,6 +5,7 @@
 import {
   type Document,
   isAlias,
+  isCollection,
   isMap,
   isNode,
   isPair,
@@ -104,13 +105,28 @@ function refuseBadReferences(document: Document.Parsed, placeOf: (offset: number
 
 /** Limits aliases, because a small file with aliases of aliases can expand to more data than fits into memory. */
 function withAliases(document: Document.Parsed, file: string): unknown {
-  try {
-    return document.toJS({ maxAliasCount: 100 });
-  } catch (cause) {
-    if (!(cause instanceof ReferenceError)) throw cause;
-    throw new UserError(`${file}: its aliases (*name) expand to too much data: write the values instead`);
-  }
+  const anchored = new Map<string, number>();
+  let added = 0;
+  const sizeOf = (node: unknown): number => {
+    if (isAlias(node)) {
+      const size = anchored.get(node.source) ?? 0;
+      added += size + VALUE_SIZE;
+      if (added <= MAX_ADDED_SIZE) return size;
+      throw new UserError(`${file}: its aliases (*name) expand to too much data: write the values instead`);
+    }
+    const inner: readonly unknown[] = isPair(node) ? [node.key, node.value] : isCollection(node) ? node.items : [];
+    const own = VALUE_SIZE + (isScalar(node) ? String(node.source).length : 0);
+    const size = inner.reduce((sum: number, item) => sum + sizeOf(item), own);
+    if (isNode(node) && node.anchor !== undefined) anchored.set(node.anchor, size);
+    return size;
+  };
+  sizeOf(document.contents);
+  return document.toJS({ maxAliasCount: -1 });
 }
+
+/** In characters, of which each value counts some besides its text. */
+const MAX_ADDED_SIZE = 5_000_000;
+const VALUE_SIZE = 20;
 
 /** The position of a placeholder without quotes. YAML reads `{{port}}` as a map with a map as its key. */
 function unquotedPlaceholder(node: unknown): number | undefined {
