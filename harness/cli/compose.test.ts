@@ -143,7 +143,7 @@ describe('fields of a service', () => {
 
   test.each<[Texts, Texts]>([
     [{ URL: 'postgresql://a:b@db/shop?schema=x&sslmode=require' }, { URL: '{{db.url}}?schema=x' }],
-    [{ URL: 'jdbc:postgresql://db:5432/shop' }, { URL: 'jdbc:postgresql://{{db.address}}/postgres' }],
+    [{ URL: 'jdbc:postgresql://db:5432/shop' }, { URL: 'jdbc:postgresql://{{db.address}}/shop' }],
     [{ URL: 'redis://:pw@redis:6379/2' }, { URL: '{{redis.url}}/2' }],
     [
       { DSN: 'host=db user=a password=b' },
@@ -156,7 +156,7 @@ describe('fields of a service', () => {
         DB_HOST: '{{db.host}}',
         DB_PORT: '{{db.port}}',
         DB_USER: 'postgres',
-        DB_NAME: 'postgres',
+        DB_NAME: 'c',
         DB_POOL: '5',
       },
     ],
@@ -211,7 +211,7 @@ describe('fields of a service', () => {
   kv: { image: valkey/valkey, command: --appendfsync everysec --requirepass x --dir /x }
   api: { build: ., expose: [80], environment: [A=postgres://db, B=kv:6379] }`,
       'sql/2.sql': '',
-      'sql/1.sql': '\n\\connect shop\n',
+      'sql/1.sql': '\\connect shop\n\\copy a\n',
       'sql/3.sh': '',
     });
     expect(services.db).toEqual({
@@ -272,6 +272,160 @@ test('a port that only another service names, and a database that none names', a
   expect(services.store.port).toEqual({ main: 81, p82: 82 });
   expect(services.api.environment).toMatchObject({ A: '{{store.url}}/a', B: '{{store.address.p82}}' });
   expect(notes[0]).toBe('compose.yaml:2: db: no variable or command names it; give your services {{db.url}}');
+});
+
+describe('databases and roles', () => {
+  const url = (rest: string) => `postgres://${rest.replace('@', '@{{db.address}}/')}`;
+  test.each<[Texts, string, Texts, object, Texts, string?]>([
+    [{ POSTGRES_DB: 'a', POSTGRES_USER: 'u' }, '', { DB_HOST: 'db' }, { database: 'a', user: 'u' }, {}],
+    [{ POSTGRES_USER: 'u' }, '', { A: 'postgres://u:p@db' }, { database: 'u', user: 'u' }, { A: '{{db.url}}' }],
+    [
+      {},
+      '',
+      { A: 'postgres://db/a', B: 'postgres://db/b' },
+      { database: ['a', 'b'] },
+      { A: '{{db.url}}', B: url('postgres@b') },
+    ],
+    [{}, 'CREATE ROLE App;', { A: 'postgres://app:p@db/postgres' }, {}, { A: url('app@postgres') }],
+    [
+      {},
+      'create user app;',
+      { A: 'postgres://db/postgres', PGUSER: 'app' },
+      {},
+      { A: url('app@postgres'), PGUSER: 'app' },
+    ],
+    [{}, 'select 1;', { A: 'host=db dbname=a' }, { database: ['postgres', 'a'] }, {}],
+    [{}, '', { A: 'postgres://app@db/postgres' }, {}, { A: '{{db.url}}' }, 'no SQL file of db creates its role app'],
+  ])('%j, %j and %j', async (ofServer, sql, ofApi, fields, expected, note = '') => {
+    const volumes = sql === '' ? [] : ['./s.sql:/docker-entrypoint-initdb.d/s.sql'];
+    const db = { image: 'postgres', environment: ofServer, volumes };
+    const compose = JSON.stringify({ services: { db, api: { build: '.', expose: [80], environment: ofApi } } });
+    const { services, notes } = await init({ 'compose.yaml': compose, 's.sql': sql });
+    expect({ database: services.db.database, user: services.db.user }).toEqual(fields);
+    expect(services.api.environment).toMatchObject(expected);
+    expect(notes.join()).toContain(note);
+  });
+});
+
+describe('a start script', () => {
+  const started = (script: string, lines = 'CMD ["/opt/start.sh"]', files: Texts = {}) =>
+    init({
+      ...withApi('expose: [80]', 'environment: [MODE=on]'),
+      Dockerfile: `FROM node AS build\nCOPY . /src\nFROM node\nWORKDIR /app\nCOPY . .\nCOPY --from=build /src/bin/start.sh /opt/\n${lines}`,
+      'bin/start.sh': `#!/bin/sh\nset -e\n${script}\n`,
+      ...files,
+    });
+  const ENTRYPOINT = 'ENTRYPOINT ["/opt/start.sh"]\nCMD ["node", "api.js"]';
+
+  test.each<[string, object, string?]>([
+    [
+      'cd /app # here\r\nexec node \\\r\n /app/api.js',
+      { command: 'node ./api.js', docker: { command: '/opt/start.sh' } },
+    ],
+    [
+      'until pg_isready -h db >/dev/null 2>&1; do\n echo "wait; now"; sleep 1\ndone\nnode api.js',
+      { command: 'node api.js' },
+    ],
+    [
+      'node api.js up\nexec gosu node "$@"\nnode never',
+      { prepare: 'node api.js up', command: 'node api.js' },
+      ENTRYPOINT,
+    ],
+    ['if [ "$MODE" != on ]; then node a; elif [ -z "$B" ]; then node b; else node c; fi', { command: 'node b' }],
+    ['rm -rf /app/tmp && cp -r /public /app\nnode api.js up\nnode api.js', { prepare: 'node api.js up' }],
+    ['H=db\nexport DB_HOST=$H\nnode api.js', { environment: { DB_HOST: '{{db.host}}' } }],
+    ['for f in a b; do node $f; done', { command: 'sh bin/start.sh' }],
+    ['if [ -f a ]; then rm a; fi\nexec "$@"', { command: 'node api.js' }, ENTRYPOINT],
+    ['', { command: 'node api.js' }, 'CMD ["api.js"]'],
+    ['', { environment: { A: '$B', C: '$B', D: '1 x' } }, `ENV B=1\nENV A='$B' C=\\$B D="$B x"\nCMD node api.js`],
+  ])('%j', async (script, expected, lines) => {
+    expect((await started(script, lines)).services.api).toMatchObject(expected);
+  });
+
+  test('with several steps gives services that run once, in which env-cmd keeps the addresses', async () => {
+    const scripts = { orm: 'env-cmd -- orm', migrate: 'npm run orm -- migrate', seed: 'node api.js' };
+    const { services } = await started(
+      '/opt/wait-for-it.sh db:5432\nnpm run migrate\nnpm run seed\nnode api.js',
+      undefined,
+      {
+        'package.json': JSON.stringify({ scripts }),
+      },
+    );
+    expect(services).toMatchObject({
+      'api-migrate': { command: 'npm exec --no -- env-cmd --no-override -- orm migrate', once: true },
+      'api-seed': { command: 'npm run seed', once: true, dependsOn: ['api-migrate'] },
+      api: { command: 'node api.js', dependsOn: ['api-seed'] },
+    });
+  });
+
+  test('that is only in the image is missing, as packages are', async () => {
+    const { text } = await started('', 'CMD ["/srv/run"]', {
+      'package.json': '{ "dependencies": { "not-there": "1" } }',
+    });
+    expect(text).toMatch(/Missing before it runs:\n.*\/srv\/run is a path in the image.*\n.*run npm install/);
+  });
+});
+
+test.each([
+  ['image: axllent/mailpit:v1', 'maildev', '1025'],
+  ['image: rnwood/smtp4dev, ports: ["2525:25"]', 'localhost', '2525'],
+  ['build: { dockerfile_inline: "FROM node\\nCMD maildev" }', 'maildev', '1025'],
+])('the own .env of a program names a database and the mail container with %s', async (fields, host, port) => {
+  const { target, services } = await init({
+    'compose.yaml': `${withApi('expose: [80]', 'depends_on: [maildev]')['compose.yaml']}  maildev: { ${fields} }`,
+    '.env': `DB_HOST=localhost\nDB_PORT=5433\nDB_NAME=shop\nMAIL_HOST=${host}\nMAIL_PORT=${port}\nJWT_SECRET=abc\n`,
+  });
+  expect([target.outside, services.db.database]).toEqual([{ maildev: 'mail' }, 'shop']);
+  expect(services.api.environment).toEqual({
+    DB_HOST: '{{db.host}}',
+    DB_PORT: '{{db.port}}',
+    MAIL_HOST: '{{maildev.host}}',
+    MAIL_PORT: '{{maildev.port}}',
+    PORT: '{{port}}',
+  });
+});
+
+test.each([
+  ['nginx', 'upstream api {\n # server api:1;\n server api:81; }\nserver { location / { proxy_pass http://api; } }'],
+  ['caddy:2', ':80 {\n reverse_proxy api:81\n}'],
+  ['haproxy', 'backend b\n server one api:81 check'],
+  ['envoyproxy/envoy', 'socket_address:\n  address: api\n  port_value: 81'],
+  ['traefik', '', 'labels: [traefik.http.services.api.loadbalancer.server.port=81]'],
+])('the port is only in the configuration of %s', async (image, configuration, labels = '') => {
+  const { services } = await init({
+    'compose.yaml': `services:\n  api: { image: api, ${labels} }\n  proxy: { image: "${image}", volumes: ["./conf:/etc/conf"] }`,
+    conf: configuration,
+  });
+  expect(services).toEqual({ api: { image: 'api', port: 81 } });
+});
+
+/** The expected values are those of `docker compose config`. */
+test('COMPOSE_FILE, the .env of an included file, and values without quotes', async () => {
+  const { services } = await init({
+    '.env': 'COMPOSE_FILE=a.yaml:b.yaml\nMAIN=main\n',
+    'a.yaml': 'include: [inc/c.yaml]\nservices: { api: { build: ., expose: [80], environment: [A=$INNER] } }',
+    'b.yaml': 'services: { api: { environment: { B: True, C: 010, D: 1.10, E: 1e3, F: "010", G: 0.00001, H: yes } } }',
+    'inc/c.yaml': 'services: { jobs: { build: .., environment: [I=$INNER, J=$MAIN] } }',
+    'inc/.env': 'INNER=inner\nMAIN=inner\n',
+  });
+  expect(Object.values(services.api.environment)).toEqual([
+    '',
+    'true',
+    '8',
+    '1.1',
+    '1000',
+    '010',
+    '1e-05',
+    'yes',
+    '{{port}}',
+  ]);
+  expect(services.jobs.environment).toEqual({ I: 'inner', J: 'main' });
+});
+
+test('many aliases that expand to little data', async () => {
+  const more = Array.from({ length: 120 }, (_, i) => `x-${i}: *app\n`).join('');
+  const { services } = await init({ 'compose.yaml': `services: { api: &app { build: ., expose: [80] } }\n${more}` });
+  expect(services.api.port).toBe(80);
 });
 
 test('a named file, with a profile', async () => {

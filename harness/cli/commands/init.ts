@@ -26,7 +26,7 @@ export const init: Command = {
     compose: {
       group: 'Compose:',
       describe:
-        'Compose file; repeat it to add override files. Default: compose.yaml or docker-compose.yml, with its override file',
+        'Compose file; repeat it to add override files. Default: COMPOSE_FILE, or compose.yaml or docker-compose.yml, with its override file',
       isConfigurable: false,
     },
     profile: { group: 'Compose:', describe: 'Also take the services of these profiles', isConfigurable: false },
@@ -47,7 +47,7 @@ export const init: Command = {
     if (values.isOn('example') && named.length > 0)
       throw new UserError('--example reads no Compose file: leave out one of them');
     const { composeFilesIn } = await import('../../definitions/compose/project.ts');
-    const composed = named.length > 0 || values.isOn('example') ? named : composeFilesIn(cwd);
+    const composed = named.length > 0 || values.isOn('example') ? named : await composeFilesIn(cwd, env);
     if (composed.length > 0) {
       return fromCompose(
         { files: composed, profiles, cwd, env },
@@ -85,7 +85,7 @@ async function fromCompose(options: ProjectOptions, folder: string, session: Ses
   const path = join(folder, 'target.yaml');
   const file = relative(cwd, path);
   const { translate } = await import('../../definitions/compose/translation.ts');
-  const { NOTES_TITLE, noteLines, targetText } = await import('../../definitions/compose/target-text.ts');
+  const { noteSections, targetText } = await import('../../definitions/compose/target-text.ts');
   const translation = await translate(options, folder);
   const command = `npx harness test --target ${shellWord(file)}`;
   const schema = findUp(join('node_modules', PACKAGE, 'docs/reference/target.schema.json'), folder);
@@ -108,8 +108,9 @@ async function fromCompose(options: ProjectOptions, folder: string, session: Ses
   });
   const { width } = session;
   session.print(paragraph(`Wrote ${file} from ${files.join(' and ')}, with ${services.join(', ')}.`, width));
-  const notes = noteLines(translation).map((line) => paragraph(line, width, 4).slice(2));
-  if (notes.length > 0) session.print(`\n${NOTES_TITLE}\n${notes.join('\n')}`);
+  for (const [title, notes] of noteSections(translation)) {
+    session.print(`\n${title}\n${notes.map((line) => paragraph(line, width, 4).slice(2)).join('\n')}`);
+  }
   session.print(`\nNext, add requests and rules: the file has an example. Then run:\n  ${command}`);
   session.printJson({
     files: [`./${file}`],

@@ -3,6 +3,9 @@
  * name of a variable tells a host from a word: `DB_HOST=postgres` changes, and `DB_TYPE=postgres` stays.
  */
 import type { DatabaseName } from '../../../targets/named-service.ts';
+import { percentDecoded } from '../../core/secrets.ts';
+import { postgresUrl } from '../../placeholders/named-services.ts';
+import type { Logins } from './logins.ts';
 import type { Reader } from './project.ts';
 import type { Variable } from './variables.ts';
 
@@ -16,6 +19,10 @@ export interface Peer {
   readonly ports: readonly number[];
   /** The ports on which this machine reaches a built-in service. */
   readonly published: readonly string[];
+  /** Set for PostgreSQL. */
+  readonly logins?: Logins | undefined;
+  /** Whether it becomes the sink for mail. */
+  readonly isMail?: boolean;
 }
 
 export const portName = (port: number): string => `p${port}`;
@@ -25,7 +32,9 @@ const LOCAL = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|host\.docker\.internal)$/;
 const ADDRESS =
   /(?<![\w.@/{-])(?:([a-z][\w+:-]{0,30}):\/\/([^\s/]*@)?([\w.-]+)(?::(\d+))?([^\s,;'"]*)|([\w.-]+):(\d+)(?![\w.]))/gi;
 const CONNECTION_STRING = /(?:^|[\s;])(?:host|server)=([\w.-]+)/i;
-const POSTGRES_LOGIN = /^(?:USER(?:_?NAME)?|PASS(?:WORD|WD)?|PWD|NAME|DB|DATABASE|(?:DB|DATABASE)_?NAME)$/i;
+const USER = /^USER(?:_?NAME| ID)?$/i;
+const PASSWORD = /^(?:PASS(?:WORD|WD)?|PWD)$/i;
+const DATABASE = /^(?:NAME|DB|DATABASE|(?:DB|DATABASE)_?NAME)$/i;
 /** The variables of drivers and images, whose host may have another name or be part of a URL. */
 const USUAL_PREFIXES = {
   postgres: ['PG', 'POSTGRES_', 'DB_', 'DATABASE_'],
@@ -51,10 +60,14 @@ export function hostsIn(environment: ReadonlyMap<string, Variable>) {
   });
 }
 
+type UrlParts = { readonly [part in 'place' | 'scheme' | 'login' | 'address' | 'rest']: string };
+
 export class Addresses {
   readonly #self: Peer;
   readonly #peers: readonly Peer[];
   readonly #reader: Reader;
+  /** Its variables, from which a driver completes a URL. */
+  #written: ReadonlyMap<string, Variable> = new Map();
   /** The services to which it refers. */
   readonly reached = new Set<Peer>();
 
@@ -65,6 +78,7 @@ export class Addresses {
   }
 
   environment(written: ReadonlyMap<string, Variable>): ReadonlyMap<string, Variable> {
+    this.#written = written;
     const hosts = hostsIn(written);
     const changed = new Map<string, string>();
     const groups = new Map<string, Peer>();
@@ -88,7 +102,7 @@ export class Addresses {
       const [prefix, peer] =
         [...groups].filter(([one]) => one !== '' && name.startsWith(one)).sort(([a], [b]) => b.length - a.length)[0] ??
         [];
-      const ofGroup = peer && this.#inGroup(peer, name.slice(prefix?.length), variable.value);
+      const ofGroup = peer && this.#inGroup(peer, name.slice(prefix?.length), variable);
       const isForeign = hosts.some((one) => one.prefix !== '' && name === `${one.prefix}PORT` && !LOCAL.test(one.host));
       const own = isForeign ? undefined : this.#listening(name, variable.value);
       result.set(name, { ...variable, value: changed.get(name) ?? ofGroup ?? own ?? inTexts.get(name) ?? '' });
@@ -140,6 +154,13 @@ export class Addresses {
             ? '6379'
             : scheme && '80';
         const peer = this.#peerAt(host, port ?? usual);
+        if (peer?.isMail && scheme?.startsWith('http')) {
+          this.#reader.note(
+            { place },
+            `${this.#self.name}: ${what} names the web page of ${peer.name}, which the sink lacks`,
+          );
+          return all;
+        }
         if (peer === undefined) {
           if (scheme === undefined || (LOCAL.test(host) && scheme.startsWith('http'))) return all;
           this.#reader.note({ place }, `${this.#self.name}: ${what} names a host that is no service of the target`);
@@ -151,17 +172,40 @@ export class Addresses {
           return scheme === 'http' && login === ''
             ? this.#placeholder(peer, 'url', port) + rest
             : `${scheme}://${login}${address}${rest}`;
-        const [path = '', query = ''] = rest.split(/\?(.*)/s);
-        const kept = query
-          .split('&')
-          .filter((pair) => pair !== '' && !/^(?:user|password|dbname|ssl(?!mode=disable)\w*)=/.test(pair));
-        const tail = `${peer.use === 'postgres' ? '' : path}${kept.length > 0 ? `?${kept.join('&')}` : ''}`;
-        if (/^(?:postgres(?:ql)?|rediss?|valkeys?)$/.test(scheme)) return `{{${peer.name}.url}}${tail}`;
-        if (peer.use !== 'postgres') return `${scheme}://${address}${tail}`;
-        return `${scheme}://${scheme.startsWith('jdbc:') ? '' : 'postgres@'}${address}/postgres${tail}`;
+        return this.#databaseUrl(peer, { place, scheme, login, address, rest });
       },
     );
     return this.#reader.variables.withoutSecrets(value, rewritten);
+  }
+
+  #databaseUrl({ name, logins }: Peer, { place, scheme, login, address, rest }: UrlParts): string {
+    const [path = '', query = ''] = rest.split(/\?(.*)/s);
+    const isJdbc = scheme.startsWith('jdbc:');
+    const dropped = isJdbc
+      ? /^(?:password|ssl(?!mode=disable)\w*)=/
+      : /^(?:user|password|dbname|ssl(?!mode=disable)\w*)=/;
+    const kept = query.split('&').filter((pair) => pair !== '' && !dropped.test(pair));
+    const tail = kept.length > 0 ? `?${kept.join('&')}` : '';
+    const isUsual = /^(?:postgres(?:ql)?|rediss?|valkeys?)$/.test(scheme);
+    if (logins === undefined) return `${isUsual ? `{{${name}.url}}` : `${scheme}://${address}`}${path}${tail}`;
+    const options = new URLSearchParams(query);
+    const given = (text: string, option: string, variable: string) =>
+      options.get(option) || percentDecoded(text) || this.#written.get(variable)?.value || undefined;
+    const written = given(login.replace(/[:@].*/s, ''), 'user', 'PGUSER');
+    const user = this.#role(name, logins, { place, value: written ?? '' });
+    const database = logins.ask(this.#self.name, given(path.slice(1), 'dbname', 'PGDATABASE') ?? (written && user));
+    if (isUsual && logins.isOfUrl(user, database)) return `{{${name}.url}}${tail}`;
+    return postgresUrl(user, address, database).replace(isJdbc ? /^.*?@/ : /^.*?\/\//, `${scheme}://`) + tail;
+  }
+
+  /** Policies and grants apply to a role, and not to the superuser. */
+  #role(server: string, logins: Logins, { place, value }: Variable): string {
+    if (value === '' || logins.hasRole(value)) return value || logins.user;
+    this.#reader.note(
+      { place },
+      `${this.#self.name} logs in as the superuser ${logins.user}, because no SQL file of ${server} creates its role ${value}`,
+    );
+    return logins.user;
   }
 
   /** `host=db user=app`, or `Host=db;Username=app`. */
@@ -178,21 +222,24 @@ export class Addresses {
     }
     const port = /\bport=/i.test(text) ? '' : `${text.includes(';') ? ';' : ' '}port={{${peer.name}.port}}`;
     return text.replaceAll(
-      /\b(host|server|port|user(?:name| id)?|password|dbname|database)=[^\s;]*/gi,
-      (_, key: string) => {
+      /\b(host|server|port|user(?:name| id)?|password|dbname|database)=([^\s;]*)/gi,
+      (_, key: string, written: string) => {
         const value = /^(?:host|server)$/i.test(key)
           ? this.#placeholder(peer, 'host') + port
-          : /^port$/i.test(key)
-            ? this.#placeholder(peer, 'port')
-            : 'postgres';
+          : this.#inGroup(peer, key, { place, value: written });
         return `${key}=${value}`;
       },
     );
   }
 
-  #inGroup(peer: Peer, suffix: string, value: string): string | undefined {
+  #inGroup(peer: Peer, suffix: string, variable: Variable): string | undefined {
+    const { value } = variable;
     if (/^PORT$/i.test(suffix)) return this.#placeholder(peer, 'port', value);
-    if (peer.use === 'postgres') return POSTGRES_LOGIN.test(suffix) ? 'postgres' : undefined;
+    if (peer.logins !== undefined) {
+      if (USER.test(suffix)) return this.#role(peer.name, peer.logins, variable);
+      if (DATABASE.test(suffix)) return peer.logins.ask(this.#self.name, value);
+      return PASSWORD.test(suffix) ? 'postgres' : undefined;
+    }
     return peer.use !== undefined && /^(?:USER(?:NAME)?|PASS(?:WORD)?|AUTH)$/i.test(suffix) ? '' : undefined;
   }
 

@@ -1,12 +1,14 @@
-/** Recognizes the images of PostgreSQL, Redis and Valkey, and turns their containers into the built-in services. */
+/** Recognizes the images of PostgreSQL, Redis and Valkey, and turns their containers into the built-in services. It also knows the images that catch mail. */
 import { readdirSync } from 'node:fs';
-import { basename, join, posix, resolve } from 'node:path';
+import { basename, join, posix } from 'node:path';
 import type { DatabaseService } from '../../../targets/definition.ts';
 import type { DatabaseName } from '../../../targets/named-service.ts';
 import { isFile } from '../../environments/executables.ts';
-import { FIXED_OPTIONS } from '../databases.ts';
+import { CONNECT, FIXED_OPTIONS } from '../databases.ts';
+import { isPostgresName } from '../service-checks.ts';
 import { isFolder } from './command.ts';
-import type { Container, Mount } from './container.ts';
+import { type Container, filesOf, imageNameOf } from './container.ts';
+import { Logins } from './logins.ts';
 import type { Reader } from './project.ts';
 
 const IMAGES: readonly (readonly [RegExp, DatabaseName])[] = [
@@ -33,14 +35,31 @@ function serverWords({ entrypoint, command, build }: Container): readonly string
 export const databaseIn = (container: Container): DatabaseName | undefined =>
   serverWords(container) && IMAGES.find(([pattern]) => pattern.test(programOf(imageOf(container))))?.[1];
 
-/** The built-in service has its own user, database and directory, and no password. */
+const MAIL_CATCHER = /mail-?(?:hog|dev|pit|catcher|crab|slurper|trap)|smtp4dev|inbucket|greenmail|papercut|fake-?smtp/i;
+
+/** Some projects install it in an image of their own. */
+export function catchesMail(container: Container): boolean {
+  const { entrypoint, command } = container.build?.stage ?? {};
+  const words = [...(entrypoint?.words ?? []), ...((container.command ?? command)?.words ?? [])];
+  const [program = ''] = words
+    .join(' ')
+    .replace(/^(?:\/bin\/sh -c |npx )+/, '')
+    .split(' ');
+  return MAIL_CATCHER.test(imageNameOf(container)) || MAIL_CATCHER.test(basename(program));
+}
+
+/** The built-in service has its own directory and no password. Its user and its database are fields. */
 const REPLACED_VARIABLES =
   /^(?:POSTGRES(?:QL)?_(?:USER(?:NAME)?|PASSWORD|DB|DATABASE|HOST_AUTH_METHOD)(?:_FILE)?|PG(?:DATA|USER|PASSWORD|DATABASE)|(?:REDIS|VALKEY)_PASSWORD|ALLOW_EMPTY_PASSWORD)$/;
 const DATA = /^\/(?:var\/lib\/postgresql|data|bitnami)(?:\/|$)/;
 const SCRIPTS = '/docker-entrypoint-initdb.d';
 
 /** The paths in `schema` are absolute. */
-export async function builtInOf(container: Container, use: DatabaseName, reader: Reader): Promise<DatabaseService> {
+export async function builtInOf(
+  container: Container,
+  use: DatabaseName,
+  reader: Reader,
+): Promise<{ readonly service: DatabaseService; readonly logins: Logins | undefined }> {
   const { name, fields, environment, mounts, build, replicas, restart } = container;
   const { note } = reader;
   fields.take('healthcheck');
@@ -62,23 +81,34 @@ export async function builtInOf(container: Container, use: DatabaseName, reader:
   if (use === 'postgres' && replicas > 1) note(container, `${name}: the built-in postgres has one replica`);
   const options = optionsOf(container, use, reader);
   if (use !== 'postgres' && options.appendfsync === undefined && options.appendonly !== 'no') {
-    const own = options.appendonly === 'yes' ? 'appendfsync: everysec' : 'appendonly: no';
-    note(
-      container,
-      `${name}: the built-in ${use} syncs every write; to lose writes in a kill as by default, add options: { ${own} }`,
-    );
+    const advice =
+      options.appendonly === 'yes' ? '' : '; to lose writes in a kill as by default, add options: { appendonly: no }';
+    note(container, `${name}: the built-in ${use} syncs every write${advice}`);
   }
-  const schema = use === 'postgres' ? await schemaOf(container, reader) : [];
+  const texts = use === 'postgres' ? await schemaOf(container, reader) : new Map<string, string>();
+  const schema = [...texts.keys()];
+  const named = (pattern: RegExp): string | undefined => {
+    const [variable = '', found] = [...environment].find(([one, { value }]) => pattern.test(one) && value !== '') ?? [];
+    if (found === undefined || (isPostgresName(found.value) && !variable.endsWith('_FILE'))) return found?.value;
+    note(found, `${name}: ${variable} is left out, because its value is no plain name; add database or user yourself`);
+    return undefined;
+  };
+  const user = named(/^POSTGRES(?:QL)?_USER(?:NAME)?(?:_FILE)?$/);
+  const database = named(/^POSTGRES(?:QL)?_(?:DB|DATABASE)(?:_FILE)?$/);
   // Images of other makers have other users and paths.
   const isUsable =
     /^(?:docker\.io\/)?(?:library\/|valkey\/|postgis\/|pgvector\/)?\w+[:@]/.test(image) && !image.endsWith(':latest');
-  return {
+  const service = {
     use,
     ...(isUsable && { image }),
     ...(schema.length > 0 && { schema }),
     ...(Object.keys(options).length > 0 && { options }),
     ...(use !== 'postgres' && replicas > 1 && { replicas }),
     ...(restart !== 'no' && { restart }),
+  };
+  return {
+    service,
+    logins: use === 'postgres' ? new Logins({ user, database, schema: [...texts.values()] }) : undefined,
   };
 }
 
@@ -110,52 +140,38 @@ function optionsOf(container: Container, use: DatabaseName, { note }: Reader): {
   return Object.fromEntries(options);
 }
 
-/** The image runs these files in the order of their names. */
-async function schemaOf(
-  { name, mounts, build, environment }: Container,
-  { note, read }: Reader,
-): Promise<readonly string[]> {
-  const copies = (build?.stage?.copies ?? []).map(
-    (copy): Mount => ({ ...copy, from: resolve(build?.context ?? '', copy.from) }),
-  );
+/** The texts by their paths. The image runs these files in the order of their names. */
+async function schemaOf(container: Container, { note, read }: Reader): Promise<ReadonlyMap<string, string>> {
+  const { name } = container;
   const scripts = new Map<string, { readonly place: string; readonly path: string }>();
-  for (const { place, from, to } of [...copies, ...mounts].filter((mount) => isScript(mount.to))) {
+  for (const { place, from, to } of filesOf(container).filter((mount) => isScript(mount.to))) {
     if (from !== undefined && isFile(from)) scripts.set(basename(to === SCRIPTS ? from : to), { place, path: from });
     else if (from !== undefined && isFolder(from)) {
       for (const file of readdirSync(from).filter((one) => /\.(?:sh|sql(?:\.\w+)?)$/.test(one))) {
         scripts.set(file, { place, path: join(from, file) });
       }
-    } else note({ place }, `${name}: the source of ${to} was not found, so the schema is missing`);
+    } else note({ place }, `${name}: the source of ${to} was not found, so the schema is missing`, 'missing');
   }
-  const user = environment.get('POSTGRES_USER')?.value ?? 'postgres';
-  const files: string[] = [];
+  const files = new Map<string, string>();
   for (const [script, { place, path }] of [...scripts].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (!script.endsWith('.sql')) {
       note(
         { place },
         `${name}: ${script} does not run, because schema takes only plain SQL; add a service with once: true`,
+        'missing',
       );
       continue;
     }
-    files.push(path);
     const [file, text] = await read(path, 'schema file', MAX_SCHEMA_BYTES);
-    const lines = text.split('\n');
-    const noteFirst = (matches: (line: string) => boolean, why: string): void => {
-      const index = lines.findIndex(matches);
-      if (index >= 0) note({ place: `${file}:${index + 1}` }, why);
-    };
-    noteFirst(
-      (line) => /^\\(?!(?:un)?restrict)[a-z.]/.test(line),
-      'schema cannot run commands of psql: replace them by plain SQL',
-    );
-    noteFirst(
-      (line) => /^\s*create\s+database/i.test(line),
-      'the services use the database postgres: remove CREATE DATABASE',
-    );
-    const roleIn = (line: string) => /\b(?:to|authorization)\s+"?(\w+)"?\s*;/i.exec(line)?.[1];
-    noteFirst(
-      (line) => user !== 'postgres' && roleIn(line) === user,
-      'the built-in postgres has only the user postgres: create this role first',
+    files.set(path, text);
+    const index = text
+      .split(/\r?\n/)
+      .findIndex((line) => /^\\(?!(?:un)?restrict)[a-z.]/.test(line) && !CONNECT.test(line));
+    if (index < 0) continue;
+    note(
+      { place: `${file}:${index + 1}` },
+      'schema cannot run this command of psql: replace it by plain SQL',
+      'missing',
     );
   }
   return files;

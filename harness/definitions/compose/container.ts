@@ -32,6 +32,10 @@ export interface Container {
   readonly entrypoint: Words | undefined;
   readonly command: Words | undefined;
   readonly environment: ReadonlyMap<string, Variable>;
+  /** Those of the `.env` in its folder, which its program may read itself. */
+  readonly ownVariables: ReadonlyMap<string, Variable>;
+  /** Where a proxy sends requests. A container may also tell a proxy its own port. */
+  readonly upstreams: readonly (readonly [host: string, port: number])[];
   readonly ports: readonly Port[];
   readonly mounts: readonly Mount[];
   readonly replicas: number;
@@ -45,6 +49,15 @@ export interface Dependency {
   readonly mustComplete: boolean;
   readonly isRequired: boolean;
 }
+
+/** What it has from this machine: copies of its Dockerfile, and then its mounts, which hide them. */
+export const filesOf = ({ build, mounts }: Container): readonly Mount[] => [
+  ...(build?.stage?.copies ?? []).map((copy) => ({ ...copy, from: resolve(build?.context ?? '', copy.from) })),
+  ...mounts,
+];
+
+export const imageNameOf = ({ build, image = '' }: Container): string =>
+  (build?.stage?.base ?? image).replace(/@.*/, '').replace(/:[^/]*$/, '');
 
 export async function containerOf(name: string, entry: Entry, reader: Reader): Promise<Container> {
   const fields = new Fields(entry, name);
@@ -60,6 +73,11 @@ export async function containerOf(name: string, entry: Entry, reader: Reader): P
     text('hostname'),
     ...aliases.map((one) => reader.variables.text(one, 'aliases')),
   ];
+  const environment = await environmentOf(fields, reader);
+  const labels = [...entriesOf(entriesOf(entry, name).get('labels'), `${name}.labels`)];
+  const told = labels
+    .filter(([label, { value }]) => /^traefik\.(?:.*\.server\.)?port$/i.test(label) && value !== null)
+    .map(([, label]) => reader.variables.text(label, `${name}.labels`));
   return {
     name,
     place: entry.place,
@@ -69,7 +87,11 @@ export async function containerOf(name: string, entry: Entry, reader: Reader): P
     build,
     entrypoint: wordsIn(fields.take('entrypoint'), `${name}.entrypoint`, reader),
     command: wordsIn(fields.take('command'), `${name}.command`, reader),
-    environment: await environmentOf(fields, reader),
+    environment,
+    ownVariables: new Map(),
+    upstreams: [...told, environment.get('VIRTUAL_PORT')?.value].flatMap((port) =>
+      port ? [[name, Number(port)] as const] : [],
+    ),
     ports: ['ports', 'expose'].flatMap((field) =>
       itemsOf(fields.take(field)).flatMap((one) => portsIn(one, `${name}.${field}`, reader)),
     ),
@@ -133,8 +155,9 @@ async function environmentOf(fields: Fields, reader: Reader): Promise<Container[
     const written = textIn(long, 'path', reader) ?? '';
     const path = resolve(item.folder, written);
     const isRaw = textIn(long, 'format', reader) === 'raw';
+    const kind = textIn(long, 'required', reader) === 'false' ? undefined : 'missing';
     if (isFile(path)) all.push(...reader.variables.envFile(...(await reader.read(path, 'env file')), isRaw));
-    else reader.note(item, `${what}: ${written} was not found, so its variables are missing`);
+    else reader.note(item, `${what}: ${written} was not found, so its variables are missing`, kind);
   }
   return new Map([...all, ...variablesIn(fields, 'environment', reader)]);
 }
@@ -148,7 +171,8 @@ function* variablesIn(
   const what = `${fields.path}.${field}`;
   for (const [name, entry] of entriesOf(fields.take(field), what)) {
     const { place } = entry;
-    const value = entry.value === null ? variables.get(name, place) : variables.text(entry, `${what}.${name}`);
+    const value =
+      entry.value === null ? variables.get(name, place, entry.folder) : variables.text(entry, `${what}.${name}`);
     if (value === undefined) note(entry, `${what}.${name}: left out, because the variable is not set`);
     else yield [name, { place, value }];
   }

@@ -1,6 +1,5 @@
 /** Reads from a Dockerfile how its image starts: command, directory, variables, ports. It builds nothing. */
 import { posix } from 'node:path';
-import { wordsOf } from '../../placeholders/placeholders.ts';
 import { refusal } from './entry.ts';
 import type { Variable } from './variables.ts';
 
@@ -34,15 +33,24 @@ export function stageOf(file: string, text: string, { target, args }: Build): St
   let name = '';
   let stage: Stage | undefined;
   let inherited: Words | undefined;
-  const expanded = (word: string): string =>
-    word
-      .replaceAll(/\$(?:(\w+)|\{(\w+)(?::?-([^}]*))?\})/g, (_, plain?: string, braced?: string, fallback = '') => {
+  const expanded = (text: string): string =>
+    text.replaceAll(
+      /\\([$"'\\ ])|\$(?:(\w+)|\{(\w+)(?::?([-+])([^}]*))?\})/g,
+      (_, escaped?: string, plain?: string, braced?: string, operator?: string, other = '') => {
         const variable = plain ?? braced ?? '';
-        return (stage?.environment.get(variable)?.value ?? values.get(variable)) || fallback;
-      })
+        const value = stage?.environment.get(variable)?.value ?? values.get(variable);
+        return escaped ?? (operator === '+' ? (value ? other : '') : value || other);
+      },
+    );
+  const unquoted = (word: string): string =>
+    word
+      .replaceAll(
+        /'([^']*)'|"((?:\\.|[^"\\])*)"|(?:\\.|[^'"\\])+/g,
+        (all, single?: string, double?: string) => single ?? expanded(double ?? all),
+      )
       .slice(0, MAX_LENGTH);
   for (const { place, keyword, rest } of instructionsOf(file, text)) {
-    const words = wordsOf(rest).map(expanded);
+    const words = (rest.match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\S)+/g) ?? []).map(unquoted);
     if (keyword === 'ARG') {
       for (const [variable = '', value] of words.map((word) => word.split(/=(.*)/s))) {
         values.set(variable, args.get(variable) ?? value ?? values.get(variable) ?? '');
@@ -53,7 +61,7 @@ export function stageOf(file: string, text: string, { target, args }: Build): St
       stage = stages.get(base.toLowerCase()) ?? { base, directory: '/', environment: new Map(), ports: [], copies: [] };
       inherited = stage.command;
     } else if (stage !== undefined) {
-      const change: Partial<Stage> = changeOf(stage, { place, keyword, rest }, words);
+      const change: Partial<Stage> = changeOf(stage, { place, keyword, rest }, words, stages);
       stage = Object.assign({}, stage, change);
       // A new entry point resets the command of the base image.
       if (keyword === 'ENTRYPOINT' && stage.command === inherited) stage = { ...stage, command: undefined };
@@ -69,6 +77,7 @@ export function stageOf(file: string, text: string, { target, args }: Build): St
 }
 
 const MAX_LENGTH = 32_768;
+const MAX_COPIES = 1000;
 
 interface Instruction {
   readonly place: string;
@@ -76,7 +85,12 @@ interface Instruction {
   readonly rest: string;
 }
 
-function changeOf(stage: Stage, { place, keyword, rest }: Instruction, words: readonly string[]): Partial<Stage> {
+function changeOf(
+  stage: Stage,
+  { place, keyword, rest }: Instruction,
+  words: readonly string[],
+  stages: ReadonlyMap<string, Stage>,
+): Partial<Stage> {
   const commandIn = (text: string): Words => ({ place, words: jsonWords(text) ?? ['/bin/sh', '-c', text] });
   switch (keyword) {
     case 'WORKDIR':
@@ -99,10 +113,22 @@ function changeOf(stage: Stage, { place, keyword, rest }: Instruction, words: re
     }
     case 'ADD':
     case 'COPY': {
-      if (words.some((word) => word.startsWith('--from'))) return {};
       const paths = jsonWords(rest.replace(/^(?:--\S+\s+)*/, '')) ?? words.filter((word) => !word.startsWith('--'));
       const to = posix.resolve(stage.directory, paths.at(-1) ?? '');
-      return { copies: [...stage.copies, ...paths.slice(0, -1).map((from) => ({ place, from, to }))] };
+      const other = words
+        .find((word) => word.startsWith('--from='))
+        ?.slice('--from='.length)
+        .toLowerCase();
+      const earlier = other === undefined ? undefined : ((stages.get(other) ?? stages.get(`#${other}`))?.copies ?? []);
+      const added = paths.slice(0, -1).flatMap((from) => {
+        if (earlier === undefined) return [{ place, from, to }];
+        // What an earlier stage has from the context, this one has from there, too.
+        return earlier.flatMap((copy) => {
+          const below = posix.relative(copy.to, posix.resolve('/', from));
+          return below.startsWith('..') ? [] : [{ place, from: posix.join(copy.from, below), to }];
+        });
+      });
+      return { copies: [...stage.copies, ...added].slice(-MAX_COPIES) };
     }
     default:
       return {};

@@ -1,6 +1,6 @@
 /**
- * The values of a Compose file, each with its place. Anchors and `<<` are resolved, variables are not. Scalars stay the
- * text that was written, because `1.10` is no number in an environment variable.
+ * The values of a Compose file, each with its place. Anchors and `<<` are resolved, variables are not. Scalars become the
+ * text that Compose makes of them.
  */
 import { isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
 import { UserError } from '../../core/errors.ts';
@@ -18,8 +18,8 @@ export interface Entry {
 
 export type Entries = ReadonlyMap<string, Entry>;
 
-/** Something that was not taken over, or not as it was written. */
-export type Note = (at: Pick<Entry, 'place'>, text: string) => void;
+/** Something that was not taken over, or not as it was written. With `missing`, the target will not run without it. */
+export type Note = (at: Pick<Entry, 'place'>, text: string, kind?: 'missing') => void;
 
 export const refusal = ({ place }: Pick<Entry, 'place'>, text: string): UserError => new UserError(`${place}: ${text}`);
 
@@ -38,7 +38,10 @@ export function entryOf(file: string, text: string, folder: string): Entry {
   }
   function valueIn(node: unknown): Entry['value'] {
     if (isSeq(node)) return node.items.map((item) => read(item, placeOf(item)));
-    if (isScalar(node)) return node.value === null ? null : (node.source ?? String(node.value));
+    if (isScalar(node)) {
+      const text = node.source ?? String(node.value);
+      return node.value === null ? null : node.type === 'PLAIN' && node.tag !== STRING_TAG ? plainValue(text) : text;
+    }
     if (!isMap(node)) return null;
     const fields = new Map<string, Entry>();
     for (const { key, value } of node.items) {
@@ -53,6 +56,22 @@ export function entryOf(file: string, text: string, folder: string): Entry {
     return fields;
   }
   return read(document.contents, placeOf(document.contents));
+}
+
+const STRING_TAG = 'tag:yaml.org,2002:str';
+
+/** Compose reads text without quotes as YAML 1.1 does, and prints it as Go does: `True`, `010`, `1.10` give `true`, `8`, `1.1`. */
+function plainValue(text: string): string {
+  if (/^(?:True|TRUE|False|FALSE)$/.test(text)) return text.toLowerCase();
+  if (/^\d{4}-\d\d-\d\d$/.test(text)) return `${text} 00:00:00 +0000 UTC`;
+  const digits = /^[-+.\d]/.test(text) ? text.replaceAll('_', '') : '';
+  const [, sign, whole] = /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*)$/i.exec(digits) ?? [];
+  const integer = whole === undefined ? undefined : BigInt(whole.replace(/^0(?=\d)/, '0o'));
+  if (integer !== undefined && integer < 2n ** 64n) return `${sign === '-' ? '-' : ''}${integer}`;
+  const number = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(digits) ? Number(digits) : Number.NaN;
+  if (!Number.isFinite(number) || text === '-0') return text;
+  const isShort = number === 0 || (Math.abs(number) >= 1e-4 && Math.abs(number) < 1e6);
+  return isShort ? String(number) : number.toExponential().replace(/(?<=e.)\d$/, '0$&');
 }
 
 /** A single value stands for a list of one. */

@@ -4,7 +4,8 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandLine, OwnService } from '../../../targets/definition.ts';
 import { SECRET } from '../../core/secrets.ts';
-import { nodeStepsOf } from '../../environments/launch/node-steps.ts';
+import { canExecute } from '../../environments/executables.ts';
+import { lacksPackages, nodeStepsOf } from '../../environments/launch/node-steps.ts';
 import { inProject } from '../../environments/launch/project.ts';
 import { type Addresses, type Peer, portName } from './addresses.ts';
 import { localSteps, type Source, startOf } from './command.ts';
@@ -21,8 +22,14 @@ export interface Own extends Listener {
 /** A target has no way to write two braces that begin no placeholder. */
 const hasBraces = (text: string): boolean => text.replaceAll(SECRET, '').includes('{{');
 
+export interface Translated {
+  readonly service: OwnService;
+  /** The steps of its start script that run once before it, in their order. */
+  readonly before: readonly OwnService[];
+}
+
 /** `workingDirectory` is absolute, and `dependsOn` is left to the caller. */
-export function ownServiceOf(own: Own, project: Project): OwnService {
+export function ownServiceOf(own: Own, project: Project): Translated {
   const { container, peer, health, isOnce, source } = own;
   const { name, build, replicas, restart } = container;
   const { note } = project;
@@ -35,7 +42,7 @@ export function ownServiceOf(own: Own, project: Project): OwnService {
   }
   if (isOnce && replicas > 1) note(container, `${name} has one replica, because it runs once`);
   if (isOnce && restart !== 'no') note(container, `${name} does not restart, because it runs once`);
-  const { docker, ...local } = commandsOf(own, environment, project);
+  const { docker, earlier = [], ...local } = commandsOf(own, environment, project);
   if (
     port !== undefined &&
     local.command !== undefined &&
@@ -43,7 +50,7 @@ export function ownServiceOf(own: Own, project: Project): OwnService {
   ) {
     environment.PORT ??= '{{port}}';
   }
-  return {
+  const service = {
     ...local,
     ...(source.folder !== undefined && local.command !== undefined && { workingDirectory: source.folder }),
     // Compose gives this name to an image that it builds.
@@ -59,12 +66,30 @@ export function ownServiceOf(own: Own, project: Project): OwnService {
     ...(isChecked && health.path !== undefined && { ready: { http: health.path } }),
     environment,
   };
+  const { workingDirectory, image } = service;
+  const shared = Object.entries(environment).filter(([, value]) => !/\{\{(?:port|address)\b/.test(value));
+  const before = earlier.map((command) => ({
+    command,
+    workingDirectory,
+    ...(image && { image, docker: { entrypoint: command } }),
+    once: true,
+    environment: Object.fromEntries(shared),
+  }));
+  return { service, before };
 }
 
 function environmentOf({ container, source, addresses }: Own, { note }: Project): { [name: string]: string } {
   const { name, build, environment } = container;
   const isPath = ({ value }: Variable): boolean => /^\/[\w.]/.test(value);
   const written = new Map([...(build?.stage?.environment ?? []), ...environment]);
+  const { folder } = source;
+  if (folder !== undefined) {
+    const { place, words } = startOf(container);
+    const exported = (variables: { readonly [name: string]: string }): void => {
+      for (const [variable, value] of Object.entries(variables)) written.set(variable, { place, value });
+    };
+    localSteps(words, { ...source, folder, environment: valuesOf(written), note() {}, exported });
+  }
   for (const [variable, entry] of written) {
     // The paths of an image mean something else on this machine.
     const isOfImage =
@@ -76,18 +101,27 @@ function environmentOf({ container, source, addresses }: Own, { note }: Project)
     note(entry, `${name}: ${variable} is left out, because ${why}`);
     written.delete(variable);
   }
-  return Object.fromEntries([...addresses.environment(written)].map(([variable, { value }]) => [variable, value]));
+  const ofFile = new Map(
+    [...container.ownVariables].filter(([one, { value }]) => !written.has(one) && !hasBraces(value)),
+  );
+  // The program reads its own file, in which a variable that is set already does not count. So only the changes are needed.
+  const isNeeded = ([variable, { value }]: readonly [string, Variable]): boolean =>
+    !ofFile.has(variable) || (value !== ofFile.get(variable)?.value && !value.includes('{{secret.'));
+  return valuesOf([...addresses.environment(new Map([...written, ...ofFile]))].filter(isNeeded));
 }
+
+const valuesOf = (variables: Iterable<readonly [string, Variable]>): { [name: string]: string } =>
+  Object.fromEntries([...variables].map(([name, { value }]) => [name, value]));
 
 function commandsOf(
   { container, source, addresses }: Own,
   environment: { readonly [name: string]: string },
   project: Project,
-): Pick<OwnService, 'command' | 'prepare' | 'docker'> {
+): Pick<OwnService, 'command' | 'prepare' | 'docker'> & { readonly earlier?: readonly CommandLine[] } {
   const start = startOf(container);
-  const note = (text: string): void => project.note(start, `${container.name}: ${text}`);
+  const note = (text: string, kind?: 'missing'): void => project.note(start, `${container.name}: ${text}`, kind);
   if (start.words.some(hasBraces)) {
-    note('its command is left out, because {{ begins a placeholder in a target');
+    note('its command is left out, because {{ begins a placeholder in a target', 'missing');
     return {};
   }
   const lineOf = (words: readonly string[]): CommandLine => {
@@ -100,28 +134,43 @@ function commandsOf(
       Object.entries(start.docker).map(([field, words]) => [field, lineOf(words as readonly string[])]),
     );
   const { folder } = source;
-  const steps = folder === undefined ? [] : localSteps(start.words, { ...source, environment, note });
-  const [command, prepare] = steps.map(lineOf).reverse();
+  const steps =
+    folder === undefined ? [] : localSteps(start.words, { ...source, folder, environment, note, exported() {} });
+  const earlier = steps.map(lineOf);
+  const command = earlier.pop();
+  // A service has room for one earlier step.
+  const prepare = earlier.length === 1 ? earlier.pop() : undefined;
   if (folder === undefined || command === undefined) {
     note(
       `only --env docker can run it, because ${folder === undefined ? 'its code is in an image' : 'its command is unknown'}; add command, or remove the service`,
+      'missing',
     );
     return { ...(docker && { docker }) };
   }
+  if (lacksPackages(folder)) note('its packages are not installed: run npm install in its folder', 'missing');
   for (const [program = '', ...words] of steps) {
     const found = nodeStepsOf(
       inProject({ command: [program, ...words], environment, workingDirectory: folder }, folder),
     );
-    if ('obstacle' in found)
+    if ('obstacle' in found && !found.obstacle.includes('npm install'))
       note(
         `the simulation cannot run ${program}, ${found.obstacle.replaceAll(folder, 'its folder')}; --env local runs it outside of a container`,
       );
+    const isThere = program.includes('/') ? existsSync(resolve(folder, program)) : canExecute(program);
+    if ('obstacle' in found && !isThere && !program.startsWith('/')) {
+      note(`${program} is not on this machine: build or install it as the Dockerfile does`, 'missing');
+    }
     const programs = 'steps' in found ? found.steps.filter((step) => !('server' in step)) : [];
     for (const step of programs) {
       const path = resolve(step.workingDirectory ?? folder, step.program);
-      if (['', '.js', '.ts'].some((ending) => existsSync(path + ending))) continue;
-      note(`${step.program} does not exist yet: build it as the Dockerfile does, or change command`);
+      if (['', '.js', '.ts'].some((ending) => existsSync(path + ending)) || /node_modules/.test(step.program)) continue;
+      note(`${step.program} does not exist yet: build it as the Dockerfile does, or change command`, 'missing');
     }
   }
-  return { command, ...(prepare && { prepare }), ...(docker && !isDeepStrictEqual(docker, { command }) && { docker }) };
+  return {
+    earlier,
+    command,
+    ...(prepare && { prepare }),
+    ...(docker && !isDeepStrictEqual(docker, { command }) && { docker }),
+  };
 }

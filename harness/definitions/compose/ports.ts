@@ -65,7 +65,8 @@ export function portsOf(own: Listener, all: readonly Listener[], { note }: Reade
           other.container.image === container.image &&
           namedPorts(other, all).length > 0,
       ));
-  const variable = Number((environment.get('PORT') ?? build?.stage?.environment.get('PORT'))?.value);
+  const given = environment.get('PORT') ?? build?.stage?.environment.get('PORT') ?? container.ownVariables.get('PORT');
+  const variable = Number(given?.value);
   const usual = USUAL_PORTS.get(container.image?.replace(/^.*\/|[:@].*/g, '') ?? '') ?? 0;
   const exposed = (build?.stage?.ports ?? []).map((port) => Number(port.replace(/\/tcp$/, '')));
   const candidates = (named.length > 0 ? named : isBorrowed ? [] : [variable, ...exposed, usual]).filter(
@@ -92,9 +93,11 @@ const namedPorts = ({ container, health }: Listener, all: readonly Listener[]): 
 ];
 
 function portsInUse({ hosts }: Container, all: readonly Listener[]): readonly number[] {
-  return all.flatMap(({ container: { environment, command } }) => {
+  return all.flatMap(({ container: { environment: given, ownVariables, upstreams, command } }) => {
+    const environment = new Map([...ownVariables, ...given]);
     const texts = [...[...environment.values()].map(({ value }) => value), ...(command?.words ?? [])];
     const pairs = [
+      ...upstreams,
       ...addressesIn(texts),
       ...hostsIn(environment).map(({ host, port }) => [host, Number(port)] as const),
     ];

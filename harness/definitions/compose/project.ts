@@ -2,7 +2,8 @@
  * Reads Compose files as Compose does: with `.env`, override files, `include`, `extends` and profiles. It gives the
  * fields of each service, and does not know what a target makes of them.
  */
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
 import { readInputText } from '../../../histories/runs/input-file.ts';
 import { UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
@@ -26,12 +27,28 @@ const MAX_BYTES = 2 ** 20;
 const MAX_FILES = 100;
 const MAX_SERVICES = 200;
 
-/** The Compose file of a folder, and its override file. */
-export function composeFilesIn(folder: string): readonly string[] {
+/** The files in the variable COMPOSE_FILE, or else the Compose file of the folder and its override file. */
+export async function composeFilesIn(folder: string, env: ProjectOptions['env']): Promise<readonly string[]> {
+  const variables = new Variables(env, () => {});
+  const path = join(folder, '.env');
+  const text = isFile(path) ? await readInputText({ file: '.env', path, kind: 'env file', maxBytes: MAX_BYTES }) : '';
+  // A project without Compose may have an `.env` in another syntax.
+  const found = text.includes('COMPOSE_FILE') ? variables.envFile('.env', text) : undefined;
+  const setting = (name: string) => env[name] ?? found?.get(name)?.value;
+  const named = setting('COMPOSE_FILE');
+  if (named) return named.split(setting('COMPOSE_PATH_SEPARATOR') || delimiter);
   const first = (names: readonly string[]) => names.filter((name) => isFile(join(folder, name))).slice(0, 1);
   const main = first(NAMES);
   return main.length === 0 ? [] : [...main, ...first(NAMES.map((name) => name.replace('.', '.override.')))];
 }
+
+/** The files that a user is meant to copy to `.env`. */
+export const envExamplesIn = (folder: string): readonly string[] =>
+  readdirSync(folder)
+    .filter((name) =>
+      /^\.?(?:env[._-](?:.*[._-])?(?:example|sample|template|dist)|(?:example|sample)\.env$)/.test(name),
+    )
+    .sort();
 
 /** What all parts of the translation need. */
 export interface Reader {
@@ -67,7 +84,11 @@ export async function readProject({ files, profiles, cwd, env }: ProjectOptions,
     return [file, await readInputText({ file, path, kind, maxBytes })];
   };
   const loader = new Loader({ variables, note, read });
-  const dotEnv = await loader.addDotEnv(folder);
+  // Compose prefers the file of the working directory if COMPOSE_FILE stands there.
+  const here = folder !== cwd && isFile(join(cwd, '.env')) ? (await read(join(cwd, '.env'), 'env file'))[1] : '';
+  if (/^\s*(?:export\s+)?COMPOSE_FILE\b/m.test(here)) variables.addDefaults(await loader.envFiles([join(cwd, '.env')]));
+  const dotEnv = await loader.envFiles([join(folder, '.env')].filter(isFile));
+  variables.addDefaults(dotEnv);
   const root = await loader.merged(paths, folder);
   const fields = entriesOf(root, 'the Compose file');
   const all = entriesOf(fields.get('services'), 'services');
@@ -110,12 +131,11 @@ class Loader {
     this.#reader = reader;
   }
 
-  async addDotEnv(folder: string): Promise<ReadonlyMap<string, Variable>> {
+  async envFiles(paths: readonly string[]): Promise<ReadonlyMap<string, Variable>> {
     const { variables, read } = this.#reader;
-    const path = join(folder, '.env');
-    const found = isFile(path) ? variables.envFile(...(await read(path, 'env file'))) : new Map<string, Variable>();
-    variables.addDefaults(found);
-    return found;
+    const all: (readonly [string, Variable])[] = [];
+    for (const path of paths) all.push(...variables.envFile(...(await read(path, 'env file'))));
+    return new Map(all);
   }
 
   /** Relative paths in all of these files begin at `folder`. */
@@ -152,10 +172,13 @@ class Loader {
 
   async #included(include: Entry): Promise<Entries> {
     const long = isEntries(include.value) ? include.value : new Map([['path', include]]);
-    for (const [name, entry] of long) if (name !== 'path') this.#reader.note(entry, `include.${name}: not read`);
+    for (const [name, entry] of long)
+      if (name !== 'path' && name !== 'env_file') this.#reader.note(entry, `include.${name}: not read`);
     const paths = itemsOf(long.get('path')).map((one) => existingFile(one, 'include', this.#reader));
     if (paths[0] === undefined) throw refusal(include, 'include: add the path of a Compose file');
-    await this.addDotEnv(dirname(paths[0]));
+    const named = itemsOf(long.get('env_file')).map((one) => existingFile(one, 'include.env_file', this.#reader));
+    const own = await this.envFiles(named.length > 0 ? named : [join(dirname(paths[0]), '.env')].filter(isFile));
+    this.#reader.variables.addIncluded(dirname(paths[0]), own, include.folder);
     return entriesOf(entriesOf(await this.merged(paths, dirname(paths[0])), 'include').get('services'), 'services');
   }
 
@@ -194,7 +217,7 @@ function normalized(field: string, entry: Entry): Entry {
   if (typeof value === 'string' && field === 'extends') return withFields([['service', entry]]);
   if (isEntries(value) && field === 'build')
     return withFields([...value].map(([name, one]) => [name, normalized(name, one)]));
-  if (!isList(value) || !['environment', 'args', 'depends_on', 'networks'].includes(field)) return entry;
+  if (!isList(value) || !['environment', 'args', 'depends_on', 'networks', 'labels'].includes(field)) return entry;
   return withFields(
     value.map((item) => {
       if (typeof item.value !== 'string')

@@ -2,12 +2,16 @@
 import { Document, isScalar, visit } from 'yaml';
 import type { OwnService } from '../../../targets/definition.ts';
 import { printable } from '../../core/wording.ts';
+import { databasesOf } from '../inspector.ts';
 import type { Translation } from './translation.ts';
 
-export const NOTES_TITLE = 'Not taken over, or changed:';
-
-export const noteLines = ({ notes }: Translation): readonly string[] =>
-  notes.map(({ place, text }) => printable(`${place}: ${text}`).replaceAll('\n', ' '));
+/** The notes below their titles. What the user has to do comes last, where it is seen. */
+export const noteSections = ({ notes }: Translation): readonly (readonly [title: string, lines: readonly string[]])[] =>
+  ['Not taken over, or changed:', 'Missing before it runs:'].flatMap((title, i) => {
+    const own = notes.filter(({ isMissing }) => isMissing === (i === 1));
+    const lines = own.map(({ place, text }) => printable(`${place}: ${text}`).replaceAll('\n', ' '));
+    return lines.length === 0 ? [] : [[title, lines] as const];
+  });
 
 /** `command` is the one that runs the test. `schema` is the path of the JSON Schema for editors, if it is installed. */
 export function targetText(
@@ -15,7 +19,6 @@ export function targetText(
   files: readonly string[],
   { command, schema }: { readonly command: string; readonly schema: string | undefined },
 ): string {
-  const notes = noteLines(translation);
   const comment = (lines: readonly string[]): string =>
     lines.map((line) => `# ${printable(line).replaceAll('\n', ' ')}\n`).join('');
   return [
@@ -24,13 +27,13 @@ export function targetText(
       `Made from ${files.join(' and ')}. Add requests and rules, then run: ${command}`,
     ]) + servicesText(translation),
     comment(exampleOf(translation)),
-    ...(notes.length === 0 ? [] : [comment([NOTES_TITLE, ...notes.map((line) => `  ${line}`)])]),
+    ...noteSections(translation).map(([title, notes]) => comment([title, ...notes.map((line) => `  ${line}`)])),
   ].join('\n');
 }
 
 const MAX_FLOW_LENGTH = 80;
 
-function servicesText({ name, services, contacts }: Translation): string {
+function servicesText({ name, services, outside, contacts }: Translation): string {
   const own = Object.values(services).filter((service): service is OwnService => service.use === undefined);
   const shared = Object.entries(own[0]?.environment ?? {}).filter(
     ([variable, value]) => own.length > 1 && own.every(({ environment }) => environment?.[variable] === value),
@@ -45,6 +48,7 @@ function servicesText({ name, services, contacts }: Translation): string {
     {
       name,
       services: Object.fromEntries(short),
+      outside,
       contacts,
       ...(shared.length > 0 && { environment: Object.fromEntries(shared) }),
     },
@@ -62,15 +66,15 @@ function servicesText({ name, services, contacts }: Translation): string {
   return document.toString({ lineWidth: 0, blockQuote: false }).replaceAll(/(?<=^\s*\w+: )\[ (.*) \]$/gm, '[$1]');
 }
 
-function exampleOf({ services, servers }: Translation): readonly string[] {
-  const databases = Object.entries(services).flatMap(([name, { use }]) => (use === 'postgres' ? [name] : []));
+function exampleOf({ name, services, servers }: Translation): readonly string[] {
+  const databases = databasesOf({ name, services }).flatMap((one) => (one.kind === 'sql' ? [one.name] : []));
   const rule =
     databases.length === 0
       ? [
           '    # A query needs PostgreSQL. Without it, a rule is a function in a TypeScript file: see docs/workloads.md.',
         ]
       : databases.length > 1
-        ? [`    database: ${databases[0]}`]
+        ? [`    database: ${databases[0]}          # Or ${databases.slice(1).join(', ')}.`]
         : [];
   return [
     'requests:                 # What clients send. This is an example: change it to your API.',

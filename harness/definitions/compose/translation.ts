@@ -4,6 +4,7 @@
  */
 import { join, relative } from 'node:path';
 import type { AnyDefinition, DatabaseService, OwnService } from '../../../targets/definition.ts';
+import { UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { secretsIn } from '../../core/secret-variables.ts';
 import { isFile } from '../../environments/executables.ts';
@@ -12,27 +13,30 @@ import { firstProblem } from '../checks.ts';
 import { checkShape } from '../schema.ts';
 import { namedServiceProblems } from '../service-checks.ts';
 import { Addresses, type Peer } from './addresses.ts';
-import { builtInOf, databaseIn } from './built-in.ts';
+import { builtInOf, catchesMail, databaseIn } from './built-in.ts';
 import { sourceOf } from './command.ts';
-import { type Container, containerOf } from './container.ts';
+import { type Container, containerOf, imageNameOf } from './container.ts';
 import { Fields, type Note, refusal } from './entry.ts';
-import { type Own, ownServiceOf } from './own-service.ts';
+import { type Own, ownServiceOf, type Translated } from './own-service.ts';
 import { healthOf, portsOf, WORKER } from './ports.ts';
-import { type Project, type ProjectOptions, readProject } from './project.ts';
+import { envExamplesIn, type Project, type ProjectOptions, readProject } from './project.ts';
+import { isProxy, upstreamsOf } from './proxies.ts';
 
 export interface Translation {
   readonly name: string;
   readonly services: { readonly [name: string]: DatabaseService | OwnService };
+  readonly outside: AnyDefinition['outside'];
   readonly contacts: readonly string[] | undefined;
   /** The services that clients contact. */
   readonly servers: readonly string[];
-  readonly notes: readonly { readonly place: string; readonly text: string }[];
+  readonly notes: readonly { readonly place: string; readonly text: string; readonly isMissing: boolean }[];
 }
 
 /** `folder` is that of the target file. */
 export async function translate(options: ProjectOptions, folder: string): Promise<Translation> {
   const notes = new Map<string, Translation['notes'][number]>();
-  const note: Note = ({ place }, text) => notes.set(`${place}: ${text}`, { place, text });
+  const note: Note = ({ place }, text, kind) =>
+    notes.set(`${place}: ${text}`, { place, text, isMissing: kind === 'missing' });
   const project = await readProject(options, note);
   const containers = await containersOf(project);
   const taken = new Set<string>();
@@ -41,11 +45,13 @@ export async function translate(options: ProjectOptions, folder: string): Promis
   const located = (path: string): string => relative(folder, path) || '.';
   for (const container of containers) {
     const use = databaseIn(container);
+    if (catchesMail(container)) peers.set(container, mailPeer(container, nameOf(container, taken, note), note));
     if (use === undefined) continue;
     const name = nameOf(container, taken, note);
     const published = container.ports.flatMap((port) => port.published || []);
-    peers.set(container, { name, hosts: container.hosts, use, ports: [use === 'postgres' ? 5432 : 6379], published });
-    const service = await builtInOf(container, use, project);
+    const { service, logins } = await builtInOf(container, use, project);
+    const ports = [use === 'postgres' ? 5432 : 6379];
+    peers.set(container, { name, hosts: container.hosts, use, ports, published, logins });
     const [schema, ...more] = [service.schema ?? []].flat().map(located);
     services.set(name, { ...service, ...(schema && { schema: more.length > 0 ? [schema, ...more] : schema }) });
     container.fields.noteRest(note);
@@ -54,37 +60,90 @@ export async function translate(options: ProjectOptions, folder: string): Promis
     containers.filter((container) => !peers.has(container)),
     { project, peers, taken },
   );
-  for (const [{ container, peer }, { workingDirectory, ...service }] of kept) {
-    const names = container.dependencies.map(
-      (other) => [...kept.keys()].find((one) => one.container.name === other.name)?.peer.name,
-    );
-    const dependsOn = [...new Set(names.flatMap((name) => name ?? []))];
+  for (const [name, { workingDirectory, dependsOn = [], ...service }] of connected(kept, taken)) {
     const directory = workingDirectory === undefined ? '.' : located(workingDirectory);
-    services.set(peer.name, {
+    services.set(name, {
       ...service,
       ...(directory !== '.' && { workingDirectory: directory }),
       ...(dependsOn.length > 0 && { dependsOn }),
     });
   }
   for (const [container, peer] of peers) {
-    if (peer.use === undefined || [...kept.keys()].some(({ addresses }) => addresses.reached.has(peer))) continue;
+    const service = services.get(peer.name);
+    if (service?.use === undefined) continue;
+    const { use, ...rest } = service;
+    services.set(peer.name, { use, ...peer.logins?.fieldsFor([...services.keys()]), ...rest });
+    if ([...kept.keys()].some(({ addresses }) => addresses.reached.has(peer))) continue;
     note(container, `${container.name}: no variable or command names it; give your services {{${peer.name}.url}}`);
   }
   const name = targetName(project.name);
-  const definition = { name, services: Object.fromEntries(services) };
+  const sinks = [...peers.values()].flatMap((peer) => (peer.isMail ? [[peer.name, 'mail'] as const] : []));
+  const outside = sinks.length === 0 ? undefined : Object.fromEntries(sinks);
+  const definition = { name, services: Object.fromEntries(services), outside };
   const servers = serversOf([...kept.keys()], definition);
   const usual = contactsIn(definition);
   const contacts = String(contactsIn({ ...definition, contacts: servers })) === String(usual) ? undefined : servers;
   refuseProblems({ ...definition, contacts }, peers, project);
-  for (const secret of new Set(secretsIn(definition))) {
-    const place = project.variables.secrets.get(`{{${secret}}}`) ?? project.root.place;
-    note(
-      { place },
-      `the value of ${secret.replace('secret.', '')} is not copied: set this variable in the shell that runs the test`,
-    );
-  }
+  noteVariables(definition, project);
   const sorted = [...notes.values()].sort((a, b) => a.place.localeCompare(b.place, 'en', { numeric: true }));
   return { ...definition, contacts, servers, notes: sorted };
+}
+
+const SMTP_PORTS = [25, 465, 587, 1025, 2500, 2525, 3025];
+
+function mailPeer(container: Container, name: string, note: Note): Peer {
+  note(container, `${container.name}: the sink for mail stands in for it; rules read its mails as {{mail}}`);
+  const published = container.ports.flatMap(({ port, published }) => (SMTP_PORTS.includes(port) && published) || []);
+  return { name, hosts: container.hosts, use: undefined, ports: [25], published, isMail: true };
+}
+
+/** The services by name, each after the steps of its start script, and with its dependencies. */
+function* connected(kept: ReadonlyMap<Own, Translated>, taken: Set<string>): Generator<readonly [string, OwnService]> {
+  for (const [{ container, peer }, { service, before }] of kept) {
+    const names = container.dependencies.flatMap(
+      (other) => [...kept.keys()].find((one) => one.container.name === other.name)?.peer.name ?? [],
+    );
+    let dependsOn = [...new Set(names)];
+    for (const step of before) {
+      const words = String(step.command);
+      const label = /seed/i.test(words) ? 'seed' : /migrat/i.test(words) ? 'migrate' : 'prepare';
+      const name = nameOf({ ...container, name: `${peer.name}-${label}` }, taken, () => {});
+      yield [name, { ...step, dependsOn }];
+      dependsOn = [name];
+    }
+    yield [peer.name, { ...service, dependsOn }];
+  }
+}
+
+/** The variables that the user still has to give. */
+function noteVariables(definition: AnyDefinition, { variables, root, dotEnv, note }: Project): void {
+  for (const secret of new Set(secretsIn(definition))) {
+    const place = variables.secrets.get(`{{${secret}}}`) ?? root.place;
+    const text = `the value of ${secret.replace('secret.', '')} is not copied: set this variable in the shell that runs the test`;
+    note({ place }, text, 'missing');
+  }
+  const examples = variables.hasUnset && dotEnv.size === 0 ? envExamplesIn(root.folder) : [];
+  if (examples.length === 0) return;
+  note(
+    root,
+    `there is no .env: copy ${examples.join(' or ')} to it, remove the target file, and run init again`,
+    'missing',
+  );
+}
+
+/** Adds what only its files say: the upstreams of a proxy, and the variables that a program reads itself. */
+async function withFiles(container: Container, project: Project): Promise<Container> {
+  if (isProxy(container)) return { ...container, upstreams: await upstreamsOf(container, project) };
+  const { folder } = databaseIn(container) ? {} : sourceOf(container, { ...project, note() {} });
+  if (folder === undefined || !isFile(join(folder, '.env'))) return container;
+  try {
+    const ownVariables = project.variables.envFile(...(await project.read(join(folder, '.env'), 'env file')));
+    return { ...container, ownVariables };
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    project.note(container, `${container.name}: the hosts in its own .env stay as they are (${error.message})`);
+    return container;
+  }
 }
 
 async function containersOf(project: Project): Promise<readonly Container[]> {
@@ -105,11 +164,13 @@ async function containersOf(project: Project): Promise<readonly Container[]> {
   // A worker or a migration often runs the image that another service builds.
   const builderOf = ({ image }: Container) =>
     all.find((other) => other.build !== undefined && (other.image ?? `${project.name}-${other.name}`) === image);
-  return all.flatMap((container) => {
-    if (container.replicas > 0) return [{ ...container, build: container.build ?? builderOf(container)?.build }];
-    project.note(container, `${container.name}: left out, because it has no replicas`);
-    return [];
-  });
+  const running: Container[] = [];
+  for (const container of all) {
+    const build = container.build ?? builderOf(container)?.build;
+    if (container.replicas > 0) running.push(await withFiles({ ...container, build }, project));
+    else project.note(container, `${container.name}: left out, because it has no replicas`);
+  }
+  return running;
 }
 
 interface Naming {
@@ -122,7 +183,7 @@ interface Naming {
 /** A guess for a service whose port is written nowhere. It gets the variable PORT. */
 const USUAL_PORT = 3000;
 
-function ownServices(given: readonly Container[], { project, peers, taken }: Naming): ReadonlyMap<Own, OwnService> {
+function ownServices(given: readonly Container[], { project, peers, taken }: Naming): ReadonlyMap<Own, Translated> {
   // What is noted about a service counts only if the service stays.
   const pending = new Map<Container, Parameters<Note>[]>();
   const readerOf = (container: Container): Project => {
@@ -141,12 +202,17 @@ function ownServices(given: readonly Container[], { project, peers, taken }: Nam
   const listeners = given.map(listenerOf);
   const ports = new Map(listeners.map((own) => [own, portsOf(own, listeners, readerOf(own.container))]));
   const isProgram = ({ source, container }: (typeof listeners)[number]) =>
-    source.folder !== undefined && !isProxy(container) && !/^mail(?:hog|dev|pit|catcher)$/.test(container.name);
+    source.folder !== undefined && !isProxy(container);
   const hasCode = listeners.some(isProgram);
   if (!listeners.some((own) => (isProgram(own) || (!hasCode && !isTool(own.container))) && ports.get(own)?.length)) {
     const guessed =
       listeners.find((own) => isProgram(own) && !own.isOnce && !WORKER.test(own.container.name)) ??
-      listenerOf(projectContainer(project, [...peers.values()]));
+      listenerOf(
+        projectContainer(
+          project,
+          [...peers.values()].filter(({ use }) => use),
+        ),
+      );
     if (!listeners.includes(guessed)) listeners.push(guessed);
     ports.set(guessed, [Number(guessed.container.environment.get('PORT')?.value) || USUAL_PORT]);
     project.note(
@@ -170,7 +236,10 @@ function ownServices(given: readonly Container[], { project, peers, taken }: Nam
     ...own,
     addresses: new Addresses(own.peer, [...peers.values()], readerOf(own.container)),
   }));
-  const services = new Map(all.map((own) => [own, ownServiceOf(own, readerOf(own.container))]));
+  // Programs come first, because the first database for which a service asks may become that of the URL.
+  const inOrder = [...all.filter(isProgram), ...all.filter((own) => !isProgram(own))];
+  const translated = new Map(inOrder.map((own) => [own, ownServiceOf(own, readerOf(own.container))]));
+  const services = new Map([...translated].sort(([a], [b]) => all.indexOf(a) - all.indexOf(b)));
   const kept = new Set(all.filter(all.some(isProgram) ? isProgram : ({ container }) => !isTool(container)));
   for (const { container, addresses } of kept) {
     const isNeeded = (other: Own) =>
@@ -193,14 +262,11 @@ function ownServices(given: readonly Container[], { project, peers, taken }: Nam
   return services;
 }
 
-const imageName = ({ build, image = '' }: Container): string => (build?.stage?.base ?? image).replace(/:[^/]*$/, '');
-const isProxy = (container: Container): boolean =>
-  /(?:^|\/)(?:nginx[\w-]*|traefik|caddy|haproxy|envoy)$/.test(imageName(container));
 /** Images that no team tests as its own service. */
 const isTool = (container: Container): boolean =>
   isProxy(container) ||
-  /adminer|pgadmin|pgweb|redis-?(?:commander|insight)|mail(?:hog|dev|pit|catcher)|minio|localstack|mysql|mariadb|mongo|rabbitmq|kafka|zookeeper|elasticsearch|prometheus|grafana|jaeger/.test(
-    imageName(container),
+  /adminer|pgadmin|pgweb|redis-?(?:commander|insight)|minio|localstack|mysql|mariadb|mongo|rabbitmq|kafka|zookeeper|elasticsearch|prometheus|grafana|jaeger/.test(
+    imageNameOf(container),
   );
 
 /** Many Compose files have only the databases, and the program of the project runs beside them with `.env`. */
@@ -231,6 +297,8 @@ function projectContainer({ root, dotEnv, note }: Project, databases: readonly P
     entrypoint: undefined,
     command: { place, words: ['npm', 'start'] },
     environment: new Map([...urls.reverse(), ...dotEnv]),
+    ownVariables: new Map(),
+    upstreams: [],
     ports: [],
     mounts: [{ place, from: folder, to: '/' }],
     replicas: 1,

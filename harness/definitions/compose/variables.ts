@@ -42,7 +42,11 @@ export class Variables {
   readonly #values = new Map<string, string>();
   /** Values with a secret inside, by their variable. They are hidden late, because they may name a service. */
   readonly #compounds = new Map<string, string>();
+  /** The `.env` of each included file, by its folder. */
+  readonly #included = new Map<string, ReadonlyMap<string, Variable>>();
   readonly #note: Note;
+  /** Whether a variable was read as empty, because it is not set. */
+  hasUnset = false;
   /** Where each placeholder for a secret was first needed. */
   readonly secrets = new Map<string, string>();
 
@@ -56,14 +60,20 @@ export class Variables {
     for (const [name, { value }] of variables) if (!this.#values.has(name)) this.#values.set(name, value);
   }
 
-  get(name: string, place: string): string | undefined {
-    const value = this.#values.get(name);
+  /** Adds variables that only the files in `folder` see, with those of the file that includes them, which win. */
+  addIncluded(folder: string, variables: ReadonlyMap<string, Variable>, from: string): void {
+    this.#included.set(folder, new Map([...variables, ...(this.#included.get(from) ?? [])]));
+  }
+
+  get(name: string, place: string, folder = ''): string | undefined {
+    const value = this.#values.get(name) ?? this.#included.get(folder)?.get(name)?.value;
     return value === undefined ? undefined : this.#guarded(name, { value, place });
   }
 
   /** The value of a field that must be text. */
   text(entry: Entry, what: string): string {
-    if (typeof entry.value === 'string') return this.#interpolated(entry.value, entry.place, new Map());
+    const included = this.#included.get(entry.folder) ?? new Map();
+    if (typeof entry.value === 'string') return this.#interpolated(entry.value, entry.place, included);
     throw refusal(entry, `${what}: expected text or a number: remove the list or the fields, or put them in quotes`);
   }
 
@@ -138,6 +148,7 @@ export class Variables {
   #missing(name: string, place: string, isRequired: boolean): string {
     if (isRequired && isSecret(name)) return this.#guarded(name, { place, value: `${name} is not set` });
     if (isRequired) throw refusal({ place }, `the variable ${name} is required: set it in your shell or in .env`);
+    this.hasUnset = true;
     this.#note({ place }, `the variable ${name} is not set, and was read as empty`);
     return '';
   }
