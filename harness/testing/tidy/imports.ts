@@ -207,7 +207,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Writes the example files of `harness init` and starts the test runner.
   /^harness\/cli\/commands\/init\.ts$/,
   // Looks at the folders that a Compose file mounts.
-  /^harness\/definitions\/compose\/(?:built-in|command|own-service)\.ts$/,
+  /^harness\/definitions\/compose\/(?:built-in|command|own-service|project|proxies)\.ts$/,
   // Reads the WebAssembly module and the fonts that draw PNGs from their packages.
   /^harness\/report\/formats\/png\.ts$/,
   // Reads the built page of the report.
