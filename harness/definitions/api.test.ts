@@ -2,9 +2,10 @@
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import type { ApiRequest } from '../../targets/api-definition.ts';
 import { defineTarget } from '../../targets/definition.ts';
-import { parsedJson } from '../../targets/exchange.ts';
-import type { ExchangeRequest } from '../../targets/target.ts';
+import { answerOf, parsedJson } from '../../targets/exchange.ts';
+import { DidNotHappen, type ExchangeAnswer, type ExchangeRequest } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
+import { hideSecrets } from '../core/secrets.ts';
 import { ApiClient } from './api-client.ts';
 import { dataFile } from './data-file.ts';
 import { checkedTarget } from './load.ts';
@@ -62,6 +63,12 @@ describe('target files', () => {
     ['POST /payments\n', 'POST /{{refund.body.id}}\n', ':6: requests.pay: it waits for an answer to refund'],
     ['  refund:', '  status:', ':11: requests.status: the name status is reserved'],
     ['  refund:', '  a.b:', ':11: requests.a.b: choose another name'],
+    ['fail: 409', 'after: pai', ':13: requests.refund.after: unknown request pai (did you mean pay?)'],
+    ['fail: 409', 'after: refund', 'it waits for an answer to refund, which can never be sent first: remove it from'],
+    ['fail: 409', 'once: true', ':11: requests.refund: it runs before the load, so it cannot wait for pay'],
+    ['fail: 409', 'shared: true', ':13: requests.refund.shared: no other user takes a value from it'],
+    ['    inputs:', '    once: true\n    twice: true\n    inputs:', 'remove either twice or once'],
+    [/ {4}(?=inputs|fail)/g, '    once: true\n    ', 'all requests run once, so there is no load'],
     ['fail: 409', 'twice: 2', ':13: requests.refund.twice: expected true, or a share'],
     ['fail: 409', 'fail: 409\n    ok: 409', 'status 409 is already listed under ok'],
     ['409', '{ code: SOLD_OUT }', ':13: requests.refund.fail.code: expected status, body, or a field in it'],
@@ -88,6 +95,85 @@ describe('target files', () => {
     const target = load(`${CORRECT}databases: { db: "postgres://me@127.0.0.1:5432/shop" }`);
     const refusal = (env: string) => target.refuse({}, { nodes: 2, workload: 'requests', env });
     expect([refusal('existing'), refusal('sim')]).toEqual([undefined, expect.stringContaining('its own database')]);
+  });
+});
+
+describe('the client as a browser', () => {
+  type Page = readonly [status: number, headers?: { readonly [name: string]: string }];
+  const NOW = 'Wed, 01 Jan 2025 00:00:00 GMT';
+
+  /** A path without a page cannot be reached. */
+  async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}) {
+    const sent: string[] = [];
+    const client = new ApiClient({ nodes: ['n1'], route: () => ({ host: 'api', port: 80 }) }, 'n1', {
+      definition: { ports: 80 },
+      requests: { it: request },
+      timeoutMs: 1_000,
+      wallMs: () => Date.parse(NOW),
+      async send({ method, url, headers = {}, body, keptHeaders }) {
+        const path = url.replace('http://api:80', '');
+        sent.push([method, path, headers.cookie, body && 'body'].filter(Boolean).join(' '));
+        const [status, more = {}] = pages[path] ?? [];
+        if (status === undefined) throw new DidNotHappen('refused');
+        return answerOf(status, [], Object.entries(more).flat(), keptHeaders) as ExchangeAnswer;
+      },
+    });
+    const cookies = [
+      { name: 'old', value: '1', path: '/' },
+      { name: 'admin', value: '2', path: '/a' },
+    ];
+    const outcome = await client
+      .invoke({ f: 'it', value: { values, cookies } })
+      .catch((error: Error) => `${error.name === 'DidNotHappen' ? 'fail' : 'info'}: ${error.message}`);
+    return { outcome, sent };
+  }
+
+  test('follows a redirect with a GET, and with the cookies of its path', async () => {
+    const lines = 'sid=s%3Acookie-of-a-test; Path=/, old=; Expires=Thu, 01 Jan 1970 00:00:00 GMT; Path=/, near=3';
+    const pages = { '/a/b': [303, { location: '/ab', 'set-cookie': lines }], '/ab': [200] } as const;
+    const { sent } = await browse({ request: 'POST /a/b', body: {} }, pages);
+    expect(sent).toEqual(['POST /a/b admin=2; old=1 body', 'GET /ab sid=s%3Acookie-of-a-test']);
+    expect(hideSecrets('s:cookie-of-a-test')).toMatch(/^\{\{token\./);
+  });
+
+  test.each([
+    [{ 'set-cookie': 'a=1; Expires=Wed, 01 Jan 2025 00:01:00 GMT' }, 60_000],
+    [{ 'set-cookie': 'a=1; Expires=Tue, 01 Jan 2030 00:01:00 GMT', date: 'Tue, 01 Jan 2030 00:00:00 GMT' }, 60_000],
+    [{ 'set-cookie': `a=1; Max-Age=5; Expires=${NOW}` }, 5_000],
+  ])('counts the lifetime of %j from the answer', async (headers, lifetimeMs) => {
+    const { outcome } = await browse({ request: 'GET /' }, { '/': [200, headers] });
+    expect(outcome).toEqual({ status: 200, body: '', cookies: [{ name: 'a', value: '1', path: '/', lifetimeMs }] });
+  });
+
+  test.each<readonly [Partial<ApiRequest>, string, RegExp, number]>([
+    [{ ok: 302 }, '/there', /"status":302/, 1],
+    [{ fail: '3xx' }, '/there', /fail: answered 302/, 1],
+    [{}, 'http://api/there', /"status":200/, 2],
+    [{}, 'http://example.com/there', /info: unexplained.*which is no node/, 1],
+    [{}, '/login?next=/', /info: unexplained.*may be a refusal/, 2],
+    [{ fail: 404 }, '/missing', /info: answered 404/, 2],
+    [{}, '/down', /info: after a redirect: refused/, 2],
+    [{}, '/', /info: redirected more than/, 6],
+  ])('with %j, a redirect to %s', async (lists, location, expected, count) => {
+    const pages = { '/': [302, { location }], '/there': [200], '/login?next=/': [200], '/missing': [404] } as const;
+    const { outcome, sent } = await browse({ request: 'POST /', ...lists }, pages);
+    expect([JSON.stringify(outcome), sent.length]).toEqual([expect.stringMatching(expected), count]);
+  });
+
+  test.each([
+    ['GET {{x.headers.location}}/mail', '/users/7', ['GET /users/7/mail old=1']],
+    ['GET /{{x.headers.location}}', '/users/7?a=b%20c', ['GET /users/7?a=b%20c old=1']],
+    ['GET /{{x.headers.location}}', 'a b', ['GET /a%20b old=1']],
+    ['GET {{x.headers.location}}', 'https://example.com/v?t={{secret.A}}', ['GET /v?t=%7B%7Bsecret.A}} old=1']],
+    ['GET {{x.headers.location}}', '@example.com', []],
+  ])('%s takes the link %s to the cluster', async (request, link, expected) => {
+    expect((await browse({ request }, {}, { 'x.headers.location': link })).sent).toEqual(expected);
+  });
+
+  test('sends only the cookies of its own header', async () => {
+    const request = { request: 'GET /', headers: { cookie: '{{x.headers.set-cookie}}; c=3' } };
+    const values = { 'x.headers.set-cookie': `a=1; Expires=${NOW}; Path=/, b=2; HttpOnly` };
+    expect((await browse(request, {}, values)).sent).toEqual(['GET / a=1; b=2; c=3']);
   });
 });
 

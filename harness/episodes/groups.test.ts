@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../core/random.ts';
-import { shapesOf } from '../workloads/api/shapes.ts';
+import { drawnOf, shapesOf } from '../workloads/api/shapes.ts';
 import { Groups } from './groups.ts';
 
 const shapes = shapesOf({
@@ -38,4 +38,26 @@ test('requests on one object also meet with different values', () => {
   const racing = groups.flatMap((group) => group.racing.map(({ value }) => value));
   expect(new Set(racing.map(({ inputs }) => inputs.seat)).size).toBe(2);
   expect(racing.map(({ uses }) => uses)).toEqual([{ cart: 1 }, { cart: 1 }]);
+});
+
+test('different users meet on a fresh shared object, which a third one has made', () => {
+  const all = shapesOf({
+    tenant: { request: 'POST /tenants', once: true },
+    login: { request: 'POST /{{tenant.body.id}}/login/{{name}}', inputs: { name: ['ann', 'bob', 'cy'] } },
+    show: { request: 'POST /shows', after: 'login', shared: true },
+    hold: { request: 'POST /{{show.body.id}}/{{seat}}/{{key}}', after: 'login', inputs: { seat: '1..99' } },
+    buy: { request: 'POST /buy', after: 'hold' },
+  });
+  const groups = new Groups(drawnOf(all), randomOf(1));
+  const [first] = groups.all(2, 'sharing');
+  expect(first?.name).toBe('buy and buy of different users');
+  const before = first ? groups.fresh(first, 10).before : [];
+  const named = (name: string) => before.filter(({ f }) => f === name).map(({ value }) => value);
+  const kinds = (values: readonly unknown[]) => new Set(values).size;
+  const [holds, [show]] = [named('hold'), named('show')];
+  expect(named('login').map(({ uses }) => uses)).toEqual(Array(3).fill({ tenant: 1 }));
+  expect(kinds(named('login').map(({ inputs }) => inputs.name))).toBe(3);
+  expect(kinds([show, ...holds].map((one) => one?.uses?.login))).toBe(3);
+  expect(holds.map(({ uses }) => uses?.show)).toEqual([show?.request, show?.request]);
+  expect(['seat', 'key'].map((input) => kinds(holds.map(({ inputs }) => inputs[input])))).toEqual([1, 2]);
 });

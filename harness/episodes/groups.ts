@@ -181,8 +181,7 @@ export class Groups {
     if (first === undefined) return false;
     const isCopied = members.every((one) => one === first) && Boolean(first.definition.twice || first.definition.retry);
     if (relation === 'copy') return isCopied;
-    // Requests that have only an object of the setup cannot be apart.
-    if (relation === 'apart') return !this.#share(members) || members.some((one) => ownObjectsOf(one).length > 0);
+    if (relation === 'apart') return !haveOnlySetup(members);
     if (relation === 'sharing') {
       // Without a step in common, they are of different users in each group.
       const steps = members.map((one) => (isOfMaker(one, this.#shapes) ? [] : namesOf(stepsBefore(one, this.#shapes))));
@@ -211,8 +210,8 @@ export class Groups {
 
   #share(members: readonly RequestShape[]): boolean {
     const objectsOf = (shape: RequestShape): readonly string[] =>
-      this.#chainOf(shape).flatMap((one) => [...ownObjectsOf(one), ...Object.keys(one.setup)]);
-    return haveOneInCommon(members.map(objectsOf));
+      this.#chainOf(shape).flatMap(ownObjectsOf);
+    return haveOneInCommon(members.map(objectsOf)) || haveOnlySetup(members);
   }
 
   #chainOf(shape: RequestShape): readonly RequestShape[] {
@@ -252,6 +251,10 @@ function laterValues(shape: RequestShape, inputs: RequestInput['inputs'], by: nu
 const sharedInputs = (shape: RequestShape): readonly string[] => repeatingInputs(shape).map((name) => `input ${name}`);
 
 const ownObjectsOf = (shape: RequestShape): readonly string[] => [...shape.uses, ...sharedInputs(shape)];
+
+/** Such as two withdrawals from an account that was opened before the load. */
+const haveOnlySetup = (members: readonly RequestShape[]): boolean =>
+  haveOneInCommon(members.map((one) => (ownObjectsOf(one).length > 0 ? [] : Object.keys(one.setup))));
 
 const namesOf = (shapes: readonly RequestShape[]): readonly string[] => shapes.map(({ name }) => name);
 

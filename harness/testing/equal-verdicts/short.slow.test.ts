@@ -13,5 +13,6 @@ testCells([
   ['api-that-grants-rights', 'secret that is a common word'],
   ['api-with-race', 'without fsync'],
   ['api-with-race', 'episodes'],
+  ['users-who-race-for-a-coupon', 'episodes'],
   ['api-whose-migrations-collide', 'check'],
 ]);

@@ -64,6 +64,35 @@ if ((await db.query("select to_regclass('orders') as found")).rows[0].found === 
 await db.end();
 await import('./api.mjs');
 `,
+  'coupons.mjs': `import { randomUUID } from 'node:crypto';
+import { createServer } from 'node:http';
+import pg from 'pg';
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
+const add = (db, name, role) => db.query('insert into users values ($1, $2)', [name, role]);
+const has = async (db, name, role) => (await db.query('select from users where name = $1 and role = $2', [name, role])).rowCount > 0;
+async function serve(db, [, action, code], session) {
+  if (action === 'login') {
+    const id = randomUUID();
+    await add(db, id, code);
+    return [303, { 'set-cookie': ['theme=dark', 'sid=' + id + '; Path=/; HttpOnly'], location: '/home' }];
+  }
+  if (action === 'home') return [session ? 200 : 401];
+  if (!(await has(db, session, action === 'coupons' ? 'seller' : 'buyer'))) return [401];
+  if (action === 'coupons') return add(db, code, 'coupon').then(() => [201]);
+  // A buyer's own requests never race, so only two buyers can use a coupon twice.
+  await db.query('select pg_advisory_xact_lock(hashtext($1))', [process.env.LOCKS === 'true' ? code : session]);
+  if (await has(db, code, 'used')) return [409];
+  if (action === 'pay') await add(db, code, 'used');
+  return [200];
+}
+createServer(async ({ url, headers }, response) => {
+  const db = await pool.connect();
+  await db.query('begin');
+  const [status, more] = await serve(db, url.split('/'), /sid=([^;]*)/.exec(headers.cookie)?.[1]);
+  await db.query('commit').finally(() => db.release());
+  response.writeHead(status, more).end();
+}).listen(Number(process.env.PORT));
+`,
   'schema.sql': 'create table users (name text not null, role text not null);\n',
 };
 
@@ -159,6 +188,20 @@ function migrating(locks: boolean) {
   return { ...system, data: { ...data, services } };
 }
 
+/** Buyers with cookies meet on the coupons of a seller, with or without a lock on the coupon. */
+function coupons(locks: boolean) {
+  const { data, ...system } = api("select name from users where role = 'used' group by 1 having count(*) > 1", true);
+  const services = { api: { command: 'node coupons.mjs', replicas: 2, port: 8080, environment: { LOCKS: locks } } };
+  const requests = {
+    seller: { request: 'POST /login/seller', once: true },
+    coupon: { request: 'POST /coupons/C{{unique}}', after: 'seller', shared: true },
+    buyer: { request: 'POST /login/buyer' },
+    apply: { request: 'POST /apply/C{{coupon.unique}}', after: 'buyer', fail: 409 },
+    pay: { request: 'POST /pay/C{{coupon.unique}}', after: 'apply', fail: 409 },
+  };
+  return { ...system, data: { ...data, services, requests } };
+}
+
 /** Its API is idle. Without one, the database would run as a real process by default. */
 function sql(workload: string, asked: string, isolation: string) {
   const { services, environment } = api('').data;
@@ -232,6 +275,8 @@ export const SYSTEMS: readonly System[] = [
     ...api("select request from {{signup}} where body->>'role' = 'admin'"),
   },
   { name: 'api-with-race', fails: 'rule', ...api('select name from users group by name having count(*) > 1', true) },
+  { name: 'users-with-coupons', ...coupons(true) },
+  { name: 'users-who-race-for-a-coupon', fails: 'rule', ...coupons(false) },
   { name: 'api-without-rules', ...withoutRules(true) },
   { name: 'api-with-race-and-no-rules', fails: 'serial', ...withoutRules(false) },
   { name: 'api-that-migrates-under-a-lock', ...migrating(true) },

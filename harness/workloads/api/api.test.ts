@@ -7,7 +7,7 @@ import { recoveryOver } from '../../../checkers/nemesis.ts';
 import { stats } from '../../../checkers/stats.ts';
 import type { RequestAnswer, RequestInput } from '../../../histories/api-requests.ts';
 import type { Invocation } from '../../../histories/op.ts';
-import type { ApiRequests, Inspector, Reply, Rule } from '../../../targets/api-definition.ts';
+import type { ApiRequest, ApiRequests, Inspector, Reply, Rule } from '../../../targets/api-definition.ts';
 import { DidNotHappen } from '../../../targets/client.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
@@ -19,14 +19,15 @@ import type { Generator } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { limit, stagger, timeLimit } from '../../generators/timing.ts';
 import { Interpreter, Recorder } from '../../runner/interpreter.ts';
-import { apiWorkload, type FilledRequest } from './index.ts';
+import { apiWorkload, type ClientAnswer, type FilledRequest } from './index.ts';
+import { Ledger } from './ledger.ts';
 import { ruleQuery } from './rule-query.ts';
 import { shapesOf } from './shapes.ts';
 
 interface Rig {
   readonly requests: ApiRequests;
   readonly rules?: { readonly [name: string]: Rule };
-  serve?(name: string, values: FilledRequest['values'], nowMs: number, node: number): RequestAnswer;
+  serve?(name: string, values: FilledRequest['values'], nowMs: number, node: number, cookies: string): ClientAnswer;
   /** The answer to every question of a rule. */
   reply?(nowMs: number): Reply;
   readonly hasFault?: boolean;
@@ -82,7 +83,9 @@ async function run({
   const apiOf = (node: number) => ({
     async invoke({ f, value }: { f: string; value: Json }) {
       await sleep(2);
-      return serve?.(f, (value as FilledRequest).values, nsToMs(clock.now()), node) ?? { status: 200, body: {} };
+      const { values, cookies = [] } = value as FilledRequest;
+      const sent = cookies.map((one) => one.value).join();
+      return serve?.(f, values, nsToMs(clock.now()), node, sent) ?? { status: 200, body: {} };
     },
     close: () => undefined,
   });
@@ -108,6 +111,7 @@ async function run({
     reproduction,
   };
   const phases = async () => {
+    if ((await companion.prepare?.((one) => interpreter.perform(0, one), options)) === false) return;
     companion.start();
     for (const ms of faultsMs) clock.at(msToNs(ms), () => record('start-kill', { nemesis: 'kill', bites: 1 }));
     const load = workload.generator({ ...options, contactOf: (process) => `n${process % 2}` });
@@ -208,6 +212,105 @@ describe('the load', () => {
     });
     expect(new Set(seen)).toEqual(new Set([true]));
     expect(JSON.stringify(sent)).not.toContain('id-of');
+  });
+});
+
+describe('users', () => {
+  const post = (path: string, more: Partial<ApiRequest> = {}): ApiRequest => ({ request: `POST /${path}`, ...more });
+  const refuse = (): never => {
+    throw new DidNotHappen('answered 409');
+  };
+  /** Each answer has a new id, and tells the values and cookies that it got. `login` sets its id as a cookie. */
+  async function runEcho(requests: ApiRequests, check?: (name: string, got: readonly Json[]) => void, lifetimeMs = 1e6) {
+    let ids = 0;
+    const { history, ...rest } = await run({
+      requests,
+      serve(name, values, _nowMs, _node, cookies) {
+        check?.(name, Object.values(values));
+        const [id, got] = [++ids, Object.values(values)];
+        const own = { name: 'sid', value: `${name}-${id}`, path: '/', lifetimeMs };
+        return { status: 200, body: { id, got, cookies }, ...(name.endsWith('login') && { cookies: [own] }) };
+      },
+    });
+    const { requests: all } = new Ledger(history);
+    return { ...rest, history, ok: (name: string) => all.filter((one) => one.name === name && one.outcome === 'ok') };
+  }
+
+  test('take all references from one chain, also where it branches', async () => {
+    const { ok, valid } = await runEcho({
+      cart: post('carts'),
+      quote: post('{{cart.body.id}}'),
+      address: post('address', { after: 'cart', weight: 0.1 }),
+      buy: post('{{cart.body.id}}/{{quote.body.id}}', { after: 'address' }),
+    });
+    const carts = ok('buy').map(({ earlier: { cart, quote, address } }) =>
+      [cart, quote?.earlier.cart, address?.earlier.cart].map((one) => one?.request),
+    );
+    expect(carts.length).toBeGreaterThan(20);
+    expect([valid, carts.filter((three) => new Set(three).size > 1)]).toEqual([true, []]);
+  });
+
+  test.each([
+    ['one value is named in two ways', 'open.body.id', 'pick.open.body.id'],
+    ['one chain is always refused', 'open.body.id', 'pick.body.got.0'],
+  ])('mix chains if %s', async (_why, from, to) => {
+    const requests = { open: post('open'), pick: post('{{open.body.id}}'), move: post(`{{${from}}}/{{${to}}}`) };
+    const { ok, valid } = await runEcho(requests, (name, [a, b]) => name === 'move' && a === b && refuse());
+    expect([valid, ok('move').length > 10]).toEqual([true, true]);
+  });
+
+  const SHOP = {
+    adminlogin: post('admin', { once: true }),
+    coupon: post('coupons', { after: 'adminlogin', shared: true }),
+    login: post('login'),
+    apply: post('{{coupon.body.id}}', { after: 'login' }),
+    pay: post('pay', { after: 'apply' }),
+  };
+
+  test('keep their own cookies, and those of a request that runs once only after it', async () => {
+    const { ok, sent, valid } = await runEcho({ ...SHOP, guest: post('{{adminlogin.body.id}}/{{coupon.body.id}}') });
+    const cookiesOf = (name: string) => [...new Set(ok(name).map(({ body }) => body?.cookies))];
+    expect([valid, sent[0]?.f, ok('adminlogin').length]).toEqual([true, 'adminlogin', 1]);
+    expect(['coupon', 'login', 'guest'].map(cookiesOf)).toEqual([['adminlogin-1'], [''], ['']]);
+    expect(ok('pay').map(({ body }) => body?.cookies)).toEqual(
+      ok('pay').map(({ earlier }) => `login-${earlier.apply?.earlier.login?.body.id}`),
+    );
+  });
+
+  test('meet at one instant on a shared object that nobody has used', async () => {
+    const pays = (await runEcho(SHOP)).ok('pay').map(({ sentMs, earlier: { apply } }) => {
+      return { sentMs, coupon: apply?.earlier.coupon?.request, user: apply?.earlier.login?.request };
+    });
+    const meetings = pays.filter((one) => {
+      const [first, second] = pays.filter(({ coupon }) => coupon === one.coupon);
+      return one === first && second?.sentMs === one.sentMs && second.user !== one.user;
+    });
+    expect(meetings.length).toBeGreaterThan(4);
+  });
+
+  test.each<readonly [string, ApiRequests, boolean]>([
+    ['a reference', { me: post('{{login.body.id}}') }, true],
+    ['a reference beside one without cookies', { it: post('it'), me: post('{{it.body.id}}/{{login.body.id}}') }, true],
+    ['references to two users', { blogin: post('b'), me: post('{{blogin.body.id}}/{{login.body.id}}') }, false],
+    ['a token', { me: post('me', { headers: { authorization: '{{login.body.id}}' } }) }, false],
+    ['a token and after', { me: post('me', { headers: { authorization: 'x' }, after: 'login' }) }, true],
+    ['a token against CSRF', { me: post('me', { headers: { 'x-csrf-token': '{{login.cookies.sid}}' } }) }, true],
+  ])('with %s, cookies are sent: %s', async (_what, more, areSent) => {
+    const { ok } = await runEcho({ login: post('login'), ...more });
+    expect([...new Set(ok('me').map(({ body }) => body?.cookies !== ''))]).toEqual([areSent]);
+  });
+
+  test('lose a cookie when it expires in the time of the run', async () => {
+    const { ok } = await runEcho({ login: post('login'), me: post('me', { after: 'login' }) }, undefined, 30);
+    const isKept = ok('me').map(({ sentMs, earlier }) => sentMs < Number(earlier.login?.answeredMs) + 30);
+    expect(ok('me').map(({ body }) => body?.cookies !== '')).toEqual(isKept);
+    expect(new Set(isKept).size).toBe(2);
+  });
+
+  test('send nothing else if a request that runs once does not succeed', async () => {
+    const { valid, verdicts, sent } = await runEcho(SHOP, refuse);
+    expect([valid, [...new Set(sent.map(({ f }) => f))]]).toEqual(['unknown', ['adminlogin']]);
+    expect(verdicts.requests).toMatchObject({ because: expect.stringContaining('adminlogin never succeeded') });
   });
 });
 

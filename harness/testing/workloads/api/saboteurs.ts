@@ -8,6 +8,9 @@ import { run, type TestOptions } from '../../../library/library.ts';
 
 const KINDS = ['list', 'open', 'deposit', 'read', 'receipt', 'graphql'];
 
+/** In place of a kind of request: the cell is about the shop of `users.mjs`. */
+const USERS = 'users';
+
 /** `checker` is one that gives this verdict. */
 type Cell = readonly [saboteur: string, kind: string, valid: Validity, checker: string];
 
@@ -20,6 +23,10 @@ export const CELLS: readonly Cell[] = [
   ['answers-old', 'all', false, 'rule:reads-are-new'],
   ['invents', 'all', false, 'rule:reads-are-real'],
   ['keeps-refused', 'all', false, 'rule:refused-is-not-stored'],
+  ['none', USERS, true, 'liveness'],
+  ['locks-only-the-buyer', USERS, false, 'rule:one-use'],
+  ['mixes-sessions', USERS, false, 'rule:one-user'],
+  ['asks-for-login', USERS, 'unknown', 'exceptions'],
   ...['all', ...KINDS].flatMap((kind): Cell[] => [
     ['fails', kind, false, 'liveness'],
     ['refuses', kind, 'unknown', 'liveness'],
@@ -27,15 +34,38 @@ export const CELLS: readonly Cell[] = [
   ]),
 ];
 
+const SETTINGS = JSON.stringify({
+  saboteur: [...new Set(CELLS.map(([saboteur]) => saboteur))],
+  kind: ['all', ...KINDS, USERS],
+});
+
+const systemOf = (program: string): string => `settings: ${SETTINGS},
+  services: { api: { command: ['node', ${JSON.stringify(fileURLToPath(new URL(program, import.meta.url)))}], port: 8080 } },
+  environment: { PORT: '{{port}}', DIRECTORY: '{{directory}}', SABOTEUR: '{{settings.saboteur}}', KIND: '{{settings.kind}}' },`;
+
+const USERS_TARGET = `export default {
+  name: 'users',
+  ${systemOf('users.mjs')}
+  requests: {
+    seller: { request: 'POST /login/seller', once: true },
+    coupon: { request: 'POST /coupons/{{unique}}', after: 'seller', shared: true },
+    buyer: { request: 'POST /login/buyer' },
+    apply: { request: 'POST /apply/{{coupon.unique}}', after: 'buyer', fail: 409 },
+    pay: { request: 'POST /pay/{{coupon.unique}}', after: 'apply', fail: 409 },
+  },
+  rules: {
+    'one use': { never: ({ ok, groupBy }) => groupBy(ok.pay, (one) => one.earlier.coupon.request).filter((all) => all[1]) },
+    'one user': { never: ({ ok }) => ok.apply.filter(({ body, earlier }) => body.user !== earlier.buyer.body.user) },
+  },
+};`;
+
 const TARGET = `
 const rest = { ok: { 'body.error': null }, fail: 409, unknown: 200 };
 const stored = async (get) => (await get('/audit')).body.deposits;
 const sameAccount = (read, deposit) => read.earlier.open.body.id === deposit.earlier.open.body.id;
 export default {
   name: 'accounts',
-  settings: { saboteur: ${JSON.stringify([...new Set(CELLS.map(([saboteur]) => saboteur))])}, kind: ${JSON.stringify(['all', ...KINDS])} },
-  services: { api: { command: ['node', ${JSON.stringify(fileURLToPath(new URL('saboteurs.mjs', import.meta.url)))}], port: 8080 } },
-  environment: { PORT: '{{port}}', DIRECTORY: '{{directory}}', SABOTEUR: '{{settings.saboteur}}', KIND: '{{settings.kind}}' },
+  ${systemOf('saboteurs.mjs')}
   requests: {
     list: { request: 'GET /list', ...rest },
     open: { request: 'POST /open', ...rest },
@@ -74,7 +104,7 @@ export async function verdictsOf([saboteur, kind, , checker]: Cell, options: Tes
   const store = mkdtempSync(join(tmpdir(), 'harness-saboteurs-'));
   try {
     const file = join(store, 'target.mjs');
-    writeFileSync(file, TARGET);
+    writeFileSync(file, kind === USERS ? USERS_TARGET : TARGET);
     const faults = { nemesis: 'kill:api', nemesisIntervalSeconds: 1 };
     const { valid, checkers } = await run(file, {
       ...faults,
