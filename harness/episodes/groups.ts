@@ -209,8 +209,7 @@ export class Groups {
   }
 
   #share(members: readonly RequestShape[]): boolean {
-    const objectsOf = (shape: RequestShape): readonly string[] =>
-      this.#chainOf(shape).flatMap(ownObjectsOf);
+    const objectsOf = (shape: RequestShape): readonly string[] => this.#chainOf(shape).flatMap(ownObjectsOf);
     return haveOneInCommon(members.map(objectsOf)) || haveOnlySetup(members);
   }
 

@@ -1,4 +1,4 @@
-// A shop with one product, and five coupons that may each be used once.
+// A shop with one product.
 const v = require('@vendure/core');
 const config = require('./config.cjs');
 async function seed() {
@@ -30,15 +30,6 @@ async function seed() {
       translations: translations('mug'),
     },
   ]);
-  for (let n = 1; n <= 5; n++)
-    await app.get(v.PromotionService).createPromotion(ctx, {
-      enabled: true,
-      couponCode: `C${n}`,
-      usageLimit: 1,
-      conditions: [],
-      translations: translations(`C${n}`),
-      actions: [{ code: 'order_percentage_discount', arguments: [{ name: 'discount', value: '50' }] }],
-    });
   process.exit(0);
 }
 process.argv[2] === 'seed' ? seed() : v.bootstrap(config);

@@ -221,7 +221,11 @@ describe('users', () => {
     throw new DidNotHappen('answered 409');
   };
   /** Each answer has a new id, and tells the values and cookies that it got. `login` sets its id as a cookie. */
-  async function runEcho(requests: ApiRequests, check?: (name: string, got: readonly Json[]) => void, lifetimeMs = 1e6) {
+  async function runEcho(
+    requests: ApiRequests,
+    check?: (name: string, got: readonly Json[]) => void,
+    lifetimeMs = 1e6,
+  ) {
     let ids = 0;
     const { history, ...rest } = await run({
       requests,
