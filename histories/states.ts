@@ -38,6 +38,12 @@ export const FINISHED = 'finished';
 export const hasFinished = ({ up, role }: { readonly up: boolean; readonly role?: string | undefined }): boolean =>
   !up && role === FINISHED;
 
+/** Without the states of each node before its first start. It is not up then, but it has not crashed. */
+export function sinceFirstStart<State extends StateChange>(changes: readonly State[]): readonly State[] {
+  const started = new Set<string>();
+  return changes.filter(({ node, up }) => (up ? started.add(node) : started).has(node));
+}
+
 export function sameState(a: NodeState, b: NodeState): boolean {
   return (
     a.up === b.up &&

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { programFor } from './optional.ts';
+import { RECORD_CANVAS_TEXTS } from './unreadable-texts.ts';
 
 /** These arguments stop Chromium from sending requests of its own. */
 const ARGS = [
@@ -45,6 +46,7 @@ export async function openReport(
 ): Promise<{ readonly page: Page; readonly complaints: readonly string[] }> {
   const page = await browser.newPage({ ...options, bypassCSP: false });
   const complaints = collectPageErrors(page.context(), (asked) => /^(?:file|data|blob):/.test(asked));
+  await page.addInitScript(RECORD_CANVAS_TEXTS);
   await page.goto(url);
   await page.waitForSelector('#page[data-ready]');
   return { page, complaints };

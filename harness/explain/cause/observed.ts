@@ -17,7 +17,7 @@ import { Messages } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
 import { faultsAt, trailOf } from './observed-trail.ts';
 import { phraseOf, unknownOutcomeText } from './operation-text.ts';
-import { type PictureMessage, type PictureState, statesUntil } from './picture.ts';
+import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { type Reign, Reigns, roleText } from './reigns.ts';
 import type { Cause } from './steps.ts';
 
@@ -111,9 +111,7 @@ export function observedCause({ story, history, states: recorded, messages: log 
       nodes,
       endNs,
       states: withOutdated(statesUntil(endNs, states), reigns, endNs),
-      faults: faults
-        .filter(({ fromNs }) => fromNs <= endNs)
-        .map(({ fromNs, toNs, text }) => ({ fromNs, toNs: Math.min(toNs, endNs), text: capitalize(text, nodes) })),
+      faults: faultsUntil(endNs, faults, nodes),
       messages: steps.flatMap(({ arrows = [] }, at) => arrows.map((arrow) => ({ step: at + 1, ...arrow }))),
       contacts: [],
     },

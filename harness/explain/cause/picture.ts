@@ -4,8 +4,10 @@
  */
 import { type StateChange, sameState } from '../../../histories/states.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { toldFaults } from '../faults.ts';
+import { type ToldFault, toldFaults } from '../faults.ts';
+import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
+import { explanationOf } from '../violation.ts';
 import type { Moment } from './moment.ts';
 import { dataBetween, serviceArrows } from './services/arrows.ts';
 import type { Trace, TracedMessage } from './trace.ts';
@@ -18,6 +20,8 @@ export interface Picture {
   readonly faults: readonly PictureFault[];
   readonly messages: readonly PictureMessage[];
   readonly contacts: readonly Contact[];
+  /** The violation of the run that the steps tell. Missing if that is the recorded run, and in files of older versions. */
+  readonly violation?: Pick<Story, 'witness' | 'dependencies'> | undefined;
 }
 
 /** Targets without terms cannot tell which leader is newer, so the flag does. */
@@ -25,6 +29,7 @@ export type PictureState = StateChange & { readonly isOutdated?: true };
 
 interface PictureFault {
   readonly fromNs: number;
+  /** It can be after the end of the diagram. */
   readonly toNs: number;
   readonly text: string;
 }
@@ -59,19 +64,32 @@ export function pictureOf(steps: readonly Moment[], traced: Trace, among?: Reado
   const messages = messagesOf(steps, traced, among === undefined ? traced.messages : [...among]);
   const times = [...steps.map(({ timeNs }) => timeNs), ...messages.map(({ arrivedNs, sentNs }) => arrivedNs ?? sentNs)];
   const endNs = Math.max(1, ...times);
-  const faults = toldFaults(traced.history).filter(({ fromNs }) => fromNs <= endNs);
   return {
     nodes,
     endNs,
     states: statesUntil(endNs, traced.states),
-    faults: faults.map(({ fromNs, toNs, text }) => ({
-      fromNs,
-      toNs: Math.min(toNs, endNs),
-      text: capitalize(text, nodes),
-    })),
+    faults: faultsUntil(endNs, toldFaults(traced.history), nodes),
     messages,
     contacts: steps.flatMap(({ timeNs }, at) => contactsAt(at + 1, timeNs, traced)),
+    violation: violationIn(traced),
   };
+}
+
+/** A real fault can take effect from its decision on. JSON has no infinity for one that never ends. */
+export const faultsUntil = (endNs: number, faults: readonly ToldFault[], nodes: readonly NodeId[]): PictureFault[] =>
+  faults
+    .filter(({ fromNs }) => fromNs <= endNs)
+    .map(({ decidedNs, toNs, text }) => ({
+      fromNs: decidedNs,
+      toNs: Math.min(toNs, Number.MAX_SAFE_INTEGER),
+      text: capitalize(text, nodes),
+    }));
+
+function violationIn({ plan, result, states }: Trace): Picture['violation'] {
+  const verdict = result.checkers[plan.reproduction.failure.checker];
+  if (verdict?.valid !== false || verdict.finding === undefined) return undefined;
+  const { witness, dependencies = [] } = explanationOf({ because: verdict.because, finding: verdict.finding }, states);
+  return { witness, dependencies };
 }
 
 /** A message belongs to the first step that names it, or else to the first one that it led to. */

@@ -109,6 +109,10 @@ const SHAPE: Shape = {
     faults: [{ fromNs: 'number', toNs: 'number', text: 'text' }],
     messages: [{ step: 'number', from: 'text', to: 'text', label: 'text?', sentNs: 'number', arrivedNs: 'number?' }],
     contacts: [{ step: 'number', node: 'text', from: 'text', atNs: 'number' }],
+    'violation?': {
+      witness: [{ id: 'number', fromNs: 'number', toNs: 'number?', text: 'text', isCulprit: 'flag' }],
+      'dependencies?': [{ from: 'text', to: 'text', relation: 'text', because: 'text' }],
+    },
   },
 };
 

@@ -6,50 +6,69 @@ import {
   type Arrow,
   BAR_HEIGHT,
   type Bar,
+  FAULT_HEIGHT,
+  type FaultBar,
   FONT_SIZE,
+  faultTextStart,
   isInSight,
   type Layout,
+  LINE_HEIGHT,
   MARK_Y,
   rowLabel,
+  type Sheet,
+  type Sight,
   textStart,
 } from './cause-layout.ts';
 import type { Tip } from './parts.tsx';
+import { measureIn } from './plot-frame.ts';
 import type { Palette } from './theme.ts';
 import { instant, lengthOf } from './words.ts';
 
 export const FONT_FAMILY = 'system-ui, "DejaVu Sans", sans-serif';
-/** The width of the names of the rows, which stay visible while the diagram scrolls. */
-export const NAMES_WIDTH = 76;
 
-export function RowNames({ layout, colours }: { readonly layout: Layout; readonly colours: Palette }) {
+export const sheetOf = (width: number): Sheet => ({
+  width,
+  measure: measureIn(`${FONT_SIZE}px ${FONT_FAMILY}`),
+  measureBold: measureIn(`700 ${FONT_SIZE}px ${FONT_FAMILY}`),
+});
+
+interface Drawn {
+  readonly layout: Layout;
+  readonly colours: Palette;
+}
+
+export function RowNames({ layout, colours }: Drawn) {
   return (
-    <g fill={colours.text} font-size={13.5} font-weight="700" text-anchor="end">
-      {layout.rows.map(({ name, label, y }) => (
-        <text key={name} x={NAMES_WIDTH - 10} y={y + 4.5}>
-          {label}
-        </text>
-      ))}
+    <g fill={colours.text} font-family={FONT_FAMILY} font-size={FONT_SIZE} font-weight="700" text-anchor="end">
+      {layout.rows.flatMap(({ name, lines, y }) =>
+        lines.map((line, at) => (
+          <text
+            key={`${name} ${at}`}
+            x={layout.namesWidth - 8}
+            y={y + 4.5 + (at - (lines.length - 1) / 2) * LINE_HEIGHT}
+          >
+            {line}
+          </text>
+        )),
+      )}
     </g>
   );
 }
 
-interface DiagramProps {
-  readonly layout: Layout;
-  readonly colours: Palette;
+interface DiagramProps extends Drawn {
   /** The current step. Later ones are pale. */
   readonly step: number;
-  /** How far the diagram is scrolled. */
-  readonly left?: number;
+  readonly sight: Sight;
   onHover?(tip: Tip | undefined): void;
 }
 
-export function Diagram({ layout, colours, step, left = 0, onHover }: DiagramProps) {
-  const { rows, bars, faults, arrows, marks, height } = layout;
-  const labels = layout.labels.filter((label) => isInSight(label, left));
+export function Diagram({ layout, colours, step, sight, onHover }: DiagramProps) {
+  const { rows, bars, faults, arrows, marks } = layout;
+  const labels = layout.labels.filter(({ x, width }) => isInSight(x, width, sight));
   const bottom = (rows.at(-1)?.y ?? 0) + BAR_HEIGHT;
   const opacityAt = (one: number): number => (one <= step ? 1 : 0.13);
   return (
-    <g font-size={FONT_SIZE}>
+    <g font-family={FONT_FAMILY} font-size={FONT_SIZE}>
       {marks.map(({ step: one, x, isViolation }) => (
         <line
           key={one}
@@ -61,93 +80,111 @@ export function Diagram({ layout, colours, step, left = 0, onHover }: DiagramPro
           stroke-dasharray="2 4"
         />
       ))}
-      {faults.map((fault) => {
-        const { x, y, width, text, shade } = fault;
-        return (
-          <g key={`${x} ${text}`}>
-            <rect x={shade.x} y={y} width={shade.width} height={bottom - y} fill={colours.fault} />
-            <rect x={x} y={y} width={width} height={BAR_HEIGHT} rx={3} fill={colours.faultBar} />
-            <BarText x={textStart(fault, left)} y={y + 15.5} fill={colours.onBar} text={text} />
-          </g>
-        );
-      })}
+      {faults.map(({ x, y, width }) => (
+        <g key={`${x} ${y}`}>
+          <rect x={x} y={y} width={width} height={bottom - y} fill={colours.fault} />
+          <rect x={x} y={y} width={width} height={FAULT_HEIGHT} fill={colours.faultBar} />
+        </g>
+      ))}
+      {faults.map((fault) => (
+        <FaultText key={`${fault.x} ${fault.y}`} fault={fault} colours={colours} sight={sight} />
+      ))}
       {rows.map(({ name, y }) => (
         <line key={name} x1={0} x2={layout.width} y1={y} y2={y} stroke={colours.muted} stroke-opacity={0.4} />
       ))}
-      {bars.map((bar) => (
-        <StateBar key={`${bar.x} ${bar.y}`} bar={bar} colours={colours} left={left} />
+      {bars.map(({ x, y, width, kind, text }) => (
+        <rect
+          key={`${x} ${y}`}
+          x={x}
+          y={y - BAR_HEIGHT / 2}
+          width={width}
+          height={BAR_HEIGHT}
+          rx={4}
+          fill={colours[kind]}
+        >
+          <title>{text}</title>
+        </rect>
       ))}
       {arrows.map((arrow) => (
         <g key={keyOf(arrow.message)} opacity={opacityAt(arrow.message.step)}>
           <ArrowLine arrow={arrow} colours={colours} isCurrent={arrow.message.step === step} onHover={onHover} />
         </g>
       ))}
-      {labels.map(({ x, y, text, anchor, step: one, isWrong }) => (
+      {bars.map((bar) => (
+        <StateText key={`${bar.x} ${bar.y}`} bar={bar} colours={colours} sight={sight} />
+      ))}
+      {labels.map(({ x, y, text, step: one, isWrong }) => (
         <text
           key={`${x} ${y}`}
           x={x}
           y={y}
-          text-anchor={anchor}
           fill={isWrong ? colours.dropped : colours.text}
           font-weight={isWrong ? '700' : '400'}
           opacity={opacityAt(one)}
-          stroke={colours.surface}
-          stroke-width={3}
-          paint-order="stroke"
+          {...haloOf(colours.surface)}
         >
           {text}
         </text>
       ))}
-      {marks.map(({ step: one, x, time, isViolation }) => {
+      <Marks layout={layout} colours={colours} step={step} sight={sight} />
+    </g>
+  );
+}
+
+/** Keeps a text readable where arrows cross it. */
+const haloOf = (colour: string) => ({ stroke: colour, 'stroke-width': 3, 'paint-order': 'stroke' });
+
+const keyOf = ({ from, to, sentNs, label }: PictureMessage): string => `${from} ${to} ${sentNs} ${label}`;
+
+const MARK_RADIUS = 11;
+
+function Marks({ layout: { marks, height }, colours, step, sight }: DiagramProps) {
+  const visible = marks.filter(({ x }) => isInSight(x - MARK_RADIUS, 2 * MARK_RADIUS, sight));
+  return (
+    <>
+      {visible.map(({ step: one, x, time, timeWidth, isViolation, brokenY }) => {
         const colour = isViolation ? colours.dropped : colours.muted;
         return (
           <g key={one} text-anchor="middle" opacity={one <= step ? 1 : 0.45}>
-            <circle cx={x} cy={MARK_Y} r={11} fill={one === step ? colour : colours.surface} stroke={colour} />
+            <circle cx={x} cy={MARK_Y} r={MARK_RADIUS} fill={one === step ? colour : colours.surface} stroke={colour} />
             <text x={x} y={MARK_Y + 4.5} font-weight="700" fill={one === step ? colours.surface : colours.text}>
               {one}
             </text>
-            {time !== undefined && (
-              <text x={x} y={height - 10} fill={colours.muted} font-size={12}>
+            {brokenY !== undefined && (
+              <circle cx={x} cy={brokenY} r={16} fill="none" stroke={colour} stroke-width={3} />
+            )}
+            {time !== undefined && isInSight(x - timeWidth / 2, timeWidth, sight) && (
+              <text x={x} y={height - 8} fill={colours.muted}>
                 {time}
               </text>
             )}
           </g>
         );
       })}
-    </g>
+    </>
   );
 }
 
-const keyOf = ({ from, to, sentNs, label }: PictureMessage): string => `${from} ${to} ${sentNs} ${label}`;
+type TextProps = Pick<DiagramProps, 'colours' | 'sight'>;
 
-interface StateBarProps {
-  readonly bar: Bar;
-  readonly colours: Palette;
-  readonly left: number;
-}
-
-function StateBar({ bar, colours, left }: StateBarProps) {
-  const { x, y, width, kind, text } = bar;
-  const fill = kind === 'outdated' ? colours.culprit : colours[kind];
-  return (
-    <g>
-      <rect x={x} y={y - BAR_HEIGHT / 2} width={width} height={BAR_HEIGHT} rx={4} fill={fill} />
-      <BarText x={textStart(bar, left)} y={y + 4.5} fill={kind === 'up' ? colours.text : colours.onBar} text={text} />
-    </g>
-  );
-}
-
-interface BarTextProps {
-  /** Undefined if there is no room. */
-  readonly x: number | undefined;
-  readonly y: number;
-  readonly fill: string;
-  readonly text: string;
-}
-
-function BarText({ x, y, fill, text }: BarTextProps) {
+function FaultText({ fault, colours, sight }: TextProps & { readonly fault: FaultBar }) {
+  const x = faultTextStart(fault, sight);
   return x === undefined ? null : (
-    <text x={x} y={y} fill={fill}>
+    <g fill={colours.text} {...haloOf(colours.surface)}>
+      {fault.lines.map((line, at) => (
+        <text key={at} x={x} y={fault.box.top + 12 + at * LINE_HEIGHT}>
+          {line}
+        </text>
+      ))}
+    </g>
+  );
+}
+
+function StateText({ bar, colours, sight }: TextProps & { readonly bar: Bar }) {
+  const { y, kind, text } = bar;
+  const x = textStart(bar, sight);
+  return x === undefined ? null : (
+    <text x={x} y={y + 4.5} fill={kind === 'up' ? colours.text : colours.onBar} {...haloOf(colours[kind])}>
       {text}
     </text>
   );

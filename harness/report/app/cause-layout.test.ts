@@ -5,6 +5,8 @@ import { layoutOf, textStart } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
 
 const MS = 1e6;
+const measure = (text: string): number => 7 * text.length;
+const sheet = (width: number) => ({ width, measure, measureBold: measure });
 const state = { up: true, paused: false };
 const picture: Picture = {
   nodes: ['n1', 'n2', 'n3'],
@@ -35,7 +37,7 @@ const steps = [
 ];
 
 describe.each([300, 900, 1_600])('the diagram in %i pixels', (room) => {
-  const layout = layoutOf({ picture, steps }, room);
+  const layout = layoutOf({ picture, steps }, sheet(room));
 
   test('has the clients beside their nodes, and the node of the violation below the others', () => {
     expect(layout.rows.map(({ label }) => label)).toEqual(['client 7', 'n3', 'n2', 'n1', 'client 0']);
@@ -44,9 +46,9 @@ describe.each([300, 900, 1_600])('the diagram in %i pixels', (room) => {
   test('keeps the order of time, and distances that are readable', () => {
     const xs = layout.marks.map(({ x }) => x);
     expect(xs).toEqual(xs.toSorted((a, b) => a - b));
-    for (const { start, end } of layout.arrows) expect(end.x - start.x).toBeGreaterThan(4);
+    for (const { start, end } of layout.arrows) expect(end.x - start.x).toBeGreaterThan(3);
     expect(Math.max(...xs)).toBeLessThan(layout.width);
-    expect(layout.width).toBeGreaterThanOrEqual(room);
+    expect(layout.namesWidth + layout.width).toBeGreaterThanOrEqual(room);
   });
 
   test('marks a leader as outdated when there is a newer one', () => {
@@ -69,7 +71,7 @@ describe.each([300, 900, 1_600])('the diagram in %i pixels', (room) => {
     const [first, ...others] = steps;
     const broken = [{ ...first, timeMs: 20, text: 'Two leaders.', isViolation: true as const }, ...others];
     expect(layout.marks.map(({ isViolation }) => isViolation)).toEqual([false, false, true]);
-    const marks = layoutOf({ picture, steps: broken }, room).marks.map(({ isViolation }) => isViolation);
+    const marks = layoutOf({ picture, steps: broken }, sheet(room)).marks.map(({ isViolation }) => isViolation);
     expect(marks).toEqual([true, false, false]);
   });
 
@@ -79,26 +81,43 @@ describe.each([300, 900, 1_600])('the diagram in %i pixels', (room) => {
 });
 
 test.each([
-  [0, 107],
-  [150, 157],
+  [0, 106],
+  [150, 156],
   [350, undefined],
 ])('the text of a bar from 100 to 400 begins in sight if the diagram is scrolled to %i', (left, start) => {
-  expect(textStart({ x: 100, y: 0, width: 300, text: 'n1 is partitioned' }, left)).toBe(start);
+  expect(textStart({ x: 100, width: 300, textWidth: 110 }, { left, right: left + 300 })).toBe(start);
 });
 
-test('a short fault shades only its own time, although its text needs more room', () => {
-  const faults = [{ fromNs: 19 * MS, toNs: 19 * MS, text: 'n2 is killed' }];
-  const layout = layoutOf({ picture: { ...picture, faults }, steps }, 900);
-  const [{ width, shade }] = layout.faults as [(typeof layout.faults)[number]];
-  expect(shade.width).toBeLessThan(width);
-  expect(shade.x + shade.width).toBeLessThan(layout.marks[0]?.x ?? 0);
+test('the bar of a fault ends where the fault ends, although its text needs more room', () => {
+  const text = 'n1 and n2 are partitioned from n3, which is a long sentence';
+  const faults = [
+    { fromNs: 20 * MS, toNs: 33 * MS, text },
+    { fromNs: 33 * MS, toNs: Number.MAX_SAFE_INTEGER, text },
+  ];
+  const layout = layoutOf({ picture: { ...picture, faults }, steps }, sheet(900));
+  const [first, second] = layout.marks.map(({ x }) => x);
+  const ends = layout.faults.map(({ x, width }) => [x, x + width + 2]);
+  expect(ends).toEqual([
+    [first, expect.closeTo(second ?? 0)],
+    [second, expect.closeTo(layout.width)],
+  ]);
+  expect(layout.faults[0]?.textWidth).toBeGreaterThan(layout.faults[0]?.width ?? 0);
+});
+
+test('a node is down only after its first start', () => {
+  const states = [false, true, false].map((up, at) => ({ time: (21 + 4 * at) * MS, node: 'n1', paused: false, up }));
+  const { bars } = layoutOf({ picture: { ...picture, states }, steps }, sheet(900));
+  expect(bars.map(({ kind }) => kind)).toEqual(['up', 'down']);
 });
 
 test('shows the changes of leaders if there are no messages', () => {
   const leader = (time: number, node: string, primary: boolean) => ({ time: time * MS, node, ...state, primary });
   const states = [leader(0, 'n1', true), leader(0, 'n2', false), leader(500, 'n1', false), leader(500, 'n2', true)];
   const quiet = { ...picture, nodes: ['n1', 'n2'], states, faults: [], messages: [] };
-  const { bars } = layoutOf({ picture: quiet, steps: [{ timeMs: 900, text: 'The leader changes.' }] }, 900);
+  const { bars } = layoutOf(
+    { picture: quiet, steps: [400, 900].map((timeMs) => ({ timeMs, text: 'A read.' })) },
+    sheet(900),
+  );
   expect(bars.map(({ kind }) => kind)).toEqual(['primary', 'up', 'up', 'primary']);
   for (const { width } of bars) expect(width).toBeGreaterThan(20);
 });

@@ -2,10 +2,11 @@
  * Places the parts of the diagram that explains a failure: nodes and clients as rows, messages as arrows. Time is drawn
  * event by event, because the interesting events may lie microseconds or seconds apart.
  */
-import { hasFinished, type StateChange } from '../../../histories/states.ts';
+import { hasFinished, type StateChange, sinceFirstStart } from '../../../histories/states.ts';
 import { msToNs, nsToMs, nsToSeconds } from '../../core/time.ts';
 import type { Picture, PictureMessage, PictureState } from '../../explain/cause/picture.ts';
 import type { Step } from '../../explain/cause/steps.ts';
+import { type Measure, shortened, wrapped } from './text-fit.ts';
 
 export interface Point {
   readonly x: number;
@@ -16,6 +17,8 @@ interface Row {
   /** `n1` or `c0` */
   readonly name: string;
   readonly label: string;
+  /** The label, broken to fit beside the diagram. */
+  readonly lines: readonly string[];
   readonly y: number;
   readonly isNode: boolean;
 }
@@ -24,14 +27,17 @@ interface Row {
 export interface Bar extends Point {
   readonly width: number;
   readonly text: string;
+  readonly textWidth: number;
   readonly kind: 'up' | 'primary' | 'outdated' | 'down' | 'paused';
 }
 
-interface FaultBar extends Point {
+/** The bar is the time in which the fault was in force. Its text is above it, and can be wider. */
+export interface FaultBar extends Point {
   readonly width: number;
-  readonly text: string;
-  /** The time in which the fault was in force. The bar is wider if its text needs more room. */
-  readonly shade: { readonly x: number; readonly width: number };
+  readonly lines: readonly string[];
+  readonly textWidth: number;
+  /** Around the bar and the text. */
+  readonly box: Box;
 }
 
 export interface Arrow {
@@ -45,7 +51,7 @@ export interface Arrow {
 
 interface Label extends Point {
   readonly text: string;
-  readonly anchor: 'start' | 'end';
+  readonly width: number;
   readonly step: number;
   readonly isWrong: boolean;
 }
@@ -55,13 +61,20 @@ interface Mark {
   readonly step: number;
   readonly x: number;
   readonly isViolation: boolean;
+  /** The row of the node that breaks an invariant in this step. */
+  readonly brokenY: number | undefined;
   /** Left out if it would cover the time before. */
   readonly time: string | undefined;
+  readonly timeWidth: number;
 }
 
 export interface Layout {
   readonly width: number;
   readonly height: number;
+  /** The width of the names of the rows, which stay visible while the diagram scrolls. */
+  readonly namesWidth: number;
+  /** The visible part of `width`. */
+  readonly room: number;
   readonly rows: readonly Row[];
   readonly bars: readonly Bar[];
   readonly faults: readonly FaultBar[];
@@ -73,39 +86,65 @@ export interface Layout {
 export const BAR_HEIGHT = 22;
 export const MARK_Y = 18;
 export const FONT_SIZE = 12.5;
-const LETTER_WIDTH = 7.5;
-const FAULT_PITCH = 26;
-const MIN_SHADE = 3;
-const PITCH = 72;
-const LOW_PITCH = 56;
+export const LINE_HEIGHT = 15;
+export const FAULT_HEIGHT = 7;
+const MIN_FAULT_WIDTH = 3;
+const PITCH = 62;
+const LOW_PITCH = 50;
 const MANY_ROWS = 6;
-const FOOT = 34;
+const FOOT = 30;
 /** The bad operation is at the end, and its labels need room. */
-const END_ROOM = 56;
+const END_ROOM = 84;
+const NAME_MARGINS = 18;
+const MAX_NAMES_WIDTH = 150;
+const MAX_NAME_LINES = 3;
 
-export function layoutOf({ picture, steps }: { picture: Picture; steps: readonly Step[] }, room: number): Layout {
-  const time = new TimeScale(picture, steps, room);
-  const lanes = faultLanes(picture, time);
+/** The width for the names and the diagram together, and the widths of normal and of bold text. */
+export interface Sheet {
+  readonly width: number;
+  readonly measure: Measure;
+  readonly measureBold: Measure;
+}
+
+export function layoutOf(cause: { picture: Picture; steps: readonly Step[] }, sheet: Sheet): Layout {
+  const { steps } = cause;
+  const firstNs = msToNs(steps[0]?.timeMs ?? 0);
+  const picture = {
+    ...cause.picture,
+    states: sinceFirstStart(cause.picture.states),
+    faults: cause.picture.faults.filter(({ toNs }) => toNs >= Math.floor(firstNs)),
+  };
   const names = rowNames(picture, steps);
-  const top = MARK_Y + 24 + Math.max(0, ...lanes.map(({ lane }) => lane + 1)) * FAULT_PITCH + BAR_HEIGHT;
+  const widest = Math.max(0, ...names.map((name) => sheet.measureBold(rowLabel(name))));
+  const nameRoom = Math.min(widest, Math.min(MAX_NAMES_WIDTH, 0.3 * sheet.width) - NAME_MARGINS);
+  const namesWidth = Math.ceil(nameRoom) + NAME_MARGINS;
+  const room = Math.floor(sheet.width) - namesWidth;
+  const time = new TimeScale(picture, steps, room);
+  const faults = faultBars(picture, time, { ...sheet, width: room });
+  const top = Math.max(FAULTS_TOP, ...faults.map(({ box }) => box.bottom)) + BAR_HEIGHT;
   const pitch = names.length > MANY_ROWS ? LOW_PITCH : PITCH;
   const rows = names.map((name, at): Row => {
-    const isNode = picture.nodes.includes(name);
-    return { name, label: rowLabel(name), y: top + at * pitch, isNode };
+    const label = rowLabel(name);
+    const all = wrapped(label, nameRoom, sheet.measureBold);
+    // Long names of nodes differ at their ends.
+    const lines = all.length > MAX_NAME_LINES ? [shortened(label, nameRoom, sheet.measureBold), ...all.slice(-2)] : all;
+    return { name, label, lines, y: top + at * pitch, isNode: picture.nodes.includes(name) };
   });
-  const marks = marksOf(steps, time);
-  // Marks of steps that are close in time are pushed to the right.
-  const width = Math.max(time.width, (marks.at(-1)?.x ?? 0) + TIME_PITCH / 2);
   const arrows = arrowsOf(picture, rows, { time, violation: violationAmong(steps) });
   return {
-    width,
+    width: time.width,
     height: top + (rows.length - 1) * pitch + BAR_HEIGHT + FOOT,
+    namesWidth,
+    room,
     rows,
-    bars: rows.filter(({ isNode }) => isNode).flatMap((row) => barsOf(row, picture, time)),
-    faults: lanes.map(({ lane, ...fault }) => ({ ...fault, y: MARK_Y + 18 + lane * FAULT_PITCH })),
+    bars: rows.filter(({ isNode }) => isNode).flatMap((row) => barsOf(row, picture, time, sheet.measure)),
+    faults,
     arrows,
-    labels: labelsOf(arrows, rows, time.width),
-    marks,
+    labels: labelsOf(arrows, rows, { ...sheet, width: time.width }),
+    marks: marksOf(steps, time, sheet.measure).map((mark, at) => {
+      const isBroken = mark.isViolation && !arrows.some(({ isWrong, message }) => isWrong && isOfClient(message, rows));
+      return { ...mark, brokenY: isBroken ? rows.find(({ name }) => name === steps[at]?.node)?.y : undefined };
+    }),
   };
 }
 
@@ -123,26 +162,34 @@ class TimeScale {
   readonly #times: readonly number[];
   readonly #places: readonly number[];
 
-  constructor({ messages, faults, states }: Picture, steps: readonly Step[], room: number) {
+  constructor({ messages, faults, states, endNs }: Picture, steps: readonly Step[], room: number) {
+    const stepTimes = steps.map(({ timeMs }) => Math.round(msToNs(timeMs)));
     // Without messages, the changes of roles are all that there is to see.
-    const changes = messages.length === 0 ? states.slice(0, MAX_CHANGES) : [];
-    const stepTimes = steps.map(({ timeMs }) => msToNs(timeMs));
+    const changes =
+      messages.length === 0 ? states.filter(({ time }) => time >= (stepTimes[0] ?? 0)).slice(-MAX_CHANGES) : [];
     const times = [
       ...stepTimes,
       ...messages.flatMap(({ sentNs, arrivedNs }) => [sentNs, arrivedNs ?? sentNs + LOST_NS]),
-      ...faults.map(({ fromNs }) => fromNs),
+      ...faults.flatMap(({ fromNs, toNs }) => (toNs <= endNs ? [fromNs, toNs] : [fromNs])),
       ...changes.map(({ time }) => time),
     ].map(Math.round);
     this.#times = [...new Set(times)].sort((a, b) => a - b);
-    const gaps = this.#times.map((ns, at) => (at === 0 ? 0 : gapFor(ns - (this.#times[at - 1] ?? 0))));
-    const natural = gaps.reduce((sum, gap) => sum + gap, 0);
-    const factor = Math.min(MAX_FACTOR, Math.max(MIN_FACTOR, (room - START_ROOM - END_ROOM) / Math.max(1, natural)));
-    let place = START_ROOM;
-    this.#places = gaps.map((gap) => {
-      place += gap * factor;
-      return place;
-    });
-    this.width = Math.max(room, place + END_ROOM);
+    // The numbers of steps need room, so a step is never closer to the one before than that.
+    const stretched = (factor: number) => {
+      let [place, free] = [START_ROOM, 0];
+      const places = this.#times.map((ns, at) => {
+        place += at === 0 ? 0 : factor * gapFor(ns - (this.#times[at - 1] ?? 0));
+        const marks = stepTimes.filter((one) => one === ns).length;
+        if (marks > 0) [place, free] = [Math.max(place, free), Math.max(place, free) + marks * MARK_PITCH];
+        return place;
+      });
+      return { places, width: Math.max(place, free - MARK_PITCH) + END_ROOM };
+    };
+    let factor = MAX_FACTOR;
+    while (factor > MIN_FACTOR && stretched(factor).width > room) factor *= 0.97;
+    const { places, width } = stretched(factor);
+    this.#places = places;
+    this.width = Math.max(room, Math.ceil(width));
   }
 
   /** Times between two events are interpolated. */
@@ -158,8 +205,8 @@ class TimeScale {
 }
 
 const MAX_CHANGES = 24;
-const START_ROOM = 32;
-const MIN_FACTOR = 0.8;
+const START_ROOM = 36;
+const MIN_FACTOR = 0.5;
 const MAX_FACTOR = 6;
 /** The drawn time of a lost message. */
 const LOST_NS = msToNs(0.3);
@@ -183,21 +230,29 @@ function rowNames({ nodes, messages }: Picture, steps: readonly Step[]): readonl
   });
 }
 
-/** Faults that overlap are below each other. */
-function faultLanes({ faults }: Picture, time: TimeScale) {
-  const ends: number[] = [];
+const FAULTS_TOP = MARK_Y + 16;
+const MAX_FAULT_TEXT = 460;
+
+/** Each fault is as high up as possible, and below those whose bar or text it would cover. */
+function faultBars({ faults }: Picture, time: TimeScale, { width: room, measure }: Sheet): readonly FaultBar[] {
+  const boxes: Box[] = [];
   return faults.map(({ fromNs, toNs, text }) => {
     const x = time.at(fromNs);
-    const free = ends.findIndex((end) => end <= x);
-    const lane = free < 0 ? ends.length : free;
-    const shade = { x, width: Math.max(time.at(toNs) - x, MIN_SHADE) };
-    const width = Math.max(shade.width, textWidth(text) + 16);
-    ends[lane] = x + width;
-    return { x: Math.min(x, time.width - width), width, text, shade, lane };
+    const width = Math.max(time.at(toNs) - x - 2, MIN_FAULT_WIDTH);
+    const lines = wrapped(text, Math.min(MAX_FAULT_TEXT, room - 4 * TEXT_MARGIN), measure);
+    const textWidth = Math.max(0, ...lines.map(measure));
+    const left = Math.min(x, time.width - textWidth - TEXT_MARGIN);
+    const right = Math.max(x + width, left + textWidth + 2 * TEXT_MARGIN);
+    const height = lines.length * LINE_HEIGHT + FAULT_HEIGHT + 6;
+    const boxAt = (top: number): Box => ({ left, right, top, bottom: top + height });
+    const tops = [FAULTS_TOP, ...boxes.map(({ bottom }) => bottom)];
+    const box = boxAt(Math.min(...tops.filter((top) => !boxes.some((other) => overlap(boxAt(top), other)))));
+    boxes.push(box);
+    return { x, y: box.bottom - FAULT_HEIGHT - 3, width, lines, textWidth, box };
   });
 }
 
-function barsOf({ name, y }: Row, { states }: Picture, time: TimeScale): readonly Bar[] {
+function barsOf({ name, y }: Row, { states }: Picture, time: TimeScale, measure: Measure): readonly Bar[] {
   const own = states.filter(({ node }) => node === name);
   return own.flatMap((state, at) => {
     if (hasFinished(state)) return [];
@@ -211,12 +266,12 @@ function barsOf({ name, y }: Row, { states }: Picture, time: TimeScale): readonl
           ]
         : [[state.time, toNs, false]];
     return parts.flatMap(([fromNs, untilNs, isOutdated]): readonly Bar[] => {
-      // The first state lasts since the start of the run, which may be before the first event.
-      const x = at === 0 && fromNs === state.time ? 0 : time.at(fromNs);
+      const x = time.at(fromNs);
       const width = time.at(untilNs) - x - 2;
       const kind = isOutdated ? 'outdated' : kindOf(state);
-      const text = `${stateText(state)}${isOutdated ? ' (outdated)' : ''}`;
-      return width < 2 ? [] : [{ x, y, width, kind, text: textWidth(text) + 12 <= width ? text : '' }];
+      const whole = `${stateText(state)}${isOutdated ? ' (outdated)' : ''}`;
+      const text = measure(whole) + 2 * TEXT_MARGIN <= width ? whole : (whole.split(',')[0] ?? whole);
+      return width < 2 ? [] : [{ x, y, width, kind, text, textWidth: measure(text) }];
     });
   });
 }
@@ -264,24 +319,30 @@ function arrowsOf(
   });
 }
 
-const textWidth = (text: string): number => text.length * LETTER_WIDTH;
+const TEXT_MARGIN = 6;
 
-/**
- * Where the text of a bar begins if the diagram is scrolled to `left`, so that its beginning is visible. Undefined if
- * the visible part of the bar has no room for it.
- */
-export function textStart({ x, width, text }: Omit<FaultBar, 'shade'>, left: number): number | undefined {
-  const start = Math.max(x, left) + TEXT_MARGIN;
-  return start + text.length * MEAN_LETTER_WIDTH <= x + width || x >= left ? start : undefined;
+/** The part of the diagram that is visible. A text is drawn only if it is wholly in it. */
+export interface Sight {
+  readonly left: number;
+  readonly right: number;
 }
 
-const TEXT_MARGIN = 7;
-/** As measured for whole sentences. `LETTER_WIDTH` has a reserve, so that labels never touch. */
-const MEAN_LETTER_WIDTH = 6.7;
+export const isInSight = (x: number, width: number, { left, right }: Sight): boolean => x >= left && x + width <= right;
 
-/** Whether the beginning of a label is visible if the diagram is scrolled to `left`. */
-export const isInSight = ({ x, anchor, text }: Label, left: number): boolean =>
-  (anchor === 'start' ? x : x - textWidth(text)) >= left;
+/** Where the text of a state begins. Undefined if the visible part of its bar has no room for it. */
+export function textStart(
+  { x, width, textWidth }: Pick<Bar, 'x' | 'width' | 'textWidth'>,
+  sight: Sight,
+): number | undefined {
+  const start = Math.max(x, sight.left) + TEXT_MARGIN;
+  return start + textWidth + 2 <= Math.min(x + width, sight.right) ? start : undefined;
+}
+
+/** The same for a fault, whose text follows the visible part of its box. */
+export function faultTextStart({ box, textWidth }: FaultBar, sight: Sight): number | undefined {
+  const start = Math.max(box.left, sight.left + 2);
+  return start + textWidth <= Math.min(box.right - TEXT_MARGIN / 2, sight.right) ? start : undefined;
+}
 
 interface Box {
   readonly left: number;
@@ -294,12 +355,19 @@ const overlap = (a: Box, b: Box): boolean =>
   a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 
 const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8];
+const MAX_LABEL_WIDTH = 170;
+/** Two labels that are closer would be read as one word. */
+const LABEL_GAP = 10;
 
 /**
  * Puts each label beside its arrow, where it covers neither a bar nor another label. A label without such a place is
  * left out: the tooltip of the arrow has it.
  */
-function labelsOf(arrows: readonly Arrow[], rows: readonly Row[], width: number): readonly Label[] {
+function labelsOf(
+  arrows: readonly Arrow[],
+  rows: readonly Row[],
+  { width, measure, measureBold }: Sheet,
+): readonly Label[] {
   const taken: Box[] = rows.map(({ y }) => {
     return { left: 0, right: width, top: y - BAR_HEIGHT / 2, bottom: y + BAR_HEIGHT / 2 };
   });
@@ -312,30 +380,33 @@ function labelsOf(arrows: readonly Arrow[], rows: readonly Row[], width: number)
       const key = `${step} ${label} ${content}`;
       if (label === undefined || seen.has(key)) return [];
       const crossings = (box: Box): number => arrows.filter((other) => other !== arrow && crosses(other, box)).length;
-      const [best] = placesBeside(arrow, label)
+      const measured = arrow.isWrong ? measureBold : measure;
+      const text = shortened(label, MAX_LABEL_WIDTH, measured);
+      const [best] = placesBeside(arrow, measured(text))
         .filter(({ box }) => box.left >= 0 && box.right <= width && !taken.some((other) => overlap(box, other)))
         .map((place) => ({ ...place, cost: crossings(place.box) }))
         .sort((a, b) => a.cost - b.cost);
       if (best === undefined) return [];
       seen.add(key);
-      taken.push(best.box);
-      const { x, y, anchor } = best;
-      return [{ x, y, anchor, text: label, step, isWrong: arrow.isWrong }];
+      const { box, y } = best;
+      taken.push({ ...box, left: box.left - LABEL_GAP, right: box.right + LABEL_GAP });
+      return [{ x: box.left, y, width: box.right - box.left, text, step, isWrong: arrow.isWrong }];
     });
 }
 
 const isOfClient = ({ from, to }: PictureMessage, rows: readonly Row[]): boolean =>
   rows.some(({ name, isNode }) => !isNode && (name === from || name === to));
 
-function placesBeside({ start, end }: Arrow, text: string) {
-  const length = textWidth(text);
+function placesBeside({ start, end }: Arrow, length: number) {
+  // A flat arrow would run through a label that begins close to it.
+  const distance = 5 + (LINE_HEIGHT / 2) * Math.abs((end.x - start.x) / (end.y - start.y));
   return SHARES.flatMap((share) => {
     const [x, y] = [start.x + share * (end.x - start.x), start.y + share * (end.y - start.y)];
     return ([1, -1] as const).map((side) => {
-      const near = x + side * 7;
+      const near = x + side * distance;
       const [left, right] = side === 1 ? [near, near + length] : [near - length, near];
-      const box = { left, right, top: y - FONT_SIZE / 2 - 1, bottom: y + FONT_SIZE / 2 + 1 };
-      return { x: near, y: y + FONT_SIZE / 3, anchor: side === 1 ? ('start' as const) : ('end' as const), box };
+      const box = { left, right, top: y - LINE_HEIGHT / 2, bottom: y + LINE_HEIGHT / 2 };
+      return { y: y + FONT_SIZE / 3, box };
     });
   });
 }
@@ -347,22 +418,24 @@ function crosses({ start, end }: Arrow, box: Box): boolean {
   return share >= 0 && share <= 1 && x >= box.left && x <= box.right;
 }
 
-const MARK_PITCH = 28;
-const TIME_PITCH = 62;
+const MARK_PITCH = 25;
 
-function marksOf(steps: readonly Step[], time: TimeScale): readonly Mark[] {
+function marksOf(steps: readonly Step[], time: TimeScale, measure: Measure): readonly Omit<Mark, 'brokenY'>[] {
   const violation = violationAmong(steps);
   let [lastMark, lastTime] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
   return steps.map(({ timeMs }, at) => {
     const x = Math.max(time.at(Math.round(msToNs(timeMs))), lastMark + MARK_PITCH);
-    const hasRoom = x - lastTime >= TIME_PITCH;
+    const text = `${nsToSeconds(msToNs(timeMs)).toFixed(3)} s`;
+    const timeWidth = measure(text);
+    const hasRoom = x - lastTime >= timeWidth + LABEL_GAP;
     lastMark = x;
     if (hasRoom) lastTime = x;
     return {
       step: at + 1,
       x,
       isViolation: at + 1 === violation,
-      time: hasRoom ? `${nsToSeconds(msToNs(timeMs)).toFixed(3)} s` : undefined,
+      time: hasRoom ? text : undefined,
+      timeWidth,
     };
   });
 }

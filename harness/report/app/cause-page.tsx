@@ -2,21 +2,22 @@
  * The first screen of the report of a failure whose cause is known: the cause, a diagram of the smallest run that fails,
  * and its steps, which can be played. The whole run is one click away.
  */
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { sinceFirstStart } from '../../../histories/states.ts';
 import { msToNs } from '../../core/time.ts';
 import type { Contact } from '../../explain/cause/picture.ts';
 import type { Report, ReportedCause } from '../html/data.ts';
 import { stepTime } from '../step-text.ts';
-import { Diagram, NAMES_WIDTH, RowNames } from './cause-diagram.tsx';
+import { Diagram, RowNames, sheetOf } from './cause-diagram.tsx';
 import { type Layout, layoutOf, newerLeaderAt, stateText, violationAmong } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
 import { InterleavingTable } from './interleaving-table.tsx';
-import { usePage } from './page.ts';
+import { usePage, usePalette } from './page.ts';
 import { Command, SchemeButton } from './parts.tsx';
 import { savePicture } from './save-picture.tsx';
-import { useObservable } from './store.ts';
-import { palette } from './theme.ts';
+import { StateLegend, signsOf } from './state-legend.tsx';
 import { replayOf } from './verdicts-panel.tsx';
+import { RecordedViolation, ViolationFigure } from './violation-figure.tsx';
 import { count, lengthOf, number } from './words.ts';
 
 interface CausePageProps {
@@ -27,13 +28,18 @@ interface CausePageProps {
 }
 
 export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
-  const { steps } = cause;
+  const { steps, interleaving } = cause;
   const [step, setStep] = useState(steps.length);
   const go = (by: number): void => setStep((now) => Math.min(steps.length, Math.max(1, now + by)));
   useArrowKeys(go);
   const { scheme } = usePage();
   const { kind, title, symptom } = headingsOf(cause);
   const debug = report.story.next.find(({ command }) => command.startsWith('npx harness debug '));
+  // Statements show a race better than the requests that sent them, so they come first.
+  const hasStatements = interleaving?.actions.some(({ statement }) => statement !== undefined) === true;
+  const violation = <Violation report={report} cause={cause} />;
+  // Only the finding of the same run fits the steps. For a rule, it has the rows that were found.
+  const details = hasStatements && cause.symptom === report.story.headline ? report.story.sentences.slice(0, 2) : [];
   return (
     <>
       <header>
@@ -43,9 +49,10 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           </h1>
           <SchemeButton scheme={scheme} />
         </div>
-        <p class="muted">
+        <p>
           {symptom !== undefined && `${symptom} `}
-          {cause.rule !== undefined && `Rule of the planted bug: ${cause.rule}`}
+          {details.join(' ')}{' '}
+          {cause.rule !== undefined && <span class="muted">Rule of the planted bug: {cause.rule}</span>}
         </p>
       </header>
       <main class="cause">
@@ -63,11 +70,15 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           </button>
           <SaveButtons report={report} cause={cause} />
         </div>
+        {interleaving !== undefined && !hasStatements && violation}
+        {interleaving !== undefined && <InterleavingTable interleaving={interleaving} />}
         <div class="story">
-          <ScrolledDiagram cause={cause} step={step} />
+          <div>
+            {(interleaving === undefined || hasStatements) && violation}
+            {hasEvents(cause) && <ScrolledDiagram cause={cause} step={step} />}
+          </div>
           <Steps cause={cause} step={step} onStep={setStep} />
         </div>
-        {cause.interleaving !== undefined && <InterleavingTable interleaving={cause.interleaving} />}
         <Nodes cause={cause} step={step} />
         <Command line={replayOf(report)} what="the command that replays the run" label="Copy command" />
         {debug !== undefined && (
@@ -77,6 +88,24 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           </>
         )}
       </main>
+    </>
+  );
+}
+
+/** Without a message, a fault or a change of a node, the diagram would be empty lanes. */
+const hasEvents = ({ picture: { messages, faults, states, nodes } }: ReportedCause): boolean =>
+  messages.length + faults.length > 0 || sinceFirstStart(states).length > nodes.length;
+
+/** The smallest run has other clients and values than the recorded one, so it has its own picture. */
+function Violation({ report, cause: { picture, smallest } }: Pick<CausePageProps, 'report' | 'cause'>) {
+  const shown = useMemo(() => picture.violation && { ...picture.violation, faults: picture.faults }, [picture]);
+  if (smallest === undefined) return <RecordedViolation />;
+  const title = 'In the whole run.';
+  if (shown === undefined) return <RecordedViolation title={title} />;
+  return (
+    <>
+      <ViolationFigure shown={shown} />
+      {(report.affected?.ids.length ?? 0) > 1 && <RecordedViolation title={title} isSizeOnly />}
     </>
   );
 }
@@ -144,19 +173,18 @@ function SaveButtons({ report, cause }: Pick<CausePageProps, 'report' | 'cause'>
 }
 
 function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; readonly step: number }) {
-  const { scheme, tip } = usePage();
-  const now = useObservable(scheme);
-  // The style sheet has other colours in the other scheme.
-  const colours = useMemo(palette, [now]);
-  const frame = useRef<HTMLElement>(null);
+  const { tip } = usePage();
+  const colours = usePalette();
+  const [whole, frame] = [useRef<HTMLDivElement>(null), useRef<HTMLElement>(null)];
   const [left, setLeft] = useState(0);
-  const room = useWidth(frame);
-  const layout = useMemo(() => layoutOf(cause, room), [cause, room]);
-  useEffect(() => scrollTo(frame.current, layout, step), [layout, step]);
-  const { width, height } = layout;
+  const available = useWidth(whole);
+  const layout = useMemo(() => layoutOf(cause, sheetOf(available)), [cause, available]);
+  useLayoutEffect(() => setLeft(scrollTo(frame.current, layout, step)), [layout, step]);
+  const { width, height, namesWidth, room } = layout;
+  const sight = { left, right: left + room };
   return (
-    <div class="diagram">
-      <svg width={NAMES_WIDTH} height={height} aria-hidden="true">
+    <div class="diagram" ref={whole}>
+      <svg width={namesWidth} height={height} aria-hidden="true">
         <RowNames layout={layout} colours={colours} />
       </svg>
       <section
@@ -167,25 +195,28 @@ function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; reado
         onScroll={({ currentTarget }) => setLeft(currentTarget.scrollLeft)}
       >
         <svg width={width} height={height} role="img" aria-label={`${cause.cause} The steps are listed beside it.`}>
-          <Diagram layout={layout} colours={colours} step={step} left={left} onHover={(shown) => tip.set(shown)} />
+          <Diagram layout={layout} colours={colours} step={step} sight={sight} onHover={(shown) => tip.set(shown)} />
         </svg>
       </section>
+      <StateLegend shown={signsOf(layout)} />
     </div>
   );
 }
 
-function scrollTo(frame: HTMLElement | null, { marks }: Layout, step: number): void {
-  const x = marks[step - 1]?.x ?? 0;
-  if (frame !== null) frame.scrollLeft = x - 0.6 * frame.clientWidth;
+/** Returns how far the diagram is scrolled then. */
+function scrollTo(frame: HTMLElement | null, { marks, room }: Layout, step: number): number {
+  if (frame !== null) frame.scrollLeft = (marks[step - 1]?.x ?? 0) - 0.6 * room;
+  return frame?.scrollLeft ?? 0;
 }
 
 const FIRST_WIDTH = 800;
 
 function useWidth(element: { readonly current: HTMLElement | null }): number {
   const [width, setWidth] = useState(FIRST_WIDTH);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const { current } = element;
     if (current === null) return undefined;
+    setWidth(current.clientWidth);
     const resized = new ResizeObserver(() => setWidth(current.clientWidth));
     resized.observe(current);
     return () => resized.disconnect();
@@ -225,7 +256,7 @@ function Nodes({ cause: { picture, steps, smallest }, step }: AtStep) {
   return (
     <ul class="nodes" aria-label={`Nodes at step ${step}`}>
       {picture.nodes.map((node) => {
-        const state = picture.states.findLast((one) => one.node === node && one.time <= timeNs);
+        const state = sinceFirstStart(picture.states).findLast((one) => one.node === node && one.time <= timeNs);
         const isOutdated = state !== undefined && newerLeaderAt(state, picture.states) <= timeNs;
         const contact = picture.contacts.find((one) => one.step === step && one.node === node);
         return (

@@ -21,6 +21,7 @@ import {
   xOf,
 } from './plot.tsx';
 import { FONT } from './plot-frame.ts';
+import { StateLegend } from './state-legend.tsx';
 import type { Palette } from './theme.ts';
 import { scaled } from './timeline.tsx';
 import { duration, instant, lengthOf } from './words.ts';
@@ -51,7 +52,14 @@ export function Cluster() {
   const spec = useMemo(() => clusterSpec(lanes), [lanes]);
   if (lanes.length === 0)
     return <p class="empty">The run had no faults, and the states of the nodes were not stored.</p>;
-  return <Plot label="Faults, and the states of the nodes" height={lanes.length * ROW + AXIS_HEIGHT} spec={spec} />;
+  const fills = new Set<string>(lanes.flatMap(({ intervals }) => intervals.map(({ fill }) => fill)));
+  if (lanes.some(({ intervals }) => intervals.some(({ isSkewed }) => isSkewed))) fills.add('skewed');
+  return (
+    <>
+      <StateLegend shown={fills} />
+      <Plot label="Faults, and the states of the nodes" height={lanes.length * ROW + AXIS_HEIGHT} spec={spec} />
+    </>
+  );
 }
 
 function lanesOf({ faults, nodes }: Report): readonly Lane[] {
@@ -150,10 +158,11 @@ function drawLane(
     const left = Math.max(first, Math.round(x(nsToSeconds(fromNs))));
     const right = Math.min(last, Math.round(x(nsToSeconds(toNs))));
     if (right < first || left > last) continue;
+    // Faults of one nemesis can overlap, so a text ends where the next one begins.
+    const next = Math.min(last, x(nsToSeconds(intervals[at + 1]?.fromNs ?? Number.MAX_SAFE_INTEGER)));
     ctx.fillStyle = colours[fill];
     if (isMark) {
       const half = 2 * pixelRatio;
-      const next = Math.min(last, x(nsToSeconds(intervals[at + 1]?.fromNs ?? Number.MAX_SAFE_INTEGER)));
       ctx.fillRect(left - half, y, 2 * half, height);
       ctx.fillStyle = colours.text;
       textIn(ctx, text, left + half, next - left - 2 * half, y + height / 2);
@@ -166,6 +175,6 @@ function drawLane(
       ctx.fillRect(left, y + height - 3 * pixelRatio, width, 3 * pixelRatio);
     }
     ctx.fillStyle = fill === 'up' ? colours.text : colours.onBar;
-    textIn(ctx, text, left, width, y + height / 2);
+    textIn(ctx, text, left, Math.min(width, next - left), y + height / 2);
   }
 }

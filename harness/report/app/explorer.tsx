@@ -11,7 +11,8 @@ import { type Page, usePage } from './page.ts';
 import { Legend } from './parts.tsx';
 import { SelectionPanel } from './selection-panel.tsx';
 import { WitnessButton } from './story-panel.tsx';
-import { hasHolds, Timeline } from './timeline.tsx';
+import { holdsOf, Timeline } from './timeline.tsx';
+import { AFFECTED_WORDS } from './violation-layout.ts';
 import { instant } from './words.ts';
 
 export function Explorer() {
@@ -45,7 +46,7 @@ export function Explorer() {
 
 function Bars({ operations }: { readonly operations: Operations }) {
   const page = usePage();
-  const { story } = page.run.report;
+  const { story, affected } = page.run.report;
   const culprits = story.witness.some(({ isCulprit }) => isCulprit);
   return (
     <>
@@ -57,7 +58,8 @@ function Bars({ operations }: { readonly operations: Operations }) {
           ['fault', 'fault'],
           ...(page.witness.size === 0 ? [] : [['witness', 'witness'] as const]),
           ...(culprits ? [['culprit', 'violation'] as const] : []),
-          ...(hasHolds(page, operations) ? [['held', 'lock held'] as const] : []),
+          ...(affected === undefined ? [] : [['affected', AFFECTED_WORDS[affected.how]] as const]),
+          ...(holdsOf(story).length > 0 ? [['held', 'lock held'] as const] : []),
         ]}
       />
       <Timeline operations={operations} />

@@ -32,7 +32,7 @@ export function InterleavingTable({ interleaving }: { readonly interleaving: Int
                   </td>
                 ) : (
                   columns.map((name, at) => (
-                    <td key={name} class={classOf(at)}>
+                    <td key={name} class={classOf(at)} data-column={at === column ? name : undefined}>
                       {at === column &&
                         (action?.statement ? <Statement node={action.node} {...action.statement} /> : text)}{' '}
                       {at === column && source !== '' && <code>{source}</code>}

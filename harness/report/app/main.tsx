@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import './cause.css';
+import './violation.css';
 import { CausePage } from './cause-page.tsx';
 import { Charts } from './charts.tsx';
 import { Explorer } from './explorer.tsx';

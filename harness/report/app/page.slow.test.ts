@@ -1,7 +1,7 @@
 /**
  * The report of a planted bug in Chromium, opened from the disk: the witness, navigation by pointer and keys,
- * selection, and accessibility in both colour schemes. Skipped without Chromium, unless HARNESS_REQUIRE lists
- * `browser`.
+ * selection, and accessibility in both colour schemes. Also the first screens of other kinds of finding. Skipped without
+ * Chromium, unless HARNESS_REQUIRE lists `browser`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,9 @@ import { runAndReport } from '../../actions/test.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../../testing/browser.ts';
+import { FAILED_RUNS, storeFailedRun } from '../../testing/failed-runs.ts';
 import { STALE_READ, STALE_READ_HEADLINE, staleReadIn } from '../../testing/stale-read.ts';
+import { unreadableTexts } from '../../testing/unreadable-texts.ts';
 import { reportHtml } from '../html/index.ts';
 
 const SIZES = [
@@ -210,6 +212,62 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
       await page.close();
     },
   );
+
+  describe('the first screen', () => {
+    let page: Page;
+    beforeAll(async () => {
+      page = await open();
+    });
+
+    /** Two frames, because a change of size is observed in one and drawn in the next. */
+    const drawn = () =>
+      page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))');
+
+    test.each([
+      ['stale read', '.row.culprit', /read -> null/],
+      ['broken invariant', '.row.culprit', /replica-\d leads term/],
+      ['two holders', '.row.holding + .row.holding', /holds lock/],
+      ['lost write', '.row.affected', /acknowledged, then lost/],
+      ['cycle of transactions', '.dependency', /T\d+ before T\d+, because T\d+ read key/],
+      ['race of statements', '.statement', /select id/],
+    ] as const)('shows the finding (%s), and no text is covered or cut off', async (name, part, text) => {
+      const file = join(folder, `${name}.html`);
+      writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
+      await page.goto(pathToFileURL(file).href);
+      await page.waitForSelector('#page[data-ready]');
+      for (const size of SIZES) {
+        await page.setViewportSize(size);
+        await drawn();
+        expect.soft(await unreadableTexts(page), `${size.width} pixels`).toEqual([]);
+        expect(await page.locator(part).allTextContents()).toContainEqual(expect.stringMatching(text));
+        const box = await page.locator(part).first().boundingBox();
+        expect(box && box.y + box.height).toBeLessThan(size.height);
+      }
+      expect(complaints).toEqual([]);
+    });
+
+    test('of the whole run has a lost write in its own colour, and no text is covered or cut off', async () => {
+      const file = join(folder, 'whole.html');
+      writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS['lost write'], folder))));
+      await page.setViewportSize({ width: 1_100, height: 2_000 });
+      await page.goto(`${pathToFileURL(file).href}#story`);
+      await expect.poll(() => page.evaluate<boolean>(HAS_LOST_COLOUR), { timeout: 30_000 }).toBe(true);
+      await drawn();
+      expect(await unreadableTexts(page)).toEqual([]);
+    });
+  });
 });
+
+/** Whether a pixel of the timeline has the colour that its legend gives to lost writes. */
+const HAS_LOST_COLOUR = `(() => {
+  const canvas = document.querySelector('[aria-label^="Timeline of"] canvas');
+  const swatch = document.querySelector('.explorer .swatch.affected');
+  if (canvas === null || swatch === null) return false;
+  const colour = getComputedStyle(swatch).backgroundColor.match(/\\d+/g).map(Number);
+  const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext('2d');
+  copy.drawImage(canvas, 0, 0);
+  const { data } = copy.getImageData(0, 0, canvas.width, canvas.height);
+  return data.some((_, at) => at % 4 === 0 && colour.every((part, channel) => data[at + channel] === part));
+})()`;
 
 type Shown = { readonly min?: string; readonly max?: string };

@@ -5,8 +5,8 @@ import { msToNs, nsToSeconds } from '../../core/time.ts';
 import { OperationList, type Run, readRun } from './data.ts';
 import { EVERYTHING, type Filter } from './filters.ts';
 import type { Tip } from './parts.tsx';
-import { Observable, usePromise } from './store.ts';
-import { type Scheme, schemeOfPage } from './theme.ts';
+import { Observable, useObservable, usePromise } from './store.ts';
+import { type Palette, palette, type Scheme, schemeOfPage } from './theme.ts';
 
 export interface Page {
   readonly run: Run;
@@ -19,6 +19,8 @@ export interface Page {
   readonly filter: Observable<Filter>;
   /** The witness: indexes of operations in the columns, and whether each one is the violation. */
   readonly witness: ReadonlyMap<number, boolean>;
+  /** The operations that the violation affects, such as lost writes: indexes in the columns. */
+  readonly affected: ReadonlySet<number>;
   /** Shows the time around the violation. Undefined if the run has none. */
   showWitness?(): void;
 }
@@ -31,6 +33,9 @@ export function usePage(): Page {
   if (page === undefined) throw new Error('usePage needs a PageProvider');
   return page;
 }
+
+/** The colours of the current scheme. */
+export const usePalette = (): Palette => useMemo(palette, [useObservable(usePage().scheme)]);
 
 /** The operations with their values; undefined until these are decoded. */
 export function useOperationList(): OperationList | undefined {
@@ -48,7 +53,9 @@ export async function readPage(): Promise<Page> {
   // A held lock has the id of the operation that acquired it, so two entries of the witness can have the same id.
   for (const { id, isCulprit } of witness) byId.set(id, isCulprit || byId.get(id) === true);
   const marked = new Map<number, boolean>();
+  const [affectedIds, affected] = [new Set(report.affected?.ids), new Set<number>()];
   operations?.id.forEach((id, index) => {
+    if (affectedIds.has(id)) affected.add(index);
     const isCulprit = byId.get(id);
     if (isCulprit !== undefined) marked.set(index, isCulprit);
   });
@@ -60,6 +67,7 @@ export async function readPage(): Promise<Page> {
     tip: new Observable<Tip | undefined>(undefined),
     filter: new Observable<Filter>(EVERYTHING),
     witness: marked,
+    affected,
   };
   if (window === undefined) return shared;
   return {

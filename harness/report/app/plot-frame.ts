@@ -1,12 +1,21 @@
 /** The look of the axes and the automatic width, for all plots of the report and of the store's page. */
 import type uPlot from 'uplot';
+import type { Measure } from './text-fit.ts';
 import type { Palette } from './theme.ts';
 
 export const FONT = '12px system-ui, sans-serif';
 const AXIS_WIDTH = 70;
-const NARROW_AXIS_WIDTH = 62;
+export const NARROW_AXIS_WIDTH = 62;
 const NARROW = 600;
 const MIN_WIDTH = 200;
+
+/** Measures texts in a CSS font, because fonts of different systems differ by a fifth in width. */
+export function measureIn(font: string): Measure {
+  const context = document.createElement('canvas').getContext('2d');
+  if (context === null) throw new Error('the browser cannot measure text');
+  context.font = font;
+  return (text) => context.measureText(text).width;
+}
 
 export const widthOf = (element: HTMLElement): number => Math.max(MIN_WIDTH, element.clientWidth);
 

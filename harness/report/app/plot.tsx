@@ -7,8 +7,9 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { nsToSeconds } from '../../core/time.ts';
 import { type Page, type TimeWindow, usePage } from './page.ts';
-import { axisLook, keepWidth, widthOf } from './plot-frame.ts';
+import { axisLook, FONT, keepWidth, measureIn, NARROW_AXIS_WIDTH, widthOf } from './plot-frame.ts';
 import { useObservable } from './store.ts';
+import { shortened } from './text-fit.ts';
 import { type Palette, palette } from './theme.ts';
 import { tick } from './words.ts';
 
@@ -247,9 +248,13 @@ export function rowScale(rows: number): uPlot.Scale {
 export function rowAxis(labels: readonly string[], heightOfRow: number): uPlot.Axis {
   const every = Math.max(1, Math.ceil(14 / heightOfRow));
   const shown = labels.map((_, row) => row).filter((row) => row % every === 0);
+  // Long names of nodes differ at their ends.
+  const measure = measureIn(FONT);
+  const backwards = (text: string): string => [...text].reverse().join('');
+  const fitting = labels.map((label) => backwards(shortened(backwards(label), NARROW_AXIS_WIDTH - 6, measure)));
   return {
     splits: () => shown.map((row) => row + 0.5),
-    values: (_u, splits) => splits.map((at) => labels[Math.floor(at)] ?? ''),
+    values: (_u, splits) => splits.map((at) => fitting[Math.floor(at)] ?? ''),
     grid: { show: false },
     ticks: { show: false },
     gap: 6,
@@ -283,11 +288,10 @@ export const NO_LINES: Pick<PlotSpec, 'data' | 'series'> = { data: [[0], [0]], s
 export function textIn(ctx: CanvasRenderingContext2D, text: string, left: number, width: number, middle: number): void {
   const room = width - 6;
   ctx.textAlign = 'left';
-  if (room < 14) return;
-  let shown = text;
-  while (shown.length > 1 && ctx.measureText(shown).width > room) {
-    shown = `${shown.slice(0, Math.max(0, Math.floor(shown.length * 0.8) - 1))}…`;
-    if (shown === '…') return;
-  }
-  ctx.fillText(shown, left + 3, middle);
+  if (room < 20) return;
+  ctx.fillText(
+    shortened(text, room, (part) => ctx.measureText(part).width),
+    left + 3,
+    middle,
+  );
 }

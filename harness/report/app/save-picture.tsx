@@ -5,9 +5,12 @@
 import { render } from 'preact';
 import type { ReportedCause } from '../html/data.ts';
 import { stepTime } from '../step-text.ts';
-import { Diagram, FONT_FAMILY, NAMES_WIDTH, RowNames } from './cause-diagram.tsx';
-import { layoutOf } from './cause-layout.ts';
+import { Diagram, FONT_FAMILY, RowNames, sheetOf } from './cause-diagram.tsx';
+import { type Layout, layoutOf } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
+import { measureIn } from './plot-frame.ts';
+import { entriesFor, SIGN_SIZE, Sign, signsOf } from './state-legend.tsx';
+import { wrapped } from './text-fit.ts';
 import { type Palette, palette } from './theme.ts';
 
 interface SharedPicture {
@@ -55,25 +58,28 @@ function download(file: Blob, name: string): void {
 const WIDTH = 1_160;
 const MARGIN = 28;
 const LINE_HEIGHT = 21;
-const TITLE_LETTERS = 92;
-const TEXT_LETTERS = 150;
+const LEGEND_SIZE = 12;
+const MONOSPACE = "ui-monospace, 'DejaVu Sans Mono', monospace";
 
-/** The picture as it is shared. SVG does not wrap text, so lines are broken by the number of letters. */
+const linesOf = (text: string, font = `14px ${FONT_FAMILY}`): readonly string[] =>
+  wrapped(text, WIDTH - 3 * MARGIN, measureIn(font));
+
+/** The picture as it is shared. */
 function Poster({ cause, replay, colours }: SharedPicture & { readonly colours: Palette }) {
   const { kind, title, symptom } = headingsOf(cause);
-  const layout = layoutOf(cause, WIDTH - 2 * MARGIN - NAMES_WIDTH);
-  const width = Math.ceil(layout.width) + 2 * MARGIN + NAMES_WIDTH;
-  const titles = wrapped(`${kind}: ${title}`, TITLE_LETTERS);
+  const layout = layoutOf(cause, sheetOf(WIDTH - 2 * MARGIN));
+  const width = Math.ceil(layout.width) + 2 * MARGIN + layout.namesWidth;
+  const titles = linesOf(`${kind}: ${title}`, `700 21px ${FONT_FAMILY}`);
   const subtitles = [symptom, cause.rule && `Rule of the planted bug: ${cause.rule}`].flatMap((text) =>
-    text === undefined ? [] : wrapped(text, TEXT_LETTERS),
+    text === undefined ? [] : linesOf(text),
   );
   const diagramY = MARGIN + titles.length * 28 + subtitles.length * LINE_HEIGHT + 14;
   const steps = cause.steps.flatMap((step, at) => {
-    const lines = wrapped(`${step.text} (${stepTime(step)} s)`, TEXT_LETTERS);
+    const lines = linesOf(`${step.text} (${stepTime(step)} s)`);
     return lines.map((line, index) => ({ line, number: index === 0 ? String(at + 1) : '' }));
   });
-  const stepsY = diagramY + layout.height + 26;
-  const replays = wrapped(replay, TEXT_LETTERS - 20);
+  const stepsY = diagramY + layout.height + 52;
+  const replays = linesOf(replay, `12.5px ${MONOSPACE}`);
   const replayY = stepsY + steps.length * LINE_HEIGHT + 14;
   const height = replayY + replays.length * 18 + MARGIN - 10;
   return (
@@ -88,10 +94,16 @@ function Poster({ cause, replay, colours }: SharedPicture & { readonly colours: 
       </g>
       <g transform={`translate(${MARGIN} ${diagramY})`}>
         <RowNames layout={layout} colours={colours} />
-        <g transform={`translate(${NAMES_WIDTH} 0)`}>
-          <Diagram layout={layout} colours={colours} step={cause.steps.length} />
+        <g transform={`translate(${layout.namesWidth} 0)`}>
+          <Diagram
+            layout={layout}
+            colours={colours}
+            step={cause.steps.length}
+            sight={{ left: 0, right: layout.width }}
+          />
         </g>
       </g>
+      <Legend layout={layout} colours={colours} y={diagramY + layout.height + 6} />
       {steps.map(({ line, number }, at) => (
         <g key={`${number} ${line}`} fill={colours.text}>
           <text x={MARGIN} y={stepsY + at * LINE_HEIGHT} font-weight="700">
@@ -102,7 +114,7 @@ function Poster({ cause, replay, colours }: SharedPicture & { readonly colours: 
           </text>
         </g>
       ))}
-      <g fill={colours.muted} font-family="ui-monospace, 'DejaVu Sans Mono', monospace" font-size={12.5}>
+      <g fill={colours.muted} font-family={MONOSPACE} font-size={12.5}>
         <Lines texts={replays} y={replayY} pitch={18} />
       </g>
     </svg>
@@ -121,12 +133,23 @@ function Lines({ texts, y, pitch }: { readonly texts: readonly string[]; readonl
   );
 }
 
-function wrapped(text: string, letters: number): readonly string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const line = lines.at(-1);
-    if (line === undefined || line.length + word.length >= letters) lines.push(word);
-    else lines[lines.length - 1] = `${line} ${word}`;
-  }
-  return lines;
+function Legend({ layout, colours, y }: { readonly layout: Layout; readonly colours: Palette; readonly y: number }) {
+  const measure = measureIn(`${LEGEND_SIZE}px ${FONT_FAMILY}`);
+  let end = MARGIN;
+  return (
+    <g font-size={LEGEND_SIZE} fill={colours.muted}>
+      {entriesFor(signsOf(layout)).map(([sign, name]) => {
+        const x = end;
+        end += SIGN_SIZE + measure(name) + 20;
+        return (
+          <g key={sign} transform={`translate(${x} ${y})`}>
+            <Sign sign={sign} colours={colours} />
+            <text x={SIGN_SIZE + 5} y={11.5}>
+              {name}
+            </text>
+          </g>
+        );
+      })}
+    </g>
+  );
 }

@@ -73,7 +73,7 @@ export function WitnessTable({
             <tr key={`${one.id} ${one.text}`} class={one.isCulprit ? 'culprit' : ''}>
               <td class="number">{instant(one.fromNs)}</td>
               <td class="number">{one.toNs === undefined ? 'never returned' : instant(one.toNs)}</td>
-              <td class="number">{client(one.process)}</td>
+              <td class="who">{client(one.process)}</td>
               <td>
                 {operation(one)}
                 {one.isCulprit && <strong class="note"> violation</strong>}

@@ -2,16 +2,17 @@
  * The section with the story: the explanation, the witness, the orders that were tried, cluster events and next steps.
  */
 import type { Story } from '../../explain/story.ts';
-import { DependencyCycle } from './dependency-cycle.tsx';
 import { usePage } from './page.ts';
 import { Around, Next, WitnessTable } from './story-lists.tsx';
+import { RecordedViolation } from './violation-figure.tsx';
 import { clientText, instant } from './words.ts';
 
 export function StoryPanel({ story }: { readonly story: Story }) {
-  const { sentences, witness, tried, dependencies, around, next } = story;
+  const { sentences, witness, tried, around, next } = story;
   return (
     <section aria-labelledby="story">
       <h2 id="story">{story.verdict === false ? 'What went wrong' : 'Result'}</h2>
+      <RecordedViolation />
       <div class="columns">
         <div>
           {sentences.map((sentence) => (
@@ -19,7 +20,6 @@ export function StoryPanel({ story }: { readonly story: Story }) {
               {sentence}
             </p>
           ))}
-          {dependencies !== undefined && <DependencyCycle steps={dependencies} />}
           {witness.length > 0 && <Witness story={story} />}
           {tried.length > 0 && <Tried tried={tried} />}
         </div>

@@ -40,9 +40,11 @@ export interface Palette {
   readonly info: string;
   readonly witness: string;
   readonly culprit: string;
+  readonly affected: string;
   readonly held: string;
   readonly selected: string;
   readonly primary: string;
+  readonly outdated: string;
   readonly up: string;
   readonly down: string;
   readonly paused: string;
@@ -72,9 +74,11 @@ export function palette(): Palette {
     info: colour('info'),
     witness: colour('witness'),
     culprit: colour('culprit'),
+    affected: colour('affected'),
     held: colour('held'),
     selected: colour('selected'),
     primary: colour('primary'),
+    outdated: colour('outdated'),
     up: colour('up'),
     down: colour('down'),
     paused: colour('paused'),

@@ -6,7 +6,7 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
 import { countWhile } from '../../core/lists.ts';
-import { NS_PER_MS, nsToSeconds, secondsToNs } from '../../core/time.ts';
+import { nsToSeconds, secondsToNs } from '../../core/time.ts';
 import type { Story } from '../../explain/story.ts';
 import { KINDS } from '../html/data.ts';
 import type { Operations } from '../html/operations.ts';
@@ -16,6 +16,7 @@ import { type Page, useOperationList, usePage } from './page.ts';
 import { NO_LINES, Plot, type PlotSpec, rowAt, rowAxis, rowGeometry, rowScale, textIn, timeOf, xOf } from './plot.tsx';
 import { FONT } from './plot-frame.ts';
 import type { Palette } from './theme.ts';
+import { AFFECTED_WORDS } from './violation-layout.ts';
 import { clientText, instant, lengthOf } from './words.ts';
 
 const TALLEST = 620;
@@ -69,13 +70,15 @@ function timelineSpec(operations: Operations, page: Page, list: () => OperationL
       const frame = { ...rowGeometry(u, rows), ...timeOf(u), x: xOf(u) };
       drawHolds(u.ctx, page, operations, frame, colours);
       const byKind = KINDS.map((kind) => (kind === 'invoke' ? colours.info : colours[kind]));
-      const wide = drawBars(u.ctx, operations, frame, byKind);
+      const wide = drawBars(u.ctx, operations, frame, [...byKind, colours.affected], page.affected);
       if (frame.height >= 10 * frame.pixelRatio) drawTexts(u.ctx, wide, list(), colours, frame.pixelRatio);
       drawMarks(u.ctx, page, operations, frame, list(), colours);
     },
     hover(u, x, y) {
       const at = find(u, x, y);
-      return at === undefined ? undefined : operationLines(list(), operations, at);
+      if (at === undefined) return undefined;
+      const how = page.affected.has(at) ? page.run.report.affected?.how : undefined;
+      return [...operationLines(list(), operations, at), ...(how === undefined ? [] : [AFFECTED_WORDS[how]])];
     },
     tap: (u, x, y) => page.selected.set(find(u, x, y)),
   };
@@ -94,7 +97,17 @@ function drawTexts(
   ctx.font = scaled(FONT, pixelRatio);
   ctx.fillStyle = colours.onBar;
   ctx.textBaseline = 'middle';
-  for (const { operation, left, width, middle } of bars) textIn(ctx, list.text(operation), left, width, middle);
+  for (const [at, { operation, left, width, middle }] of bars.entries()) {
+    // Operations in one row overlap if the numbers of their processes are not those of one thread.
+    const next = bars[at + 1];
+    textIn(
+      ctx,
+      list.text(operation),
+      left,
+      next?.middle === middle ? Math.min(width, next.left - left) : width,
+      middle,
+    );
+  }
 }
 
 type MarkFrame = ReturnType<typeof rowGeometry> & { x(seconds: number): number };
@@ -108,28 +121,22 @@ function drawHolds(
   colours: Palette,
 ): void {
   ctx.fillStyle = colours.held;
-  for (const { process, fromNs, toNs } of holdsOf(run.report.story, operations)) {
+  for (const { process, fromNs, toNs } of holdsOf(run.report.story)) {
     const left = x(nsToSeconds(fromNs));
     const right = x(nsToSeconds(toNs ?? run.report.endNs));
     ctx.fillRect(left, top(process % operations.rows), Math.max(1, right - left), height);
   }
 }
 
-export const hasHolds = ({ run }: Page, operations: Operations): boolean =>
-  holdsOf(run.report.story, operations).length > 0;
-
-function holdsOf({ witness }: Story, operations: Operations) {
-  return witness.flatMap(({ id, process, fromNs, toNs }) => {
-    const at = operations.id.indexOf(id);
-    const isOperation = Math.abs((operations.callNs[at] ?? 0) - fromNs) < NS_PER_MS;
-    return at < 0 || isOperation || typeof process !== 'number' ? [] : [{ process, fromNs, toNs }];
-  });
-}
+export const holdsOf = ({ witness }: Story) =>
+  witness.flatMap(({ kind, process, fromNs, toNs }) =>
+    kind === 'holding' && typeof process === 'number' ? [{ process, fromNs, toNs }] : [],
+  );
 
 /** The witness and the selected operation, with a minimum width so that they are always visible. */
 function drawMarks(
   ctx: CanvasRenderingContext2D,
-  { witness, selected }: Page,
+  { run, witness, affected, selected }: Page,
   operations: Operations,
   { x, top, height, pixelRatio }: MarkFrame,
   list: OperationList | undefined,
@@ -144,7 +151,9 @@ function drawMarks(
   ctx.textBaseline = 'middle';
   for (const [at, isCulprit] of witness) {
     const { left, width, y } = box(at);
-    ctx.fillStyle = isCulprit ? colours.culprit : colours.witness;
+    // Some checkers blame the lost write itself.
+    const isAffected = affected.has(at) && (!isCulprit || run.report.affected?.how === 'lost');
+    ctx.fillStyle = isAffected ? colours.affected : isCulprit ? colours.culprit : colours.witness;
     ctx.fillRect(left, y, width, height);
     ctx.fillStyle = colours.onMark;
     if (list !== undefined && height >= 10 * pixelRatio) textIn(ctx, list.text(at), left, width, y + height / 2);
@@ -185,8 +194,10 @@ interface WideBar {
   readonly middle: number;
 }
 
-/** The priority of each entry of KINDS if several operations share a pixel. `info` has the highest. */
-export const SEVERITY = [2, 0, 1, 3] as const;
+/** Operations that the violation affects are drawn as one more kind, after those of KINDS. */
+const AFFECTED = KINDS.length;
+/** The priority of each kind if several operations share a pixel. Of the outcomes, `info` has the highest. */
+export const SEVERITY = [2, 0, 1, 3, 4] as const;
 
 /**
  * Draws the visible operations, and returns those that are wide enough for text. A hundred thousand operations can
@@ -197,6 +208,7 @@ function drawBars(
   operations: Operations,
   frame: Frame,
   colours: readonly string[],
+  affected: ReadonlySet<number>,
 ): readonly WideBar[] {
   const bars = new Bars();
   const wide: WideBar[] = [];
@@ -215,13 +227,13 @@ function drawBars(
       const right = Math.min(rightmost, x(nsToSeconds(operations.endNs[operation] ?? 0)));
       const from = Math.round(left);
       const width = Math.max(1, Math.round(right) - from);
-      bars.add(from, width, operations.kind[operation] ?? 0);
+      bars.add(from, width, affected.has(operation) ? AFFECTED : (operations.kind[operation] ?? 0));
       if (width > widest) wide.push({ operation, left: from, width, middle: y + height / 2 });
     }
     bars.end();
   });
-  KINDS.forEach((_, kind) => {
-    ctx.fillStyle = colours[kind] ?? '';
+  colours.forEach((colour, kind) => {
+    ctx.fillStyle = colour;
     bars.each(kind, (left, y, width) => ctx.fillRect(left, y, width, height));
   });
   return wide;
@@ -229,7 +241,7 @@ function drawBars(
 
 /** Collects bars by outcome, and joins narrow bars that touch each other. */
 class Bars {
-  readonly #ofKind: number[][] = KINDS.map(() => []);
+  readonly #ofKind: number[][] = SEVERITY.map(() => []);
   #y = 0;
   #left = 0;
   #right = -1;

@@ -3,6 +3,7 @@
  * types. Times are nanoseconds since the start of the run, unless a name says otherwise.
  */
 import type { Validity } from '../../../checkers/checker.ts';
+import type { Affected } from '../../../histories/finding.ts';
 import type { Json } from '../../core/json.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import type { StoredCause } from '../../explain/cause/stored-cause.ts';
@@ -22,6 +23,8 @@ export interface Report {
   /** The command line that runs it again; undefined if results.json does not have it. */
   readonly replay: string | undefined;
   readonly story: Story;
+  /** All operations that the violation of the story affects, if its checker lists them. */
+  readonly affected: Affected | undefined;
   /** Undefined if the run has not failed, or if its cause was not searched. */
   readonly cause: ReportedCause | undefined;
   readonly verdicts: readonly ReportedVerdict[];

@@ -8,7 +8,7 @@ import { encodeMessages, type MessageLog } from '../../../histories/codecs/messa
 import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
 import { type OpenedRun, RUN_VERSION } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
-import { type NodeState, type StateChange, sameState } from '../../../histories/states.ts';
+import { type NodeState, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
 import { UserError } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
@@ -60,6 +60,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
   if (decoded !== undefined && history.length === 0) notes.push('The history is empty: no operation was recorded.');
   if (changes.length === 0)
     notes.push('The states of the nodes were not stored, so their roles and clocks are not shown.');
+  const verdicts = storedVerdicts(run.results);
   const endNs = Math.max(1, history.at(-1)?.time ?? 0, changes.at(-1)?.time ?? 0, messages?.sentNs.at(-1) ?? 0);
   return {
     report: {
@@ -69,8 +70,9 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       plan: run.plan,
       replay: textOf(objectOf(run.results).replay),
       story,
+      affected: verdicts.find(({ checker }) => checker === story.checker)?.finding?.affected,
       cause: reportedCause({ run, story, stored: isOwn ? stored : undefined, history, changes, messages }),
-      verdicts: storedVerdicts(run.results).map(({ checker, valid, because, evidence }) => ({
+      verdicts: verdicts.map(({ checker, valid, because, evidence }) => ({
         checker,
         valid,
         because,
@@ -170,7 +172,7 @@ export function nodeLanes(changes: readonly StateChange[], endNs: number): reado
   const byNode = groupedBy(changes, ({ node }) => node);
   return [...byNode]
     .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
-    .map(([node, ofNode]) => ({ node, intervals: intervalsOf(ofNode, endNs) }));
+    .map(([node, ofNode]) => ({ node, intervals: intervalsOf(sinceFirstStart(ofNode), endNs) }));
 }
 
 function intervalsOf(changes: readonly StateChange[], endNs: number): readonly NodeInterval[] {
