@@ -4,6 +4,7 @@
  */
 
 export type { Decoded } from './codecs/decoded.ts';
+export type { Assumptions, Doubt } from './codecs/doubts.ts';
 export { encodeEdn } from './codecs/edn-encode.ts';
 export {
   type DecodedHistory,

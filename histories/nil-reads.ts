@@ -4,6 +4,8 @@
  * but the events do: if a client reads nil before any write has completed, then nil means unset in the whole history.
  */
 
+import type { Decoded } from './codecs/decoded.ts';
+import { type Assumptions, type Doubt, Guesses } from './codecs/doubts.ts';
 import type { Op } from './op.ts';
 
 /** `seen`: the register was unset. `unknown`: the result of the read is not known, so the read is ignored. */
@@ -26,10 +28,33 @@ function isReadOfNil(op: Op): op is Read {
   );
 }
 
-export const countNilReads = (history: readonly Op[]): number => history.filter(isReadOfNil).length;
+/** `empty` says what a read of nil has seen: `the register was unset`. */
+export const nilDoubt = (subject: string, empty: string): Doubt<NilReading> => ({
+  name: 'nil',
+  subject,
+  meanings: { seen: `nil means that ${empty}`, unknown: 'nil means that the value is not known, as in Knossos' },
+  isStrictestFirst: true,
+});
+
+type Doubtful = Pick<Decoded, 'history' | 'doubts'>;
+
+/** Gives the reads of registers their meaning. `isSeen`: the format records that a read of nil returned nil. */
+export function withNilDoubt({ history, doubts = [] }: Doubtful, isSeen: boolean, assumed: Assumptions): Doubtful {
+  const reads = isSeen && assumed.nil === undefined ? 0 : history.reduce((sum, op) => sum + Number(isReadOfNil(op)), 0);
+  if (reads === 0) return { history, doubts };
+  const doubt = {
+    ...nilDoubt(reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`, 'the register was unset'),
+    evidence: showsUnsetAsNil(history) ? NIL_WAS_SEEN : undefined,
+  };
+  const isIgnored = new Guesses(assumed).choose(doubt) === 'unknown';
+  return { history: isIgnored ? withoutNilReads(history) : history, doubts: [...doubts, doubt] };
+}
+
+const NIL_WAS_SEEN =
+  'Reads of nil were taken as reads of an unset register, because nil was read before the first write.';
 
 /** Whether a read returned nil although it was called before any change of its register had completed. */
-export function showsUnsetAsNil(history: readonly Op[]): boolean {
+function showsUnsetAsNil(history: readonly Op[]): boolean {
   const changedKeys = new Set<number | string | undefined>();
   const readsOfUnset = new Set<Op['process']>();
   for (const op of history) {
@@ -48,7 +73,7 @@ function isChange({ f, value }: Op): boolean {
 }
 
 /** Returns the history with every read of nil changed to `fail`, so that checkers ignore it. */
-export function withoutNilReads(history: readonly Op[]): readonly Op[] {
+function withoutNilReads(history: readonly Op[]): readonly Op[] {
   return history.map((op): Op => {
     if (!isReadOfNil(op)) return op;
     const { key } = op.value;

@@ -8,7 +8,7 @@ import { type CheckerName, type CheckerOption, type CheckerOptions, checkerNames
 import type { NilReading } from '../../histories/nil-reads.ts';
 import { allOptions } from '../actions/check/judge-checkers.ts';
 import type { Choices } from '../actions/check/judgement.ts';
-import { UserError } from '../core/errors.ts';
+import { excerptOf, UserError } from '../core/errors.ts';
 import { lookUp, unknownName } from '../definitions/names.ts';
 import type { Flag, Flags } from './command.ts';
 import type { Values } from './config.ts';
@@ -116,10 +116,17 @@ export function choicesOf(values: Values, warn: (text: string) => void): Choices
   return {
     ...modelOf(model),
     nil: nil === undefined ? undefined : lookUp<NilReading>('reading of nil', NIL_READINGS, nil),
+    assumed: Object.fromEntries(values.commaList('assume').map(assumptionOf)),
     ...(levels.length === 0 ? {} : { levels }),
     ...(checkers.length === 0 ? {} : { checkers }),
     options: checkerOptionsOf(values),
   };
+}
+
+function assumptionOf(text: string): readonly [name: string, meaning: string] {
+  const [, name, meaning] = /^([^=]+)=([^=]+)$/.exec(text) ?? [];
+  if (name !== undefined && meaning !== undefined) return [name, meaning];
+  throw new UserError(`--assume: expected NAME=MEANING, such as order=times, got ${excerptOf(text)}`);
 }
 
 function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Choices> {

@@ -1,6 +1,7 @@
 /**
  * `harness check` on small histories in the forms of Elle, Jepsen, Maelstrom, PolySI and etcd. Each row of EXPECTED.tsv
- * has a file, its right verdict, the flags, and a pattern that a true explanation does not match.
+ * has a file, its right verdict, the flags, a pattern that a true explanation does not match, and optionally one that it
+ * matches.
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -15,6 +16,8 @@ const EXIT_CODES: { readonly [verdict: string]: readonly number[] } = {
   false: [1],
   'not-invalid': [0, 2],
   'not-valid': [1, 2],
+  unknown: [2],
+  refused: [254],
   any: [0, 1, 2],
 };
 
@@ -23,7 +26,7 @@ const [, ...rows] = readFileSync(`${folder}EXPECTED.tsv`, 'utf8')
   .split('\n')
   .map((line) => line.split('\t'));
 
-test.each(rows)('%s is %s with the flags %s', async (file, verdict, flags, untrue) => {
+test.each(rows)('%s is %s with the flags %s', async (file, verdict, flags, untrue, said) => {
   const { code, out, err } = await sandbox.run([
     'check',
     `${folder}${file}`,
@@ -31,5 +34,7 @@ test.each(rows)('%s is %s with the flags %s', async (file, verdict, flags, untru
   ]);
   expect(EXIT_CODES[verdict], out + err).toContain(code);
   // Lines are wrapped, so a sentence can continue on the next one.
-  if (untrue !== '-') expect(out.replaceAll(/\s+/g, ' ')).not.toMatch(new RegExp(untrue));
+  const text = (out + err).replaceAll(/\s+/g, ' ');
+  if (untrue !== '-') expect(text).not.toMatch(new RegExp(untrue));
+  if (said !== undefined) expect(text).toMatch(new RegExp(said));
 });

@@ -6,6 +6,7 @@ import { UserError } from '../../harness/core/errors.ts';
 import { WellFormedness } from '../history.ts';
 import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
+import type { Assumptions, Doubt } from './doubts.ts';
 
 /** A history that was read from a file, with the line of each event. */
 export interface Decoded {
@@ -15,6 +16,10 @@ export interface Decoded {
   /** The line of the file on which the event with this index begins. */
   readonly lineOf?: (index: number) => number;
   readonly facts?: Facts;
+  /** What the reader had to guess, or did not understand. `history` has the first meaning of each. */
+  readonly doubts?: readonly Doubt[];
+  /** Reads the file with other meanings, such as `{ order: 'times' }`. Only present if there are doubts. */
+  readonly reread?: (assumed: Assumptions) => Decoded;
 }
 
 /** What a file says about its test, beyond the events. */

@@ -47,7 +47,7 @@ export type HistoryFormat = keyof typeof decoders;
 export const historyFormats = Object.keys(decoders) as readonly HistoryFormat[];
 
 /** What `decodeHistory` returns: the events, and the format of the file. */
-export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts'> {
+export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts' | 'doubts' | 'reread'> {
   readonly format: HistoryFormat;
   readonly history: readonly Op[];
   readonly warnings: readonly string[];

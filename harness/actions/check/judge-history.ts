@@ -10,6 +10,7 @@ import { models } from '../../../checkers/models/index.ts';
 import type { CheckerName } from '../../../checkers/table.ts';
 import { suggestModel } from '../../../histories/index.ts';
 import { changedArgument, misfitOf, nearestMisfit } from '../../../histories/misfit.ts';
+import { unknownReadError } from '../../../histories/nil-reads.ts';
 import { withSharedValues } from '../../../histories/values.ts';
 import { UserError } from '../../core/errors.ts';
 import { count, duration } from '../../core/wording.ts';
@@ -19,16 +20,24 @@ import { withExtent, withExtents } from '../../runner/extent.ts';
 import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
+import { judgeReadings } from './judge-readings.ts';
 import { hasTransactions, levelsText } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { legendOf } from './legend.ts';
 
-export async function judgeFile(file: FileToJudge): Promise<Judgement> {
+export const judgeFile = (file: FileToJudge): Promise<Judgement> => judgeReadings(file, judgeReading);
+
+async function judgeReading(file: FileToJudge): Promise<Judgement> {
   refuse(file, changedArgument(file.history));
   const judged = await (file.checkers === undefined ? judgeByDefault(file) : judgeAsChosen(file, file.checkers));
   const checkers = judged.checkers && withExtents(judged.checkers, file.history);
   const extended = { ...withExtent(judged, file.history), ...(checkers && { checkers }) };
-  return withNotes(extended, [...legendOf(file, judged), ...(file.facts?.notes ?? [])]);
+  return withNotes(extended, [...ignoredReads(file), ...legendOf(file, judged), ...(file.facts?.notes ?? [])]);
+}
+
+function ignoredReads({ history }: FileToJudge): readonly string[] {
+  const ignored = history.filter((op) => op.type === 'fail' && op.error === unknownReadError).length;
+  return ignored === 0 ? [] : [`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`];
 }
 
 function withNotes(judged: Judgement, notes: readonly string[]): Judgement {
@@ -37,14 +46,17 @@ function withNotes(judged: Judgement, notes: readonly string[]): Judgement {
 
 async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const ofOptions = checkersOfOptions(given);
-  // These flags choose how a model reads and judges the history.
-  const isByModel = given.model !== undefined || given.nil !== undefined || given.judging.algorithm !== undefined;
+  const isByModel = given.model !== undefined || given.judging.algorithm !== undefined;
   const hasOneFirstValue = given.first !== undefined && typeof given.first !== 'object';
   const asked =
     given.levels ??
     (given.nil === undefined && given.judging.algorithm === undefined ? given.facts?.levels : undefined);
   const needsLevels = asked !== undefined || hasOneFirstValue || given.facts?.lacksRealTime === true;
-  if ((needsLevels || !isByModel) && ofOptions.length === 0 && hasTransactions(given.history))
+  if (
+    (needsLevels || (!isByModel && given.nil === undefined)) &&
+    ofOptions.length === 0 &&
+    hasTransactions(given.history)
+  )
     return judgeAsTransactions(given);
   const model = given.model ?? given.fitting ?? suggestModel(given.history);
   const file = model === undefined ? given : shared(given);
@@ -174,14 +186,8 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
     throw new UserError(`an option of the checker ${unused} was given: add ${unused} to --checker`);
   if (file.levels !== undefined && !names.includes('isolation'))
     throw new UserError('--level is an option of the checker isolation: add isolation to --checker');
-  if (
-    !names.includes('linearizable') &&
-    (file.nil !== undefined || file.model?.includes(':')) &&
-    !names.includes('isolation')
-  )
-    throw new UserError(
-      '--nil and the start state of --model are options of the checker linearizable: add it to --checker',
-    );
+  if (!names.includes('linearizable') && file.model?.includes(':') && !names.includes('isolation'))
+    throw new UserError('the start state of --model is an option of the checker linearizable: add it to --checker');
   const others = names.filter((name) => name !== 'linearizable' && name !== 'isolation');
   const sharing = suggestModel(file.history) !== undefined || names.includes('log') ? shared(file) : file;
   const parts: (readonly [CheckerName, Judgement])[] = [];
@@ -240,7 +246,8 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
   return blocks.filter((block) => block !== '').join('\n\n');
 }
 
-function meaning({ valid, checkers, isolation }: Judgement): string {
+function meaning({ valid, checkers, isolation, dependsOn }: Judgement): string {
+  if (dependsOn !== undefined) return 'the file can be read in more than one way';
   if (checkers !== undefined) {
     const all = Object.values(checkers);
     const [name] = Object.keys(checkers);

@@ -1,17 +1,15 @@
 /**
  * Checks a history file for linearizability. A file contains only operations, so this module has to infer the start
- * state of the objects, and whether a read of nil returned a value. If the verdict depends on such an assumption, it
- * says so and names the flag that decides it.
+ * state of the objects. If the verdict depends on it, it says so and names the flag that decides it.
  */
 import { stateThatFits } from '../../../checkers/assumed-state.ts';
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
 import { withFailedWrite } from '../../../checkers/linearizable/kinds/index.ts';
 import { operationsOf } from '../../../histories/index.ts';
-import { countNilReads, showsUnsetAsNil, unknownReadError, withoutNilReads } from '../../../histories/nil-reads.ts';
 import type { Op } from '../../../histories/op.ts';
 import { canonical } from '../../../histories/values.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
-import { count, shellWord } from '../../core/wording.ts';
+import { shellWord } from '../../core/wording.ts';
 import { type JudgedHistory, judgeHistory } from '../../runner/judge.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
@@ -23,44 +21,30 @@ const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
 
 /** Expects that the history fits the model, and that its equal values are shared. */
 export async function judgeByModel(file: FileToJudge, model: string): Promise<Judgement> {
-  const { name, history, nil, judging } = file;
+  const { name, history, judging } = file;
   const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
     judgeHistory(read, { ...judging, model: by });
 
-  let read = nil === 'unknown' ? withoutNilReads(history) : history;
-  let judged = await judge(read);
+  let judged = await judge(history);
   const notes: string[] = [];
-  const ignored = read.filter((op) => op.type === 'fail' && op.error === unknownReadError).length;
-  if (ignored > 0) notes.push(`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`);
-
-  const reads = judged.valid === false && nil === undefined && !file.isNilSeen ? countNilReads(history) : 0;
-  if (reads > 0) {
-    const ignoring = withoutNilReads(history);
-    const without = await judge(ignoring);
-    if (!showsUnsetAsNil(history)) {
-      // The history does not show what nil means, so a verdict is certain only if it holds for both meanings.
-      if (without.valid === true) return { ...undecidedByNil(judged, reads), source: name, notes };
-      judged = without;
-      read = ignoring;
-    } else if (without.valid === true) notes.push(NIL_WAS_SEEN);
-  }
   if (judged.valid === false && file.model === undefined && readsOnlyEmpty(history))
     return { ...withoutVerdict(judged, ONLY_EMPTY), source: name, notes };
   if (judged.valid === false && !model.includes(':') && file.facts?.beginsEmpty !== true) {
-    const attempts = operationsOf(read.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
+    const attempts = operationsOf(history.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
     const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
-    const fits = await stateThatFits({ operations: operationsOf(read), attempts, blocked, model }, (operations, by) =>
-      checkLinearizable(operations, by, judging),
+    const fits = await stateThatFits(
+      { operations: operationsOf(history), attempts, blocked, model },
+      (operations, by) => checkLinearizable(operations, by, judging),
     );
     if (typeof fits === 'string') return { ...undecidedByState(judged, fits), source: name, notes };
     if (fits !== undefined) {
       const { because, finding, witness } = fits.violation;
-      judged = { ...judged, because, finding: withFailedWrite(finding, read), witness: witness as unknown as Json };
+      judged = { ...judged, because, finding: withFailedWrite(finding, history), witness: witness as unknown as Json };
       if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
     }
   }
   if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
-  if (file.model === undefined) notes.push(...(await otherModels(judged, read, judge)));
+  if (file.model === undefined) notes.push(...(await otherModels(judged, history, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
 }
 
@@ -94,21 +78,6 @@ const withoutVerdict = (
 
 const ANY_BALANCES =
   'The accounts may have begun with any balances. To name them, use --model as in: --model \'bank:{"0":10,"1":10}\'.';
-
-const NIL_WAS_SEEN =
-  'Reads of nil were taken as reads of an unset register, because nil was read before the first write. ' +
-  'If nil means that the value is not known, use --nil unknown; the history is then linearizable.';
-
-function undecidedByNil(judged: JudgedHistory, reads: number): JudgedHistory {
-  const subject = reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`;
-  return {
-    ...judged,
-    valid: 'unknown',
-    because:
-      `The verdict depends on ${subject}. The history is not linearizable if nil means that the register was unset ` +
-      `(--nil seen). It is linearizable if nil means that the value is not known (--nil unknown), as in Knossos.`,
-  };
-}
 
 /**
  * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such

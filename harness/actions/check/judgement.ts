@@ -4,6 +4,7 @@ import type { LevelName } from '../../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
 import type { CheckerName, CheckerOptions } from '../../../checkers/table.ts';
 import type { Decoded, Facts } from '../../../histories/codecs/decoded.ts';
+import type { Assumptions } from '../../../histories/codecs/doubts.ts';
 import type { Finding } from '../../../histories/finding.ts';
 import type { NilReading } from '../../../histories/nil-reads.ts';
 import type { Json } from '../../core/json.ts';
@@ -15,6 +16,8 @@ export interface Choices {
   /** With the start state, if there is one: `cas-register:0`. */
   readonly model: string | undefined;
   readonly nil: NilReading | undefined;
+  /** The meanings of `--assume`. */
+  readonly assumed?: Assumptions;
   /** The isolation levels that transactions must have. */
   readonly levels?: readonly LevelName[] | undefined;
   /** The value of registers in transactions before their first write, from `rw-register:0`. */
@@ -29,7 +32,7 @@ export interface RunFacts extends Facts {
   readonly beginsEmpty?: true;
 }
 
-export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf'> {
+export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'doubts' | 'reread'> {
   readonly facts?: RunFacts;
   /** For messages. */
   readonly name: string;
@@ -54,6 +57,8 @@ export interface Judgement {
   readonly witness?: Json;
   /** What was guessed about the kind of history, and the flag that changes it. */
   readonly assumed?: string;
+  /** If the verdict is unknown because the file has several readings: the names to decide with `--assume`. */
+  readonly dependsOn?: readonly string[];
   /** Assumptions that the verdict depends on, one sentence each. */
   readonly notes?: readonly string[];
   /** Only for transactions. */

@@ -1,4 +1,5 @@
 /** Says how the clients, transactions and times of an explanation are found in a file that names them in another way. */
+import { printable } from '../../core/wording.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 const MOST_ENTRIES = 12;
@@ -8,7 +9,7 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
   const shown = finding?.operations.slice(0, MOST_ENTRIES) ?? [];
   const clients = [...new Set(shown.map(({ process }) => Number(process)))].flatMap((process) => {
     const name = facts.processNames?.get(process);
-    return name === undefined ? [] : [`client ${process} is ${JSON.stringify(name)}`];
+    return name === undefined ? [] : [`client ${process} is ${printable(JSON.stringify(name))}`];
   });
   const lines = facts.lacksRealTime && lineOf ? shown.map(({ id }) => `T${id} begins on line ${lineOf(id)}`) : [];
   const entries = [...clients, ...lines];

@@ -49,9 +49,15 @@ export const check: Command = {
     nil: {
       group: 'Judging:',
       describe:
-        'Meaning of a read of nil in a file: the register was unset (seen), or the value is not known (unknown)',
+        'Meaning of a read of nil in a file: the object was unset or empty (seen), or the value is not known (unknown)',
       isConfigurable: false,
       values: () => Object.keys(NIL_READINGS),
+    },
+    assume: {
+      group: 'Judging:',
+      describe:
+        'Meanings of the parts of a file that an unknown verdict names, separated by commas: order=times,field.ttl=ignored',
+      isConfigurable: false,
     },
     format: {
       group: 'Judging:',
@@ -138,6 +144,8 @@ async function judgeSource(
   const { model, nil, levels, first, checkers, options = {} } = choices;
   if (nil !== undefined)
     throw new UserError('--nil applies only to history files: a stored run records what each read returned');
+  if (Object.keys(choices.assumed ?? {}).length > 0)
+    throw new UserError('--assume applies only to history files: a stored run has one meaning');
   const isAsFile =
     levels !== undefined ||
     (first !== undefined && typeof first !== 'object') ||

@@ -1,0 +1,140 @@
+/**
+ * The rule for all files: a verdict is definite only if it depends on no guess of the reader, and on no part of the file
+ * that was not understood. Judges each reading that the doubts of the reader allow (histories/codecs/doubts.ts). If
+ * they disagree, the verdict is unknown, and names the flag that decides.
+ */
+import type { Validity } from '../../../checkers/checker.ts';
+import type { Assumptions, Doubt } from '../../../histories/codecs/doubts.ts';
+import { withNilDoubt } from '../../../histories/nil-reads.ts';
+import { UserError } from '../../core/errors.ts';
+import { printable, shellWord } from '../../core/wording.ts';
+import type { FileToJudge, Judgement } from './judgement.ts';
+
+type Judge = (file: FileToJudge) => Promise<Judgement>;
+
+interface Reading {
+  readonly assumed: Assumptions;
+  /** The doubts that the assumptions leave open. */
+  readonly open: readonly Doubt[];
+  readonly judged: Judgement;
+}
+
+export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Judgement> {
+  const read = async (assumed: Assumptions): Promise<Reading> => {
+    const reading = readingOf(file, assumed);
+    const open = (reading.doubts ?? []).filter(({ name }) => assumed[name] === undefined);
+    return { assumed, open, judged: await judge(reading) };
+  };
+  const first = await read({ ...file.assumed, ...(file.nil && { nil: file.nil }) });
+  const unread = first.open.filter(({ isUnread }) => isUnread);
+  if (unread.length > 0) return withUnread(first.judged, unread);
+  if (first.judged.valid === 'unknown') return first.judged;
+  // A meaning with which the file is malformed is not the one of its author.
+  const readOther = (assumed: Assumptions): Promise<Reading | undefined> =>
+    read(assumed).catch((error: unknown) => {
+      if (error instanceof UserError) return undefined;
+      throw error;
+    });
+  const judged = await agreed(first, readOther);
+  if (judged.valid !== false) return judged;
+  const notes = [...(judged.notes ?? [])];
+  for (const doubt of first.open.filter(({ evidence }) => evidence !== undefined)) {
+    const meaning = Object.keys(doubt.meanings).at(-1) ?? '';
+    const other = await readOther({ ...first.assumed, [doubt.name]: meaning });
+    if (other?.judged.valid === true) notes.push(`${doubt.evidence} ${sentence(true, doubt, meaning)}`);
+  }
+  return notes.length === 0 ? judged : { ...judged, notes };
+}
+
+function readingOf(file: FileToJudge, assumed: Assumptions): FileToJudge {
+  const isOther = file.doubts?.some((doubt) => (assumed[doubt.name] ?? defaultOf(doubt)) !== defaultOf(doubt));
+  const other = isOther ? file.reread?.(assumed) : undefined;
+  const facts = { ...file.facts, ...other?.facts, ...(file.facts?.notes && { notes: file.facts.notes }) };
+  const reading = other === undefined ? file : { ...file, doubts: [], ...other, facts, fitting: undefined };
+  return { ...reading, ...withNilDoubt(reading, file.isNilSeen, assumed) };
+}
+
+const defaultOf = ({ meanings }: Doubt): string => Object.keys(meanings)[0] ?? '';
+
+/** Tries all combinations of the open doubts, until one has another verdict. */
+async function agreed(
+  first: Reading,
+  read: (assumed: Assumptions) => Promise<Reading | undefined>,
+): Promise<Judgement> {
+  const { valid } = first.judged;
+  // Those with an order come last: they can be skipped only where all others are decided.
+  const doubts = first.open
+    .filter(({ evidence }) => evidence === undefined)
+    .sort((a, b) => Number(a.isStrictestFirst ?? false) - Number(b.isStrictestFirst ?? false));
+  let { assumed, judged: shown } = first;
+  for (const doubt of doubts) {
+    if (valid === true && doubt.isStrictestFirst) break;
+    for (const meaning of Object.keys(doubt.meanings).slice(1)) {
+      const other = await read({ ...assumed, [doubt.name]: meaning });
+      if (other === undefined) continue;
+      if (other.judged.valid !== valid) return withDisagreement(first.judged, other.judged, doubt, meaning);
+      const judged = await agreed(other, read);
+      if (judged.valid !== valid) return judged;
+      // A violation that needs no strict meaning holds for the strict ones too.
+      if (doubt.isStrictestFirst && shown === first.judged) shown = judged;
+    }
+    assumed = { ...assumed, [doubt.name]: defaultOf(doubt) };
+  }
+  return shown;
+}
+
+function withDisagreement(first: Judgement, other: Judgement, doubt: Doubt, meaning: string): Judgement {
+  const sentences = [
+    `The verdict depends on ${doubt.subject}.`,
+    sentence(first.valid, doubt, defaultOf(doubt)),
+    sentence(other.valid, doubt, meaning),
+    ...(other.valid === 'unknown' ? [other.because] : []),
+  ];
+  return undecided(first, sentences.join(' '), [doubt]);
+}
+
+const MOST_SUBJECTS = 3;
+
+function withUnread(judged: Judgement, doubts: readonly Doubt[]): Judgement {
+  const shown = doubts.slice(0, MOST_SUBJECTS);
+  const more = doubts.length > shown.length ? `, and on ${doubts.length - shown.length} more` : '';
+  const [only] = doubts;
+  const all = shellWord(doubts.map((doubt) => `${doubt.name}=${defaultOf(doubt)}`).join(','));
+  const sentences = [
+    `The verdict may depend on ${shown.map(({ subject }) => subject).join(', and on ')}${more}.`,
+    only !== undefined && doubts.length === 1
+      ? sentence(judged.valid, only, defaultOf(only))
+      : `Without them, the history is ${wordOf(judged.valid)} (--assume ${all}).`,
+    ...shown.flatMap((doubt) =>
+      Object.entries(doubt.meanings)
+        .slice(1)
+        .map(([meaning, clause]) => `If ${clause}, use ${flagOf(doubt, meaning)}.`),
+    ),
+  ];
+  return undecided(judged, sentences.join(' '), doubts);
+}
+
+const wordOf = (valid: Validity): string => (valid === 'unknown' ? 'undecided' : valid ? 'valid' : 'invalid');
+
+const flagOf = ({ name }: Doubt, meaning: string): string =>
+  name === 'nil' ? `--nil ${meaning}` : `--assume ${shellWord(`${name}=${meaning}`)}`;
+
+const sentence = (valid: Validity, doubt: Doubt, meaning: string): string =>
+  `The history is ${wordOf(valid)} if ${doubt.meanings[meaning]} (${flagOf(doubt, meaning)}).`;
+
+/** Keeps nothing that holds for only one reading. */
+function undecided(judged: Judgement, because: string, doubts: readonly Doubt[]): Judgement {
+  const { source, model, algorithm, operations, elapsedMs, assumed, promises } = judged;
+  return {
+    source,
+    valid: 'unknown',
+    model,
+    algorithm,
+    operations,
+    elapsedMs,
+    because: printable(because),
+    dependsOn: doubts.map(({ name }) => name),
+    ...(assumed && { assumed }),
+    ...(promises && { promises }),
+  };
+}

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { Clock, type Instant, parseTime, unitOfField } from './times.ts';
+
+const TEN = BigInt(Date.parse('2026-03-01T10:00:00Z')) * 1_000_000n;
+
+test.each<readonly [unknown, Instant | undefined]>([
+  [1.5, 1.5],
+  [' 17 ', 17],
+  ['1,5', 1.5],
+  ['1.5e3', 1_500],
+  ['1772359200000000001', TEN + 1n],
+  ['2026-03-01T10:00:00.000000001Z', TEN + 1n],
+  ['2026-03-01 10:00:00,5', TEN + 500_000_000n],
+  ['2026-03-01T15:30:00+05:30', TEN],
+  ['2026-03-01 02:00:00-08', TEN],
+  ['2026-03-01 11:00:00 +0100 CET m=+0.25', TEN],
+  [new Date('2026-03-01T10:00:00Z'), TEN],
+  ...['', 'soon', '1,000,000', '2026-02-30T10:00:00Z', '03/01/2026 10:00', '2026-03-01 10:00:00 CET', true].map(
+    (value) => [value, undefined] as const,
+  ),
+])('%s is the time %s', (value, instant) => {
+  expect(parseTime(value)).toBe(instant);
+});
+
+test.each<readonly [string, readonly Instant[], readonly number[]]>([
+  ['time', [1_500_000_000, 2_000_000_000], [1_500_000_000, 2_000_000_000]],
+  ['time', [2, 1.5, 3], [5e8, 0, 15e8]],
+  ['time', [-5, 5], [0, 10]],
+  ['time', [1_772_359_200, 1_772_359_201], [0, 1e9]],
+  ['time', [1_772_359_200_000, 1_772_359_200_000.5], [0, 5e5]],
+  ['time', [TEN + 1n, TEN], [1, 0]],
+  ['Start (ms)', [5, 7], [0, 2e6]],
+])('the field %s with %s has the nanoseconds %s', (field, instants, nanoseconds) => {
+  const clock = new Clock();
+  clock.unitNs = unitOfField(field);
+  for (const instant of instants) clock.add(instant);
+  expect(instants.map(clock.converter())).toEqual(nanoseconds);
+});

@@ -1,0 +1,93 @@
+/**
+ * Reads times in all their forms: whole numbers, fractions, digits in a string, and dates. `parseTime` gives values that
+ * can be compared. Their unit shows only in the whole file, so a `Clock` turns them into nanoseconds at the end. The
+ * unit changes the durations in an explanation, and never the order.
+ */
+import { wordsOf } from './doubts.ts';
+
+/** In the unit of the file. A date is a bigint of nanoseconds since 1970. */
+export type Instant = number | bigint;
+
+const NUMBER = /^[-+]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[-+]?\d+)?$/i;
+/** ISO 8601 and RFC 3339, also as SQL, Python and Go print them: `2026-03-01 10:00:00.5 +0100 CET m=+0.1`. */
+const DATE =
+  /^(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:Z|UTC|GMT|([-+])(\d\d):?(\d\d)?(?: [A-Z]{3,5}|\[[\w/+-]+\])?)?(?: m=\S+)?$/i;
+
+/** Undefined if the value is no time. A comma is a decimal mark, and a date without a zone is in UTC. */
+export function parseTime(value: unknown): Instant | undefined {
+  if (typeof value === 'number') return Number.isFinite(value) ? value : undefined;
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? undefined : BigInt(value.getTime()) * 1_000_000n;
+  if (typeof value !== 'string') return undefined;
+  const text = value.trim();
+  if (!NUMBER.test(text)) return parseDate(text);
+  return parseTime(text.length > 15 && /^[-+]?\d+$/.test(text) ? BigInt(text) : Number(text.replace(',', '.')));
+}
+
+function parseDate(text: string): bigint | undefined {
+  const found = DATE.exec(text);
+  if (found === null) return undefined;
+  const part = (at: number): number => Number(found[at] ?? 0);
+  const [year, month, day, hour, minute, second] = [part(1), part(2), part(3), part(4), part(5), part(6)];
+  const midnight = Date.UTC(year, month - 1, day);
+  const isDay = month >= 1 && month <= 12 && day >= 1 && midnight < Date.UTC(year, month, 1);
+  if (!isDay || hour > 23 || minute > 59 || second > 60) return undefined;
+  const offset = (found[8] === '-' ? -1 : 1) * (60 * part(9) + part(10));
+  const seconds = midnight / 1_000 + 3_600 * hour + 60 * (minute - offset) + second;
+  return BigInt(seconds) * 1_000_000_000n + BigInt((found[7] ?? '').slice(0, 9).padEnd(9, '0'));
+}
+
+const UNITS: readonly (readonly [name: RegExp, nanoseconds: number])[] = [
+  [/^(?:ns|nanos?|nanoseconds)$/, 1],
+  [/^(?:us|µs|μs|micros?|microseconds)$/, 1e3],
+  [/^(?:ms|millis?|milliseconds)$/, 1e6],
+  [/^(?:s|secs?|seconds)$/, 1e9],
+];
+
+/** The nanoseconds in the unit with which the name of a field ends, as in `time_ms` or `Start (s)`. */
+export function unitOfField(name: string): number | undefined {
+  const last = wordsOf(name).at(-1) ?? '';
+  return UNITS.find(([unit]) => unit.test(last))?.[1];
+}
+
+/** The years 2001 to 2100, and one year, in seconds. */
+const [FIRST_EPOCH, LAST_EPOCH, YEAR] = [1e9, 4.1e9, 3.2e7];
+
+/** Gets all times of a file, and then converts each. */
+export class Clock {
+  /** The nanoseconds in one unit of the file, if the file names it. */
+  unitNs: number | undefined;
+  #earliest: Instant = Number.POSITIVE_INFINITY;
+  #latest: Instant = Number.NEGATIVE_INFINITY;
+  #hasFractions = false;
+
+  add(instant: Instant): void {
+    if (instant < this.#earliest) this.#earliest = instant;
+    if (instant > this.#latest) this.#latest = instant;
+    if (typeof instant === 'number' && !Number.isInteger(instant)) this.#hasFractions = true;
+  }
+
+  /** Whole nanoseconds from 0 stay as they are. All other times are counted from the earliest one. */
+  converter(): (instant: Instant) => number {
+    const [earliest, latest] = [this.#earliest, this.#latest];
+    if (earliest > latest) return Number;
+    const isLarge = latest > Number.MAX_SAFE_INTEGER || earliest < Number.MIN_SAFE_INTEGER;
+    let scale = isLarge ? 1 : (this.unitNs ?? this.#likelyUnit());
+    if (scale === 1 && !isLarge && !this.#hasFractions && earliest >= 0) return Number;
+    // A history holds 104 days of nanoseconds. A longer one is shown as if it were shorter.
+    while ((Number(latest) - Number(earliest)) * scale > Number.MAX_SAFE_INTEGER / 2) scale /= 1_000;
+    if (!isLarge) return (instant) => Math.round((Number(instant) - Number(earliest)) * scale);
+    const whole = (instant: Instant): bigint => (typeof instant === 'bigint' ? instant : BigInt(Math.round(instant)));
+    const origin = whole(earliest);
+    return (instant) => Math.round(Number(whole(instant) - origin) * scale);
+  }
+
+  #likelyUnit(): number {
+    const [earliest, latest] = [Number(this.#earliest), Number(this.#latest)];
+    const perSecond = [1, 1e3, 1e6].find(
+      (units) => earliest >= FIRST_EPOCH * units && latest <= LAST_EPOCH * units && latest - earliest < YEAR * units,
+    );
+    if (perSecond !== undefined) return 1e9 / perSecond;
+    return this.#hasFractions ? 1e9 : 1;
+  }
+}
