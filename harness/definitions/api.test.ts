@@ -105,8 +105,10 @@ describe('the client as a browser', () => {
   /** A path without a page cannot be reached. */
   async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}) {
     const sent: string[] = [];
-    const client = new ApiClient({ nodes: ['n1'], route: () => ({ host: 'api', port: 80 }) }, 'n1', {
-      definition: { ports: 80 },
+    // As in containers, a node has routes only to its own ports.
+    const route = (_from: string, to: string) => (to === 'api' ? { host: to, port: 80 } : expect.unreachable());
+    const client = new ApiClient({ nodes: ['db', 'api'], route }, 'api', {
+      definition: { services: { db: 'postgres', api: { command: 'node api.js', port: 80 } } },
       requests: { it: request },
       timeoutMs: 1_000,
       wallMs: () => Date.parse(NOW),

@@ -8,7 +8,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../targets/target.ts';
 import { secretsIn, secretValue } from '../core/secret-variables.ts';
 import { hideSecrets } from '../core/secrets.ts';
-import { fill, portNamed } from '../placeholders/placeholders.ts';
+import { fill, portNamed, portsOf } from '../placeholders/placeholders.ts';
 import type { Session } from '../workloads/api/cookies.ts';
 import { type HttpAnswer, hasErrors, meaningOfAnswer, unexplained } from './http-answers.ts';
 import { bodyOf, encoded, isGraphQl, textOf, type Values } from './http-body.ts';
@@ -101,7 +101,9 @@ export class HttpSender {
     const { location = '' } = answer;
     const url = URL.canParse(location, base) ? new URL(location, base) : undefined;
     const address = `${url?.hostname}:${url?.port || (url?.protocol === 'https:' ? 443 : 80)}`;
-    const node = endpoints.nodes.find((to) => {
+    // A database has no route to the port of the API.
+    const peers = endpoints.nodes.filter((to) => portsOf(this.#options.definition, to).some(([, own]) => own === port));
+    const node = [this.answeredBy, ...peers].find((to) => {
       const routes = ['client', this.answeredBy, to].map((from) => hostAndPort(endpoints.route(from, to, port)));
       return [...routes, `${to}:${port}`].some((known) => withoutLocalhost(known) === withoutLocalhost(address));
     });

@@ -112,7 +112,9 @@ export class Session {
 
   /** A header `cookie` of the target file replaces the jar. An empty one sends no cookies. */
   headersFor(target: string, headers: Headers): Headers {
-    if (Object.keys(headers).some((name) => /^cookie$/i.test(name))) return headers;
+    const own = Object.keys(headers).find((name) => /^cookie$/i.test(name));
+    if (own !== undefined)
+      return Object.fromEntries(Object.entries(headers).filter(([name, text]) => name !== own || text));
     const path = pathIn(target);
     const cookies = latestOf([...this.#given, ...this.received])
       .filter((one) => isKept(one) && `${path}/`.startsWith(one.path.replace(/\/?$/, '/')) && path.startsWith(one.path))
