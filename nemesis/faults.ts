@@ -20,6 +20,8 @@ export interface Faults {
   /** Only the simulation has these two. They are optional, so that a `Faults` of an earlier release is still one. */
   readonly event?: EventFaults;
   readonly timing?: TimingFaults;
+  /** Only a run with stand-ins for outside hosts has them. */
+  readonly outside?: OutsideFaults;
 }
 
 /** A kind of faults, such as `network`. */
@@ -275,6 +277,23 @@ export type LateCounts = { readonly [fate in 'once' | 'twice']: { readonly [kind
 export interface TimingFaults {
   setScale(layer: string, scale: TimeScale | undefined): Promise<number>;
   setLateness(layer: string, lateness: Lateness | undefined): Promise<LateCounts>;
+}
+
+/** What happens to the calls of a system to the stand-ins for these hosts. */
+export interface OutsideFault {
+  /** With `fail`, a call has no effect. With the others it has, and its answer is lost, late, or held until the healing. */
+  readonly shape: 'lose' | 'fail' | 'slow' | 'stall';
+  readonly hosts: readonly string[];
+  /** It hits the first call, and then one of so many. */
+  readonly every: number;
+  /** For `slow`. */
+  readonly delayMs?: number;
+}
+
+/** Faults of the stand-ins for outside hosts. */
+export interface OutsideFaults {
+  /** Undefined heals a layer, and sends the answers that it holds. Resolves with the calls that it has hit since it was set. */
+  set(layer: string, fault: OutsideFault | undefined): Promise<number>;
 }
 
 /** Installs another version of the system on nodes. */

@@ -16,6 +16,7 @@ import { kill } from './kill.ts';
 import { late } from './late.ts';
 import type { Nemesis, NemesisFamily } from './nemesis.ts';
 import { operatorTraits } from './operator.ts';
+import { outsideTraits } from './outside.ts';
 import { packet } from './packet.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
@@ -48,7 +49,7 @@ export type NemesisFamilies = { readonly [name: string]: NemesisFamily };
 
 /** Also of the built-in nemeses that need something from a target. */
 const TRAITS = new Map<string, Traits>(
-  Object.entries({ ...builtIn, upgrade, operator: operatorTraits, traitor: traitorTraits }),
+  Object.entries({ ...builtIn, upgrade, operator: operatorTraits, traitor: traitorTraits, outside: outsideTraits }),
 );
 
 /** Takes a name with or without a shape. It needs no target, because stored runs are told without one. */

@@ -3,6 +3,7 @@
  * the rules that must hold for them. This file contains only types.
  */
 import type { Json } from '../harness/core/json.ts';
+import type { RecordedCall } from '../histories/outside-calls.ts';
 
 export interface Api {
   /** The requests that clients send, by name. They make the workload `requests`. */
@@ -138,6 +139,10 @@ export interface RuleContext<R extends ApiRequests = ApiRequests> {
   readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
   /** All requests, with any outcome. */
   readonly sent: { readonly [N in keyof R]: SentRequest<R, N>[] };
+  /** The calls to stand-ins that took effect, in their order: `mail`, and the names of the answers under `outside`. */
+  readonly calls: { readonly [name: string]: RecordedCall[] };
+  /** Also those that a fault has refused, and those that an idempotency key has repeated. */
+  readonly allCalls: { readonly [name: string]: RecordedCall[] };
   /**
    * Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... Unlike `pg`, it returns
    * `bigint` and `numeric` as numbers: select `id::text` to compare with an id that an answer has as text.

@@ -2,7 +2,7 @@
  * The field `outside` of a definition: stand-ins for the hosts that a system calls, such as a payment provider or a mail
  * server. This file contains only types.
  */
-import type { Json } from '../harness/core/json.ts';
+import type { BodyTemplate } from './api-definition.ts';
 
 /** By host name: `mail` for a sink that accepts all mails, or canned HTTP answers by name. Both answer on any port. */
 export type Outside = { readonly [host: string]: StandIn };
@@ -22,7 +22,7 @@ export interface CannedAnswer {
   /** The headers of the answer. */
   readonly headers?: { readonly [name: string]: string } | undefined;
   /** The body of the answer: a text, or a structure that is sent as JSON. The default is `{}`. */
-  readonly answer?: Json | undefined;
+  readonly answer?: BodyTemplate | undefined;
   /**
    * Where a call has its key, such as `headers.idempotency-key` or `body.reference`. A call with a known key gets the
    * first answer again, and has no effect.

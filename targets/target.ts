@@ -13,6 +13,7 @@ import type { NemesisFamily } from '../nemesis/nemesis.ts';
 import type { Inspector } from './api-definition.ts';
 import type { AnyClient, ClientError } from './client.ts';
 import type { NamedService } from './named-service.ts';
+import type { Outside } from './outside-definition.ts';
 import type { Addresses, Endpoint, Endpoints, NodeId, Runtime, Zone } from './runtime.ts';
 import type { Setting, Settings } from './settings.ts';
 
@@ -254,6 +255,8 @@ export interface Target {
   readonly contacts?: readonly NodeId[] | undefined;
   /** Undefined if the nodes are all alike, and named n1, n2 and so on. */
   readonly services?: readonly NamedService[] | undefined;
+  /** @internal Whether it has stand-ins for outside hosts. */
+  readonly hasStandIns?: boolean | undefined;
   readonly minimumNodes: number;
   readonly maximumNodes: number;
   /** The most nodes that a run has unless the user names their number. Undefined: `maximumNodes`. */
@@ -356,6 +359,8 @@ export interface Service extends NodeStart {
   readonly binaries: readonly Binary[];
   /** The named services to which the nodes belong. Undefined if all nodes are alike, and start together. */
   readonly services?: readonly ServiceStart[];
+  /** The stand-ins for the hosts that it calls. `route` takes their names, as it does those of nodes. */
+  readonly outside?: Outside;
   /** The ports that nodes listen on. `listen` and `route` take these numbers, and return the real ports. */
   readonly ports: readonly number[];
   /**

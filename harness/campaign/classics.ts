@@ -3,7 +3,7 @@
  * many systems. The nemeses say which faults these are. This file gives them their length and load, and leaves out those
  * that the entry does not allow. As in ways.ts, a change after a release needs a new `DRAWS_VERSION`.
  */
-import { nemeses, resolveNemesis, traitsOf } from '../../nemesis/index.ts';
+import { resolveNemesis, traitsOf } from '../../nemesis/index.ts';
 import type { Classic } from '../../nemesis/traits.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -102,7 +102,7 @@ function offeredClassics(entry: Entry, target: Target): readonly Classic[] {
     handlesMessages: speaksMaelstrom(target),
   };
   const families = nemesesOf(target);
-  return Object.keys(nemeses)
+  return Object.keys(families)
     .flatMap((family) => traitsOf(family).classics?.(system) ?? [])
     .filter(({ nemesis }) => resolveNemesis(nemesis, families)?.needs.every((kind) => offers.has(kind)))
     .toSorted((a, b) => Number(a.isSubstitute === true) - Number(b.isSubstitute === true));

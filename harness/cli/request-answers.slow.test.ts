@@ -69,7 +69,7 @@ test.each<readonly [string, object, number, RegExp]>([
     'a call that fails the request',
     { signup, register: { request: 'POST /register' } },
     2,
-    /The request register never succeeded.*looked up mail\.example in vain/,
+    /The request register never succeeded.*looked up mail\.example in vain.*add outside: \{ mail\.example: mail \}/,
   ],
 ])('%s', async (_what, requests, expected, text) => {
   const { code, out } = await sandbox.run(testOf(requests));

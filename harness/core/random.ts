@@ -104,3 +104,10 @@ function hash(text: string): number {
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
   return (h ^ (h >>> 16)) | 0;
 }
+
+/** Has the form of version 4, which validators ask for. `serial` makes it unique. */
+export function uuidOf(serial: number, random: Random): string {
+  const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
+  const drawn = (digits: number): string => hex(random.int(16 ** digits), digits);
+  return `${drawn(8)}-${drawn(4)}-4${drawn(3)}-8${drawn(3)}-${drawn(4)}${hex(serial, 8)}`;
+}

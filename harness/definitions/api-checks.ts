@@ -2,6 +2,7 @@
  * Checks of `requests`, `rules` and `databases` that the schema cannot express: placeholders without a value, requests that
  * wait for each other, and rules without a database. PostgreSQL checks the queries themselves, at the start of a run.
  */
+
 import { kindNamed } from '../../histories/finding.ts';
 import type { AnyRule, ApiRequests } from '../../targets/api-definition.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
@@ -9,7 +10,8 @@ import { didYouMean } from '../core/input.ts';
 import { isSecret } from '../core/secret-variables.ts';
 import { servicesOf } from '../placeholders/named-services.ts';
 import { hasInvalidPlaceholder, NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
-import { COLUMNS, tablesIn } from '../workloads/api/rule-query.ts';
+import { callNames } from '../placeholders/stand-ins.ts';
+import { COLUMNS, columnsOfCalls, tablesIn } from '../workloads/api/rule-query.ts';
 import { BUILT_IN_INPUTS, namedBy, type RequestShape, shapeOf, shapesOf, textsOf } from '../workloads/api/shapes.ts';
 import { isHeaderText } from './api-client.ts';
 import { databaseFor, databasesOf } from './inspector.ts';
@@ -97,7 +99,7 @@ function* stepProblems(shape: RequestShape, shapes: readonly RequestShape[]): Ge
 
 function* textProblems(
   shape: RequestShape,
-  { settings = {} }: AnyDefinition,
+  { settings = {}, outside }: AnyDefinition,
   shapes: readonly RequestShape[],
 ): Generator<Problem> {
   const others = shapes.filter((other) => other !== shape).map(({ name }) => `${name}.body.FIELD`);
@@ -115,10 +117,14 @@ function* textProblems(
       const [head = '', ...steps] = placeholder.split('.');
       if (known.includes(placeholder) || isSecret(placeholder) || Array.isArray(shape.inputs.get(head))) continue;
       const earlier = shapes.find(({ name }) => name === head);
+      if (callNames(outside).includes(head)) {
+        const text = `say which request causes it, such as {{${shapes[0]?.name}.${placeholder}}}`;
+        yield { path, text: `{{${placeholder}}} could be that of any user: ${text}` };
+      }
       const problem =
         earlier === undefined
           ? `${didYouMean(placeholder, known)}; available: ${[...known, ...others].join(', ')}`
-          : referenceProblem(earlier, steps, shapes);
+          : referenceProblem(earlier, steps, { shapes, calls: callNames(outside) });
       if (problem !== undefined) yield { path, text: `unknown placeholder {{${placeholder}}}${problem}` };
     }
   }
@@ -128,15 +134,21 @@ function* textProblems(
 function referenceProblem(
   earlier: RequestShape,
   [step = '', ...rest]: readonly string[],
-  shapes: readonly RequestShape[],
+  known: { readonly shapes: readonly RequestShape[]; readonly calls: readonly string[] },
 ): string | undefined {
+  const { shapes, calls } = known;
   const { name, inputs } = earlier;
   const uses = namedBy(earlier);
   if (step === 'body' || step === 'cookies' || (step === 'headers' && rest.length === 1)) return undefined;
   if (inputs.has(step) && (rest.length === 0 || Array.isArray(inputs.get(step)))) return undefined;
+  if (calls.includes(step)) {
+    const columns = Object.keys(columnsOfCalls(step)).filter((column) => column !== 'at_ms');
+    return columns.includes(rest[0] ?? '') ? undefined : `; ${name}.${step} has: ${columns.join(', ')}`;
+  }
   const next = uses.includes(step) ? shapes.find((shape) => shape.name === step) : undefined;
-  if (next !== undefined) return referenceProblem(next, rest, shapes);
+  if (next !== undefined) return referenceProblem(next, rest, known);
   const fields = ['body.FIELD', 'headers.NAME', ...inputs.keys(), ...uses.map((used) => `${used}.body.FIELD`)];
+  fields.push(...calls.map((call) => `${call}.FIELD`));
   return `; available: ${fields.map((field) => `${name}.${field}`).join(', ')}`;
 }
 
@@ -204,7 +216,10 @@ function* ruleProblems(name: string, { never, database }: AnyRule, definition: A
   if (typeof never !== 'string') return;
   const found = databaseFor(databases, 'sql', database);
   if (typeof found === 'string') yield { path, text: found };
-  const tables = Object.keys(definition.requests ?? {}).flatMap((request) => [request, `${request}.sent`]);
+  const tables = [...Object.keys(definition.requests ?? {}), ...callNames(definition.outside)].flatMap((request) => [
+    request,
+    `${request}.sent`,
+  ]);
   for (const table of tablesIn(never).filter((one) => !tables.includes(one))) {
     const text = `unknown table {{${table}}}${didYouMean(table, tables)}; available: ${tables.join(', ')}`;
     yield { path: [...path, 'never'], text };

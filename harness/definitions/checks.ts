@@ -20,6 +20,7 @@ import {
 import { bodyTexts } from '../workloads/api/shapes.ts';
 import { apiProblems } from './api-checks.ts';
 import { NEEDED_OPERATIONS } from './http-client.ts';
+import { outsideProblems } from './outside-checks.ts';
 import type { FieldPath, Problem } from './problems.ts';
 import { patternsOf } from './questions.ts';
 import { scenarioProblems } from './scenarios.ts';
@@ -48,6 +49,7 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     if (/^n[1-9]\d*$/.test(node)) continue;
     yield { path: ['contacts', i], text: `expected a node such as n2, got ${excerptOf(node)}` };
   }
+  yield* outsideProblems(definition);
   yield* apiProblems(definition);
   for (const [request, fields] of Object.entries(requests ?? {})) {
     yield* unknownPort(['requests', request, 'port'], fields.port, definition);

@@ -1,7 +1,9 @@
 /** Turns the `scenarios` of a definition into nemeses, and finds their mistakes. nemesis/scenario.ts plays them. */
+
 import { diskOfServices } from '../../nemesis/disk.ts';
 import { isBuiltInName, type NemesisFamilies, nemeses, nodesNamedBy } from '../../nemesis/index.ts';
 import { namingServices } from '../../nemesis/named-families.ts';
+import { outsideFamily } from '../../nemesis/outside.ts';
 import { StepError, scenarioFamily } from '../../nemesis/scenario.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
@@ -12,6 +14,12 @@ import { MAX_NODES } from './services.ts';
 export function scenariosOf(definition: AnyDefinition): NemesisFamilies {
   const entries = Object.entries(definition.scenarios ?? {});
   return Object.fromEntries(entries.map(([name, steps]) => [name, scenarioFamily(name, steps, faultsOf(definition))]));
+}
+
+/** Its shapes name hosts, and no services. */
+export function outsideNemeses({ outside = {} }: AnyDefinition): NemesisFamilies {
+  const hosts = Object.keys(outside);
+  return hosts.length === 0 ? {} : { outside: outsideFamily(hosts) };
 }
 
 export function* scenarioProblems(definition: AnyDefinition): Generator<Problem> {
@@ -43,6 +51,11 @@ export function* scenarioProblems(definition: AnyDefinition): Generator<Problem>
 /** Without those that the target replaces, because a reproduction would find the target's own under their names. */
 function faultsOf(definition: AnyDefinition): NemesisFamilies {
   const ofServices = definition.start === undefined && { disk: diskOfServices };
-  const all = { ...nemeses, ...ofServices, ...namingServices({}, servicesOf(definition)) };
+  const all = {
+    ...nemeses,
+    ...ofServices,
+    ...namingServices({}, servicesOf(definition)),
+    ...outsideNemeses(definition),
+  };
   return Object.fromEntries(Object.entries(all).filter(([name]) => !Object.hasOwn(definition.nemeses ?? {}, name)));
 }

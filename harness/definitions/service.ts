@@ -76,6 +76,7 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     founders: (nodes) => operator?.founders?.({ nodes, settings: options.settings }) ?? nodes,
     ...(docker && { container: containerOf(definition, options, { docker, other, joining }) }),
     ...(logs && { logs }),
+    ...(definition.outside && { outside: definition.outside }),
     ...(operations && {
       httpClient: ({ node, route, nodes = [node], ...rest }) =>
         new HttpClient({ route, nodes }, node, { ...rest, definition, operations }),

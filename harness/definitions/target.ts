@@ -21,8 +21,9 @@ import { blindSpotsOf } from './blind-spots.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
+import { unreachableStandIn } from './outside-checks.ts';
 import { errorAt, type FieldPath, type Source } from './problems.ts';
-import { scenariosOf } from './scenarios.ts';
+import { outsideNemeses, scenariosOf } from './scenarios.ts';
 import { localCommands, missingProgram, simulationObstacle, writtenLaunch } from './service.ts';
 import { MAX_NODES, partsOf, pathInFile, systemOf, withSchemaPaths } from './services.ts';
 import { UserClient } from './user-client.ts';
@@ -59,6 +60,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     workloads,
     contacts: contactsIn(definition),
     ...(services && { services }),
+    ...(definition.outside && { hasStandIns: true }),
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
     ...(origin &&
       areNodesApart(definition) && { areNodesApart: true, ...(definition.nodes === 1 && { defaultNodes: 1 }) }),
@@ -78,7 +80,11 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     hasAttempts: definition.attemptOf !== undefined,
     variants: definition.variants ?? [],
     settings,
-    nemeses: { ...namingServices(nemesesOf(definition, code), services), ...scenariosOf(definition) },
+    nemeses: {
+      ...namingServices(nemesesOf(definition, code), services),
+      ...outsideNemeses(definition),
+      ...scenariosOf(definition),
+    },
     refuse(chosen, plan) {
       const problem = definition.refuse?.(chosen, plan) ?? builtInWorkload(plan.workload)?.refuse?.(chosen);
       if (problem !== undefined || plan.env === undefined) return problem;
@@ -216,7 +222,7 @@ function memberProblem(
 /** Why the definition cannot run in this environment, and what to do. Undefined if it can. */
 function environmentProblem(definition: AnyDefinition, env: string, origin: Origin): string | undefined {
   if (definition.start !== undefined) return undefined;
-  const foreign = foreignDatabase(definition, env);
+  const foreign = foreignDatabase(definition, env) ?? unreachableStandIn(definition, env);
   if (foreign !== undefined) return errorAt(origin.source, foreign).message;
   return partsOf(definition)
     .map((part) => partProblem(part, env, origin))

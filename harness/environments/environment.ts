@@ -5,6 +5,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
+import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState } from '../../histories/states.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
 import type { ClusterView } from '../../nemesis/nemesis.ts';
@@ -196,6 +197,8 @@ export interface Cluster {
   readonly inspector?: Inspector | undefined;
   /** @internal All connections from nodes to the built-in databases pass it. Present if the request needs it. */
   readonly gate?: Gate | undefined;
+  /** @internal Reports the calls to the stand-ins for outside hosts, also those that came before. */
+  watchCalls?(listener: (call: OutsideCall) => void): void;
   /** @internal Whether all nodes of a service answer as they did after their start. Present with `gate`. */
   isReady?(): Promise<boolean>;
   /** Carries out the target's own faults in the simulation. */

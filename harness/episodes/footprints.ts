@@ -20,6 +20,7 @@ export function footprintsOn(stage: Stage): Footprints {
   return {
     async of(statement, transaction) {
       const { server, protocol } = statement.connection.route;
+      if (protocol === 'outside') return { reads: new Set(), locks: new Set(), writes: new Set([`${server}/(calls)`]) };
       const Kind = protocol === 'postgres' ? PostgresFootprints : RedisFootprints;
       const footprints: Footprints = servers.get(server) ?? new Kind(stage, serviceOf(stage, server)?.name);
       servers.set(server, footprints);

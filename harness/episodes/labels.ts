@@ -9,6 +9,7 @@ const VALUE = /\$(\w*)\$[\s\S]*?\$\1\$|'(?:[^']|'')*'|\b[\da-f]{8}-[\da-f-]{27}\
 const COMMENT = /\/\*[\s\S]*?\*\/|--[^\n]*/g;
 
 export function labelOf({ commands, connection }: Statement): string {
+  if (connection.route.protocol === 'outside') return `${connection.route.server}: ${commands.join()}`;
   const label = commands.map(connection.route.protocol === 'postgres' ? ofSql : ofRedis).join('; ');
   // The columns of an ORM come first, and the table that tells two queries apart comes last.
   const half = MAX_LENGTH / 2;

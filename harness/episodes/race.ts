@@ -187,7 +187,7 @@ export class Race implements GateListener {
     if (connection.route.protocol === 'postgres') {
       const isAhead = ({ statement }: Pending): boolean => statement.connection === connection;
       this.#hasWaitedElsewhere ||= this.#actors.some((other) => other !== actor && other.pending.some(isAhead));
-    } else if (this.#chosen !== undefined) {
+    } else if (connection.route.protocol === 'redis' && this.#chosen !== undefined) {
       this.#chosen.footprint = together([this.#chosen.footprint, this.#shared('queue', actor, 'writes')]);
     }
   }
@@ -339,6 +339,7 @@ export class Race implements GateListener {
 
   /** As in PostgreSQL's isolationtester. Redis has no locks, but commands that wait for data. */
   async #isBlocked({ connection: { route, session }, commands }: Statement): Promise<boolean> {
+    if (route.protocol === 'outside') return false;
     if (route.protocol === 'redis') {
       if (!BLOCKING_COMMAND.test(commands[0]?.[0] ?? '')) return false;
       await this.#waiter.sleep(this.#waitMs.quiet);

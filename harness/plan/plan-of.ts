@@ -245,7 +245,7 @@ function levelOf({ name, hasLevels }: AnyWorkload, level: string | undefined): P
 /** Why this workload cannot have episodes here, as a clause. Undefined if it can. */
 export function obstacleToEpisodes(workload: string, target: Target, environment: Environment): string | undefined {
   if (workload !== API_WORKLOAD) return `they need the requests of a target file, and not workload ${workload}`;
-  if (!target.services?.some(({ use }) => use !== undefined)) {
+  if (!target.services?.some(({ use }) => use !== undefined || target.hasStandIns)) {
     return `they need a service such as db: postgres or cache: redis, which ${target.name} does not have`;
   }
   return environment.offersGate ? undefined : `environment ${environment.name} cannot hold statements`;

@@ -21,6 +21,7 @@ export function testedRows(tested: Tested, mark = (text: string): string => text
   const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
   const rows: readonly Row[] = [
     ...answerRows(answers),
+    ...answerRows(tested.calls ?? {}, 'Outside'),
     ...episodeRows(tested.episodes && episodeLines(tested.episodes)),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],
@@ -34,12 +35,12 @@ export const episodeRows = (lines: readonly string[] = []): readonly Row[] =>
 
 const SHOWN_FORMS = 4;
 
-const answerRows = (answers: AnswerForms): readonly Row[] =>
+const answerRows = (answers: AnswerForms, label = 'Answers'): readonly Row[] =>
   Object.entries(answers)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, forms], at) => {
       const shown = Object.entries(mostFrequent(Object.entries(forms), SHOWN_FORMS));
-      return [at === 0 ? 'Answers' : '', `${name}: ${shown.map(([form, n]) => `${number(n)} x ${form}`).join('; ')}`];
+      return [at === 0 ? label : '', `${name}: ${shown.map(([form, n]) => `${number(n)} x ${form}`).join('; ')}`];
     });
 
 function faultText(name: string, faults: InjectedFaults, mark: (text: string) => string): string {

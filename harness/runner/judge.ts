@@ -31,6 +31,7 @@ import { contactOf, homeOf } from './contacts.ts';
 import { withExtents } from './extent.ts';
 import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
+import { standInAdvice, unansweredVerdicts } from './outside-calls.ts';
 import { type NemesisCounts, notValid, type OpCounts, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
 
@@ -74,6 +75,7 @@ export async function judgeRun(
   const checkers = {
     ...ofCluster,
     ...withRecoveryDoubts(withHintAtNodes(test, verdicts, workloadCheckers), report?.recoveryDoubts),
+    ...unansweredVerdicts(history),
     ...withUnknownHosts(verdicts, report?.unknownHosts),
     ...(report?.isLeaderless && missedLeader(test, verdicts)),
     ...(report === undefined || plan.limits === undefined
@@ -134,7 +136,7 @@ function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []):
 /** A request may never succeed because its handler calls a host outside of the run. */
 function withUnknownHosts({ requests }: Verdicts, hosts: readonly string[] = []): Verdicts {
   if (requests?.valid !== 'unknown' || hosts.length === 0) return {};
-  const advice = `A service looked up ${hosts.join(', ')} in vain. If the request needs such a host, add a service that stands in for it, or turn the call off.`;
+  const advice = `A service looked up ${hosts.join(', ')} in vain. If the request needs such a host, ${standInAdvice(hosts[0] ?? '')}.`;
   return { requests: { ...requests, because: `${requests.because} ${advice}` } };
 }
 

@@ -2,6 +2,7 @@
  * A run on a deployed cluster. `LiveRun` connects clients, nemeses, recorder and writer, starts the phases of
  * `phases.ts`, watches for reasons to end them early, and always stops the cluster. It does not judge the history.
  */
+
 import { eventOf } from '../../checkers/exceptions.ts';
 import { faultEventOf } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
@@ -31,6 +32,7 @@ import { MemoryWatch } from './memory-watch.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import type { NodeLogs } from './node-logs.ts';
 import { openClient, openInspector } from './open-client.ts';
+import { eventOfCall } from './outside-calls.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
@@ -117,6 +119,11 @@ export class LiveRun {
       this.#readBack?.record(op);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
+    cluster.watchCalls?.((call) => {
+      // Also after the end, when only the logs could give its credentials away.
+      const event = eventOfCall(call);
+      if (!this.#ended) this.#recorder.record({ process: 'nemesis', type: 'info', ...event });
+    });
     const companion = this.#openCompanion();
     this.#companion = companion;
     const failover = script === undefined && !hasEpisodes(plan) ? failoverOf(test) : undefined;
@@ -159,6 +166,7 @@ export class LiveRun {
       clock: this.#cluster.clock,
       settings: plan.settings,
       recoverySeconds: plan.recoverySeconds,
+      opTimeoutSeconds: plan.opTimeoutSeconds,
       inspector: this.#inspector,
       onlyChecker: this.#options.judging?.only,
       record: (f, value) => this.#recorder.record({ process: 'nemesis', type: 'info', f, value }),

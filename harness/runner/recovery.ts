@@ -6,9 +6,11 @@
  * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
  *   the others refuse. If the run has shown that for a kind of operation, a client that is refused tries the next node.
  */
+
 import { functionOf, type KindOptions } from '../../checkers/each-kind.ts';
 import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
+import { isCallEvent } from '../../histories/outside-calls.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { secondsToNs } from '../core/time.ts';
 
@@ -62,6 +64,7 @@ export class Recovery {
   /** Call this for each event of the history. */
   record(op: Op): void {
     const { process, type, time } = op;
+    if (isCallEvent(op)) return;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
     } else if (type === 'invoke') this.#invokedAt.set(process, time);

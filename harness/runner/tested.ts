@@ -17,6 +17,7 @@ import { merged } from '../core/lists.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
+import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
 
@@ -36,6 +37,8 @@ export interface Tested {
   readonly unseen?: readonly string[];
   /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
   readonly answers?: { readonly [request: string]: { readonly [form: string]: number } };
+  /** The calls to stand-ins, by their name and what became of them, such as `took effect`. */
+  readonly calls?: { readonly [name: string]: { readonly [outcome: string]: number } };
   /** For a run with episodes that have found no violation: the orders and kills that it has tried. */
   readonly episodes?: TriedEpisodes;
   /** Set if the system served so little that a verdict without a violation says little. */
@@ -87,7 +90,8 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(served && { served }),
     notTried: notTried(test, faults),
     notReached: [
-      ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have`),
+      ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have (${standInAdvice(host)})`),
+      ...unansweredCalls(history),
       ...notReached,
       ...blindSpotsOf(test),
       ...(isBlind ? [NO_LEADER] : []),
@@ -95,6 +99,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ],
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),
+    ...(test.target.hasStandIns && { calls: callCounts(history) }),
     ...(episodes && { episodes }),
     ...warningOf(served),
     ...gentleFaultsOf(test.plan),
@@ -196,6 +201,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     notReached: [...new Set([...a.notReached, ...b.notReached])],
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),
+    ...((a.calls ?? b.calls) && { calls: merged([a.calls ?? {}, b.calls ?? {}], addCounts) }),
     ...warningOf(served),
     ...(a.gentleFaults && { gentleFaults: a.gentleFaults }),
   };

@@ -8,6 +8,7 @@ import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
 import { isSentOnce } from '../../histories/api-requests.ts';
 import { decisionsIn, type FaultEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
+import { isCallEvent } from '../../histories/outside-calls.ts';
 import { isService } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { hideReversibly } from '../core/secrets.ts';
@@ -249,7 +250,7 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
     messages: [],
     original: originalOf(plan),
     ...healing,
-    untilMs: msOf(history.findLast((op) => !isRuleEvent(op))?.time ?? 0) + MARGIN_MS,
+    untilMs: msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op))?.time ?? 0) + MARGIN_MS,
   };
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
 }

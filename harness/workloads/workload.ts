@@ -102,6 +102,8 @@ export interface CompanionHost {
   readonly clock: { now(): number; at(timeNs: number, fire: () => void): Timer };
   readonly settings: Settings;
   readonly recoverySeconds: number;
+  /** @internal */
+  readonly opTimeoutSeconds?: number;
   readonly inspector: Inspector;
   /** Set if only this checker will judge the run. */
   readonly onlyChecker: string | undefined;

@@ -3,6 +3,7 @@
  * fails, everything created so far is removed. A watchdog is started before the first container, and removes everything
  * if this process is killed.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service, ServiceProcess } from '../../../targets/target.ts';
@@ -13,6 +14,7 @@ import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
 import { GateProxy } from '../real/gate-proxy.ts';
 import { RunEntry, removeLeftovers } from '../real/leftovers.ts';
 import type { Machine } from '../real/machine.ts';
+import { OutsidePorts } from '../real/outside-ports.ts';
 import { programSoftware } from '../real/programs.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { serviceSoftware } from '../real/services.ts';
@@ -41,8 +43,10 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const stopWatchdog = startWatchdog(engine, run);
   let disks: DiskChoice | undefined;
   let gateProxy: GateProxy | undefined;
+  let outsidePorts: OutsidePorts | undefined;
   const close = async (): Promise<void> => {
     gateProxy?.close();
+    outsidePorts?.close();
     await removeFromEngine(engine, run);
     if (disks?.ok) for (const disk of disks.disks.values()) disk.close();
     stopWatchdog();
@@ -68,11 +72,13 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       (program.kind === 'service' && program.container?.at?.(node)) || { ...container, image: image.app };
     const clock = new RealClock();
     gateProxy = await GateProxy.open({ request, fabric: network, clock });
+    outsidePorts = await OutsidePorts.open({ request, fabric: network, clock }, gateProxy);
     const base: DeploymentBase = {
       request,
       fabric: network,
       clock,
       gateProxy,
+      outsidePorts,
       crashes: [],
       ineffectiveFaults: [],
       directory: (node) => containerAt(node).directory,

@@ -2,7 +2,9 @@
  * Stands between services and their databases, and holds statements or their answers when its listener says so. It gets
  * bytes and gives bytes, so it is the same in the simulation and in a proxy. It decides nothing, and has no timer.
  */
+
 import type { NodeId } from '../../../targets/runtime.ts';
+import { CallCutter } from './call-cutter.ts';
 import type { Command, Cut, Cutter } from './cutter.ts';
 import { PostgresCutter } from './postgres-cutter.ts';
 import { RedisCutter } from './redis-cutter.ts';
@@ -11,7 +13,8 @@ export interface Route {
   /** The node that has opened the connection. */
   readonly from: NodeId;
   readonly server: NodeId;
-  readonly protocol: 'postgres' | 'redis';
+  /** With `outside`, the server is a stand-in, and a statement is a call. */
+  readonly protocol: 'postgres' | 'redis' | 'outside';
 }
 
 /** Where the bytes go that have passed. */
@@ -62,6 +65,8 @@ export class Gate {
   }
 }
 
+const CUTTERS = { postgres: PostgresCutter, redis: RedisCutter, outside: CallCutter };
+
 interface Owner extends GateListener {
   obstructed(why: string): void;
 }
@@ -86,7 +91,7 @@ export class Connection {
     this.route = route;
     this.#pipes = pipes;
     this.#owner = owner;
-    this.#cutter = route.protocol === 'postgres' ? new PostgresCutter() : new RedisCutter();
+    this.#cutter = new CUTTERS[route.protocol]();
   }
 
   get session(): Pick<Cutter, 'backend' | 'isInTransaction' | 'settings'> {

@@ -3,6 +3,7 @@
  * them. If a step fails, everything created so far is removed. Everything is recorded in a `RunEntry` first, so that
  * the next command can clean up if this process is killed.
  */
+
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -16,6 +17,7 @@ import { GateProxy } from '../real/gate-proxy.ts';
 import { currentNamespaces } from '../real/inside.ts';
 import { RunEntry } from '../real/leftovers.ts';
 import type { Machine } from '../real/machine.ts';
+import { OutsidePorts } from '../real/outside-ports.ts';
 import type { NodeProcesses } from '../real/processes.ts';
 import { programSoftware } from '../real/programs.ts';
 import { RealClock } from '../real/run-clock.ts';
@@ -33,6 +35,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   let fabric: Fabric | undefined;
   let bypasses: BypassWatch | undefined;
   let gateProxy: GateProxy | undefined;
+  let outsidePorts: OutsidePorts | undefined;
   let diskChoice: DiskChoice | undefined;
   const machines = new Map<NodeId, Machine>();
   const release = cleanUpOnExit(entry, () => {
@@ -41,6 +44,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const close = async (): Promise<void> => {
     bypasses?.close();
     gateProxy?.close();
+    outsidePorts?.close();
     if (diskChoice?.ok) for (const disk of diskChoice.disks.values()) disk.close();
     await fabric?.close();
     entry.close();
@@ -58,12 +62,14 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     const processes = new Map<NodeId, NodeProcesses>();
     const clock = new RealClock();
     gateProxy = await GateProxy.open({ request, fabric, clock });
+    outsidePorts = await OutsidePorts.open({ request, fabric, clock }, gateProxy);
     const deployment: LocalDeployment = {
       processes,
       request,
       fabric,
       clock,
       gateProxy,
+      outsidePorts,
       clockChoice,
       diskChoice,
       wrapCommand,

@@ -9,7 +9,7 @@ import { processObstacle, thisPlatform } from '../platform.ts';
 export const local: Environment = {
   name: 'local',
   summary: 'processes on this machine, connected by TCP, in real time',
-  offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'file', 'version', 'access'] as const),
+  offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'file', 'version', 'access', 'outside'] as const),
   runsServices: true,
   offersGate: true,
   fabrics: ['netns', 'rootless', 'proxy'],

@@ -97,6 +97,11 @@ class ProxyFabric implements Fabric {
   }
 
   async intercept(to: NodeId, port: number, accept: Accept): Promise<Interception> {
+    if (!this.#nodes.includes(to)) {
+      // All nodes have one address, so only the port tells who calls.
+      const own = await Promise.all(this.#nodes.map((from) => this.#serve((socket) => accept(from, socket))));
+      return { endpointFor: (from) => ({ host: HOST, port: own[this.#nodes.indexOf(from)] ?? 0 }), close() {} };
+    }
     const behind = this.listen(to, port).port;
     this.#interceptors.set(behind, accept);
     return { endpointFor: (from) => this.route(from, to, port), close: () => this.#interceptors.delete(behind) };
@@ -141,13 +146,18 @@ class ProxyFabric implements Fabric {
   }
 
   #proxy(from: string, to: NodeId, port: number): Promise<number> {
-    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (clientSocket) => {
+    return this.#serve((clientSocket) => {
       const accept = from === RUNNER ? undefined : this.#interceptors.get(port);
       if (accept !== undefined) return accept(from, clientSocket);
       const connect = () => dial({ host: HOST, port, allowHalfOpen: true });
       const [toNode, toClient] = [this.#directions.direction(from, to), this.#directions.direction(to, from)];
       this.#relays.add(new Relay(clientSocket, connect, toNode, toClient, (relay) => this.#relays.delete(relay)));
     });
+  }
+
+  /** Resolves with a free port. */
+  #serve(accept: (socket: Socket) => void): Promise<number> {
+    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, accept);
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);

@@ -2,8 +2,10 @@
  * A cluster of real processes or containers. It implements `Cluster` from state that the runner already has, and never
  * waits for an answer of a node, because a paused node does not answer.
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { OutsideCall } from '../../../histories/outside-calls.ts';
 import { FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { Faults, LinkEffect, Membership } from '../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
@@ -69,7 +71,9 @@ export class RealCluster implements Cluster {
       ...(clocks.ok ? {} : { clock: clocks.reason }),
       ...(disks.ok ? {} : { disk: disks.reason }),
     };
-    this.faults = realFaults({ machines, clients: this.#clients, fabric, bypasses }, this.unavailableFaults);
+    const outside = deployment.outsidePorts?.standIns;
+    const faults = realFaults({ machines, clients: this.#clients, fabric, bypasses }, this.unavailableFaults);
+    this.faults = { ...faults, ...(outside && { outside }) };
     const { program } = request;
     this.membership = program.kind === 'service' ? membershipOf(machines) : undefined;
     this.#members = program.kind === 'service' && program.founders ? { members: program.founders(request.nodes) } : {};
@@ -137,6 +141,10 @@ export class RealCluster implements Cluster {
       ...this.#members,
       effects: this.effects,
     };
+  }
+
+  watchCalls(listener: (call: OutsideCall) => void): void {
+    this.#parts.deployment.outsidePorts?.standIns.watch(listener);
   }
 
   isReady(): Promise<boolean> {

@@ -44,6 +44,7 @@ export interface ClusterNetwork {
   /**
    * Gives `accept` the connections that nodes make to this port of `to`, paused and half-open, if they use the address
    * of the result. Where nodes have addresses of their own, it has the same port, because programs assume the usual one.
+   * `to` may also be a host outside of the cluster, for its stand-in.
    */
   intercept?(to: NodeId, port: number, accept: Accept): Promise<Interception>;
   /** Removes the network. Calling it again has no effect. */

@@ -12,7 +12,7 @@ import { type ClusterNetwork, type Interception, RUNNER } from './fabric.ts';
 
 const UNUSED = 'no node has connected to a database at the address of a placeholder such as {{db.url}}';
 
-interface Surroundings {
+export interface Surroundings {
   readonly request: DeployRequest;
   readonly fabric: ClusterNetwork;
   readonly clock: RunClock;
@@ -38,6 +38,7 @@ export class GateProxy {
         const protocol = use === 'postgres' ? use : 'redis';
         const behind = fabric.route(RUNNER, server, port);
         const accept = (from: NodeId, socket: Socket) => proxy.#relay({ from, server, protocol }, socket, behind);
+        proxy.gate.obstacles.add(UNUSED);
         proxy.#databases.set(server, await fabric.intercept(server, port, accept));
       }
     } catch (error) {
@@ -49,7 +50,6 @@ export class GateProxy {
 
   private constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
-    this.gate.obstacles.add(UNUSED);
   }
 
   /** The addresses from which the command and the files of a node are made. A database keeps the true ones. */

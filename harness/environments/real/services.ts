@@ -68,7 +68,8 @@ export function serviceSoftware(service: Service): NodeSoftware {
         const directory = (node: NodeId): string => deployment.directory(node);
         const [isRoot, admitted] = [deployment.isRoot?.(id), deployment.admitted?.(id)];
         const gated = deployment.gateProxy?.addressesFor(id, inquiry);
-        const context = { ...inquiry, ...gated, node: id, members, directory, isRoot, admitted };
+        const outside = deployment.outsidePorts?.addressesFor(id, gated ?? inquiry);
+        const context = { ...inquiry, ...gated, ...outside, node: id, members, directory, isRoot, admitted };
         return {
           processes: processes(context),
           // The files already exist, and the previous version may have changed them.

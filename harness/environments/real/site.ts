@@ -3,6 +3,7 @@
  * runs on its nodes (a program or a service), and `MachineSetup` how processes are started on one node. Local processes
  * and containers both implement them.
  */
+
 import type { FaultKind } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Addresses, ServiceProcess } from '../../../targets/target.ts';
@@ -12,6 +13,7 @@ import type { ClusterNetwork } from './fabric.ts';
 import type { GateProxy } from './gate-proxy.ts';
 import type { Crash, Machine, MachineDisk, MachineOptions } from './machine.ts';
 import type { NodeSetup } from './node/messages.ts';
+import type { OutsidePorts } from './outside-ports.ts';
 import type { RealClock } from './run-clock.ts';
 
 /** The parts that all machines of a cluster share. Local and container deployments extend it. */
@@ -21,6 +23,8 @@ export interface DeploymentBase {
   readonly clock: RealClock;
   /** Present if the request needs a gate. */
   readonly gateProxy?: GateProxy | undefined;
+  /** Present if the target has stand-ins. */
+  readonly outsidePorts?: OutsidePorts | undefined;
   readonly crashes: Crash[];
   /** Faults that did not have their effect, each described in one sentence. */
   readonly ineffectiveFaults: string[];

@@ -21,6 +21,7 @@ export const sim: Environment = {
     'twins',
     'event',
     'timing',
+    'outside',
   ] as const),
   offersGate: true,
   probe: async () => ({ ok: true, detail: 'works everywhere' }),

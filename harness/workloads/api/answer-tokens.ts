@@ -11,7 +11,7 @@ import { percentDecoded } from '../../core/secrets.ts';
 import { tokens } from '../../core/tokens.ts';
 import { placeholdersIn } from '../../placeholders/placeholders.ts';
 
-const CREDENTIAL_HEADER = /auth(?!or\b)|cookie|(?:api|access)[-_]?key|token|secret|session|jwt|[cx]srf/i;
+export const CREDENTIAL_HEADER = /auth(?!or\b)|cookie|(?:api|access)[-_]?key|token|secret|session|jwt|[cx]srf/i;
 /** Whether this header says who the user is, so that no cookie has to. */
 export const replacesCookies = (header: string): boolean =>
   CREDENTIAL_HEADER.test(header) && !/cookie|[cx]srf|idempoten/i.test(header);
@@ -52,7 +52,7 @@ export class AnswerTokens {
       ...Object.entries(headers).flatMap(([header, value]) => (CREDENTIAL_HEADER.test(header) ? [value] : [])),
       ...namedTokens(body),
     ];
-    for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) hide(token);
+    for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) hideToken(token);
   }
 }
 
@@ -63,7 +63,7 @@ export class AnswerTokens {
 export function noteCookie(name: string, value: string, sent: readonly Json[]): void {
   const plain = value.replace(/^"(.*)"$/, '$1');
   const isCredential = plain.length >= MIN_LENGTH_OF_OTHERS || CREDENTIAL_HEADER.test(name) || /sid|sess/i.test(name);
-  if (isCredential && !sent.flatMap(textsIn).includes(percentDecoded(plain))) hide(plain);
+  if (isCredential && !sent.flatMap(textsIn).includes(percentDecoded(plain))) hideToken(plain);
 }
 
 /** A shorter value that is in no answer is a word of the rule itself, as in `Bearer wrong`. */
@@ -94,7 +94,7 @@ export class RuleTokens {
         for (const other of requests) if (other.name === name) this.noteAnswer(name, other);
       }
       this.#known.add(value);
-      if (value.length >= MIN_LENGTH_OF_OTHERS) hide(value);
+      if (value.length >= MIN_LENGTH_OF_OTHERS) hideToken(value);
     }
   }
 
@@ -102,7 +102,7 @@ export class RuleTokens {
     const texts = (this.#paths.get(name) ?? []).flatMap((path) => textsIn(at({ body, headers }, ...path)));
     for (const token of texts.flatMap((text) => valuesOf(text, false))) {
       this.#known.add(token);
-      hide(token);
+      hideToken(token);
     }
   }
 }
@@ -119,13 +119,14 @@ function pathsTo(texts: readonly string[], value: Json | undefined): readonly Pa
   return Object.entries(value).flatMap(([key, one]) => pathsTo(texts, one).map((path) => [key, ...path]));
 }
 
-function hide(token: string): void {
+export function hideToken(token: string): void {
   const decoded = percentDecoded(token);
   const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
-  // The name depends only on the token, so that a seed gives the same files in every process.
-  const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
-  tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
+  tokens.add(tokenName(token), [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
 }
+
+/** It depends only on the token, so that a seed gives the same files in every process. */
+export const tokenName = (token: string): string => createHash('sha256').update(token).digest('hex').slice(0, 8);
 
 /** The credentials without the names of cookies and schemes, which help the reader. */
 function valuesOf(text: string, isCookies: boolean): readonly string[] {

@@ -1,11 +1,12 @@
 /** Evaluates one rule once: sends its query or calls its function, and returns what it has found. */
 
 import { requestLabel } from '../../../histories/api-requests.ts';
+import type { RecordedCall } from '../../../histories/outside-calls.ts';
 import type { AnyRule, Inspector, Question, Reply, RuleContext, SentRequest } from '../../../targets/api-definition.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 import { addTo } from '../../core/lists.ts';
-import { MAX_ROWS, ruleQuery, TOTAL, tablesIn } from './rule-query.ts';
+import { type CallsByName, MAX_ROWS, ruleQuery, TOTAL, tablesIn } from './rule-query.ts';
 import type { RequestShape } from './shapes.ts';
 
 export interface NamedRule extends AnyRule {
@@ -33,9 +34,12 @@ export interface Asked {
   readonly reply: Reply;
 }
 
+/** `sent` includes requests that were not acknowledged. */
+type Source = 'ok' | 'sent' | 'system' | `calls ${string}`;
+
 export type Evaluation = (Found | Problem) & {
-  /** What the rule has read. `sent` includes requests that were not acknowledged. */
-  readonly sources: ReadonlySet<'ok' | 'sent' | 'system'>;
+  /** What the rule has read. */
+  readonly sources: ReadonlySet<Source>;
   /** What a function that returned has got: the requests, and the replies to its questions. */
   readonly requests?: readonly SentRequest[];
   readonly asked?: readonly Asked[];
@@ -45,6 +49,7 @@ export interface Scene {
   readonly shapes: readonly RequestShape[];
   /** As they were before the first question to the system. */
   readonly requests: readonly SentRequest[];
+  readonly calls?: CallsByName;
   readonly inspector: Inspector;
 }
 
@@ -53,17 +58,24 @@ export function evaluate(rule: NamedRule, scene: Scene): Promise<Evaluation> {
 }
 
 async function evaluateQuery({ database }: NamedRule, sql: string, scene: Scene): Promise<Evaluation> {
-  const tables = tablesIn(sql).map((table) => (table.includes('.') ? 'sent' : 'ok'));
+  const { shapes, requests, calls = {} } = scene;
+  const tables = tablesIn(sql).map((table): Source => {
+    const [name = '', sent] = table.split('.');
+    return Object.hasOwn(calls, name) ? `calls ${name}` : sent === undefined ? 'ok' : 'sent';
+  });
   const sources = new Set(['system', ...tables] as const);
-  const reply = await scene.inspector.ask({ kind: 'sql', database, ...ruleQuery(sql, scene.shapes, scene.requests) });
+  const reply = await scene.inspector.ask({ kind: 'sql', database, ...ruleQuery(sql, shapes, requests, calls) });
   if ('problem' in reply) return { ...reply, sources };
   const all = reply.value as readonly { readonly [column: string]: Json }[];
   const rows = all.map(({ [TOTAL]: _total, ...row }) => plain(row, []));
   return { count: Number(all[0]?.[TOTAL] ?? 0), rows, operations: [], sources };
 }
 
-async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }: Scene): Promise<Evaluation> {
-  const sources = new Set<'ok' | 'sent' | 'system'>();
+async function evaluateFunction(
+  rule: NamedRule,
+  { shapes, requests, calls = {}, inspector }: Scene,
+): Promise<Evaluation> {
+  const sources = new Set<Source>();
   const { database } = rule;
   const asked: Asked[] = [];
   let outage: Problem | undefined;
@@ -96,6 +108,8 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
       lists.sent ??= listed('sent');
       return lists.sent as RuleContext['sent'];
     },
+    calls: callLists(calls, sources, ({ outcome }) => outcome === 'ok'),
+    allCalls: callLists(calls, sources, () => true),
     sql: (query, values = []) => ask({ kind: 'sql', database, query, values }),
     redis: (...words) => ask({ kind: 'redis', database, words }),
     get: (path, headers = {}) => ask({ kind: 'get', path, headers }),
@@ -117,6 +131,16 @@ async function evaluateFunction(rule: NamedRule, { shapes, requests, inspector }
       await inspector.ask({ kind: 'sql', database, query: 'set row_security = off', values: [] });
     }
   }
+}
+
+/** Notes which lists a rule reads. */
+function callLists(calls: CallsByName, sources: Set<Source>, isListed: (call: RecordedCall) => boolean) {
+  const lists: RuleContext['calls'] = {};
+  for (const [name, all] of Object.entries(calls)) {
+    const get = () => sources.add(`calls ${name}`) && all.filter(isListed);
+    Object.defineProperty(lists, name, { get, enumerable: true });
+  }
+  return lists;
 }
 
 /** To `filter`, every promise is true, so such a rule can never fail. */

@@ -3,6 +3,7 @@
  * in the values of earlier answers, `rule-watch.ts` checks the rules during the run, and `verdicts.ts` judges what they
  * have recorded.
  */
+
 import { isRequestInput, type RequestAnswer, requestLabel } from '../../../histories/api-requests.ts';
 import type { Invocation } from '../../../histories/op.ts';
 import type { AcknowledgedRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
@@ -13,6 +14,7 @@ import type { Json } from '../../core/json.ts';
 import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import { RuleTokens } from './answer-tokens.ts';
+import { CausedCalls } from './caused-calls.ts';
 import { type Cookie, cookieValue, Jars } from './cookies.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
@@ -38,7 +40,12 @@ export type ClientAnswer = RequestAnswer & { readonly cookies?: readonly Cookie[
 
 export const API_WORKLOAD = 'requests';
 
-export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]): AnyWorkload {
+/** `calls` are the names of the calls to stand-ins. */
+export function apiWorkload(
+  requests: ApiRequests,
+  rules: readonly NamedRule[],
+  calls: readonly string[] = [],
+): AnyWorkload {
   const shapes = shapesOf(requests);
   const drawn = drawnOf(shapes);
   return {
@@ -54,11 +61,17 @@ export function apiWorkload(requests: ApiRequests, rules: readonly NamedRule[]):
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     requests,
-    companion: (host) => companionOf(requests, rules, host),
+    companion: (host) => companionOf({ requests, rules, callNames: calls }, host),
   };
 }
 
-function companionOf(requests: ApiRequests, rules: readonly NamedRule[], host: CompanionHost): Companion {
+interface Described {
+  readonly requests: ApiRequests;
+  readonly rules: readonly NamedRule[];
+  readonly callNames: readonly string[];
+}
+
+function companionOf({ requests, rules, callNames }: Described, host: CompanionHost): Companion {
   const shapes = shapesOf(requests);
   const jars = new Jars(shapes, host.clock);
   const ledger = new Ledger(host.history);
@@ -70,9 +83,11 @@ function companionOf(requests: ApiRequests, rules: readonly NamedRule[], host: C
     },
     close: () => host.inspector.close(),
   };
-  const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector });
+  const calls = new CausedCalls(callNames, { shapes, ledger, host });
+  const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector, calls: () => calls.byName() });
   return {
-    invoke: (client, invocation) => send(client, invocation, { shapes, ledger, tokens, jars, settings: host.settings }),
+    invoke: (client, invocation) =>
+      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings }),
     ...(onceIn(requests).length > 0 && {
       prepare: (perform, { keyPrefix }) => sendSetup(requests, perform, { clock: host.clock, keyPrefix }),
     }),
@@ -90,13 +105,14 @@ interface Known {
   readonly ledger: Ledger;
   readonly tokens: RuleTokens;
   readonly jars: Jars;
+  readonly calls: CausedCalls;
   readonly settings: Settings;
 }
 
 async function send(
   client: AnyClient,
   { f, value }: Invocation,
-  { shapes, ledger, tokens, jars, settings }: Known,
+  { shapes, ledger, tokens, jars, calls, settings }: Known,
 ): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
@@ -112,6 +128,10 @@ async function send(
   const values: { [placeholder: string]: Json } = {};
   // Secrets are filled in where the request is sent.
   for (const placeholder of shape.placeholders.filter((one) => !isSecret(one))) {
+    if (calls.isNamedBy(placeholder)) {
+      values[placeholder] = await calls.valueOf(placeholder, earlier);
+      continue;
+    }
     const [head = '', name = ''] = placeholder.split('.');
     const found =
       head === 'settings'

@@ -1,7 +1,7 @@
 /** Draws the inputs of a request. New values contain the number of the request, so no two requests get the same one. */
 import type { ApiInput } from '../../../targets/api-definition.ts';
 import type { Json } from '../../core/json.ts';
-import { type Random, randomOf } from '../../core/random.ts';
+import { type Random, randomOf, uuidOf } from '../../core/random.ts';
 import { type RequestShape, rangeOf } from './shapes.ts';
 
 /** Far above counts and most amounts, so that a row with such a number leads to its request. */
@@ -49,10 +49,3 @@ export class Inputs {
 
 const uniqueInputs = ({ inputs }: RequestShape): readonly string[] =>
   [...inputs.keys()].filter((name) => inputs.get(name) === 'unique');
-
-/** Has the form of version 4, which validators ask for. */
-function uuidOf(request: number, random: Random): string {
-  const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
-  const drawn = (digits: number): string => hex(random.int(16 ** digits), digits);
-  return `${drawn(8)}-${drawn(4)}-4${drawn(3)}-8${drawn(3)}-${drawn(4)}${hex(request, 8)}`;
-}

@@ -3,11 +3,13 @@
  * serves its clients. An API that refuses new orders since a restart does not, but no history proves that. So refusals
  * can make a verdict unknown, and only errors and silence make it invalid.
  */
+
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { FEW } from '../../../checkers/each-kind.ts';
 import { hadFaults, healedAt, healingText, isRecoveryOver, underLoad } from '../../../checkers/nemesis.ts';
 import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { Op } from '../../../histories/op.ts';
+import { isCallEvent } from '../../../histories/outside-calls.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
 import { RETRY_DELAY_MS } from '../ending.ts';
 import type { JudgingOptions } from '../workload.ts';
@@ -31,7 +33,7 @@ export const withRefusalsAsService = (
     if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
     // A request that has never succeeded says nothing about the recovery.
     const judged = withoutUnsent(history).filter((op) =>
-      op.process === 'nemesis' ? !isRuleEvent(op) : working.has(op.f),
+      op.process === 'nemesis' ? !isRuleEvent(op) && !isCallEvent(op) : working.has(op.f),
     );
     const judge = (isService: (op: Op) => boolean) =>
       liveness.check(

@@ -13,6 +13,7 @@ import type { Ledger } from './ledger.ts';
 import { checkerOfRule, RULE_EVENT, type RuleOutcome, type RuleResult } from './rule-event.ts';
 import { hintFor } from './rule-hint.ts';
 import { Lookups } from './rule-lookups.ts';
+import type { CallsByName } from './rule-query.ts';
 import { misplacedClause, mistakeAmong } from './rule-subqueries.ts';
 import type { RequestShape } from './shapes.ts';
 import { misplacedBy, unseenBy } from './unseen.ts';
@@ -26,6 +27,14 @@ const MIN_PAUSE_MS = 200;
 /** Workers that work off a backlog get this many times the time of a rule. */
 const MAX_EXTENSION = 10;
 const EVALUATION_LIMIT_S = 60;
+
+/** A rule that reads the system and calls is evaluated again if such a call came meanwhile. */
+const MAX_TRIES = 5;
+
+interface WatchHost extends CompanionHost {
+  /** As they are now. */
+  calls?(): CallsByName;
+}
 
 interface Watched {
   readonly rule: NamedRule;
@@ -48,7 +57,7 @@ const isViolation = ({ outcome }: RuleOutcome): boolean => outcome === 'broken' 
 const isAlways = ({ when }: NamedRule): boolean => when !== 'in the end';
 
 export class RuleWatch {
-  readonly #host: CompanionHost;
+  readonly #host: WatchHost;
   readonly #shapes: readonly RequestShape[];
   readonly #ledger: Ledger;
   readonly #rules: readonly NamedRule[];
@@ -60,7 +69,7 @@ export class RuleWatch {
   #isStopped = false;
   #isViolated = false;
 
-  constructor(rules: readonly NamedRule[], shapes: readonly RequestShape[], ledger: Ledger, host: CompanionHost) {
+  constructor(rules: readonly NamedRule[], shapes: readonly RequestShape[], ledger: Ledger, host: WatchHost) {
     this.#host = host;
     this.#shapes = shapes;
     this.#ledger = ledger;
@@ -136,7 +145,7 @@ export class RuleWatch {
   async #refuseMistakes(): Promise<void> {
     for (const { rule } of this.#undecided) {
       if (typeof rule.never !== 'string') continue;
-      const scene = { shapes: this.#shapes, requests: [], inspector: this.#host.inspector };
+      const scene = { shapes: this.#shapes, requests: [], calls: this.#calls(), inspector: this.#host.inspector };
       const result = await evaluate(rule, scene);
       if ('problem' in result && result.problem !== 'mistake') continue;
       const mistake = 'problem' in result ? result : mistakeAmong(await misplacedBy(rule, [], scene));
@@ -150,7 +159,7 @@ export class RuleWatch {
     const { length } = this.#ledger.requests;
     const result = await this.#evaluate(watched);
     const { sources } = result;
-    const readsRequests = sources.has('ok') || sources.has('sent');
+    const readsRequests = [...sources].some((source) => source !== 'system');
     const intervalMs = Math.max(INTERVAL_MS, readsRequests ? length * INTERVAL_MS_PER_REQUEST : 0);
     watched.dueNs = this.#host.clock.now() + msToNs(intervalMs);
     if ('problem' in result) {
@@ -209,11 +218,28 @@ export class RuleWatch {
   async #evaluate(watched: Watched): Promise<Evaluation> {
     const error = `it did not return within ${EVALUATION_LIMIT_S} s`;
     const late: Evaluation = { problem: 'outage', error, sources: new Set() };
-    const result = await this.#inTime((scene) => evaluate(watched.rule, scene), late);
+    const result = await this.#inTime((scene) => this.#untorn(watched.rule, scene), late);
     if ('problem' in result) watched.skipped++;
     else watched.checks++;
     watched.lookups.add(result.asked ?? []);
     return result;
+  }
+
+  /** The system may have stored the result of a call that came after the rule got its list. */
+  async #untorn(rule: NamedRule, scene: Scene, tries = 1): Promise<Evaluation> {
+    const result = await evaluate(rule, scene);
+    const { sources } = result;
+    if (!('count' in result) || result.count === 0 || !sources.has('system')) return result;
+    const calls = this.#calls();
+    const hasGrown = (name: string) =>
+      sources.has(`calls ${name}`) && calls[name]?.length !== scene.calls?.[name]?.length;
+    if (!Object.keys(calls).some(hasGrown)) return result;
+    if (tries === MAX_TRIES) return { problem: 'outage', error: 'new calls came during each of its checks', sources };
+    return this.#untorn(rule, { ...scene, requests: [...this.#ledger.requests], calls }, tries + 1);
+  }
+
+  #calls(): CallsByName {
+    return this.#host.calls?.() ?? {};
   }
 
   /** Looks for mistakes in the rule before its outcome counts. */
@@ -231,7 +257,13 @@ export class RuleWatch {
         const hint = first ? `Check ${misplacedClause(first)}.` : await hintFor(rule, asked, { ...scene, requests });
         return { ...outcome, ...(hint !== undefined && { hint }) };
       }
-      const unseen = await unseenBy(rule, { asked, lookups, misplaced }, scene);
+      const absent = Object.entries(scene.calls ?? {}).filter(
+        ([name, all]) => all.length === 0 && result.sources.has(`calls ${name}`),
+      );
+      const unseen = [
+        ...absent.map(([name]) => `the calls ${name}, of which none came`),
+        ...(await unseenBy(rule, { asked, lookups, misplaced }, scene)),
+      ];
       return { ...outcome, ...(unseen.length > 0 && { unseen }) };
     }, outcome);
   }
@@ -241,7 +273,7 @@ export class RuleWatch {
     const { clock, inspector } = this.#host;
     return new Promise((resolve, reject) => {
       const timer = clock.at(clock.now() + secondsToNs(EVALUATION_LIMIT_S), () => resolve(late));
-      void work({ shapes: this.#shapes, requests: [...this.#ledger.requests], inspector })
+      void work({ shapes: this.#shapes, requests: [...this.#ledger.requests], calls: this.#calls(), inspector })
         .then(resolve, reject)
         .finally(() => timer.cancel());
     });

@@ -49,8 +49,13 @@ export async function misplacedBy(rule: NamedRule, asked: readonly Asked[], scen
   return found;
 }
 
-function queriesOf({ never, database }: NamedRule, asked: readonly Asked[], { shapes }: Scene): readonly Query[] {
-  if (typeof never === 'string') return [{ kind: 'sql', database, ...ruleQuery(never, shapes, []) }];
+function queriesOf(
+  { never, database }: NamedRule,
+  asked: readonly Asked[],
+  { shapes, calls = {} }: Scene,
+): readonly Query[] {
+  const noCalls = Object.fromEntries(Object.keys(calls).map((name) => [name, []]));
+  if (typeof never === 'string') return [{ kind: 'sql', database, ...ruleQuery(never, shapes, [], noCalls) }];
   const queries = asked.flatMap(({ question }) => (question.kind === 'sql' ? [question] : []));
   return [...new Map(queries.map((one) => [one.query, one])).values()].slice(0, MAX_QUERIES);
 }
@@ -58,14 +63,15 @@ function queriesOf({ never, database }: NamedRule, asked: readonly Asked[], { sh
 /** `body->>'id'`, `s.body->'order'->>'state'` */
 const BODY_FIELD = /(?:\b(\w+)\.)?\bbody((?:\s*->>?\s*'[^']*')+)/gi;
 
-function fieldsOfQuery(sql: string, { requests }: Scene): readonly string[] {
+function fieldsOfQuery(sql: string, { requests, calls = {} }: Scene): readonly string[] {
+  const all = [...requests, ...Object.values(calls).flat()];
   return [...sql.matchAll(BODY_FIELD)].flatMap(([, alias, steps = '']) => {
     // Another alias is a table of the user, which may have a column `body` too.
     const aliased = [...sql.matchAll(/(\{\{[^{}]*\}\})\s+(?:as\s+)?(\w+)/gi)].filter((found) => found[2] === alias);
     const tables = tablesIn(alias === undefined ? sql : aliased.map(([, table]) => table).join());
     const names = [...new Set(tables.flatMap((table) => table.split('.', 1)))];
     const path = [...steps.matchAll(/'([^']*)'/g)].map(([, step = '']) => step);
-    const isAnswered = requests.some(({ name, body }) => names.includes(name) && at(body, ...path) !== undefined);
+    const isAnswered = all.some(({ name, body }) => names.includes(name ?? '') && at(body, ...path) !== undefined);
     return names.length === 0 || isAnswered ? [] : [answerClause(names, path)];
   });
 }

@@ -1,4 +1,5 @@
 /** The checkers of named requests. They read only the history, in which each rule has recorded what it saw. */
+
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { valueText } from '../../../checkers/models/texts.ts';
@@ -7,15 +8,18 @@ import { answerText, type RequestOps, requestDetails, requestLabel } from '../..
 import { failedIn } from '../../../histories/episodes.ts';
 import { type FindingOperation, kindNamed } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
+import { callsIn, type RecordedCall } from '../../../histories/outside-calls.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
-import { stringifyJson } from '../../core/json.ts';
+import { type Json, stringifyJson } from '../../core/json.ts';
+import { msToNs } from '../../core/time.ts';
 import { count, duration, printable } from '../../core/wording.ts';
 import { answerForms } from './answer-forms.ts';
+import { leavesOf } from './caused-calls.ts';
 import { Ledger } from './ledger.ts';
 import { succeededIn } from './recovery.ts';
 import { checkerOfRule, type RuleResult, resultOf } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
-import { type Witness, witnessOf } from './witness.ts';
+import { isDistinct, type Witness, witnessOf } from './witness.ts';
 import { wrongPaths } from './wrong-paths.ts';
 
 export function ruleChecker(rule: string, shapes: readonly RequestShape[]): AnyChecker {
@@ -57,6 +61,10 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
       'Lower --rate or --time-limit, or raise --recovery.',
     );
   }
+  if (result.outcome === 'missed' && callsIn(history).some(({ name }) => name === null)) {
+    const because = `Rule "${rule}" still found ${rows} after waiting ${waited}, but the system may wait for a call that no stand-in could answer.`;
+    return { valid: 'unknown', because, evidence };
+  }
   const [row = null] = result.rows;
   const { requests } = new Ledger(history);
   // The rules held until these episodes began.
@@ -73,6 +81,7 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
     details: [
       rowsText(result),
       ...(result.hint ? [printable(result.hint)] : []),
+      ...callsText(row, callsIn(history.slice(0, op.index))),
       ...(isMissed ? [stalled] : []),
       ...witnessText(witness, result.count),
     ],
@@ -110,6 +119,27 @@ function rowsText({ rows, count: all }: { readonly rows: readonly unknown[]; rea
   });
   const more = all > texts.length ? `; and ${all - texts.length} more` : '';
   return printable(`${all === 1 ? 'Row' : 'Rows'}: ${texts.join('; ')}${more}.`);
+}
+
+const SHOWN_CALLS = 4;
+const FAULTS: { readonly [shape: string]: string } = {
+  lose: 'answer lost',
+  fail: 'refused',
+  slow: 'answer late',
+  stall: 'answer held',
+};
+
+function callsText(row: Json, calls: readonly RecordedCall[]): readonly string[] {
+  const values = leavesOf(row).filter(isDistinct);
+  const own = calls.filter(({ body, path, answer, recipients, token }) =>
+    leavesOf([body, path?.split('/'), answer, recipients, token]).some((one) => values.includes(one)),
+  );
+  const texts = own.slice(0, SHOWN_CALLS).map(({ name, host, node, atMs, outcome, fault = '' }) => {
+    const notes = [outcome === 'repeated' ? 'repeated by its key' : [], FAULTS[fault] ?? []].flat();
+    return `${name ?? host} from ${node} at ${at(msToNs(atMs))}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
+  });
+  const more = own.length > texts.length ? `; and ${own.length - texts.length} more` : '';
+  return own.length === 0 ? [] : [printable(`Outside calls with its values: ${texts.join('; ')}${more}.`)];
 }
 
 function witnessText({ match, isAmbiguous, hasLatest, hasUsers }: Witness, rows: number): readonly string[] {

@@ -88,7 +88,7 @@ function firstServices({ services = [] }: Service, nodes: readonly NodeId[]): re
 /** All that the migrations depend on, apart from the files that their processes read. */
 function keyOf({ origin, nodes }: DeployRequest, program: Service, services: readonly ServiceStart[]): string {
   const addresses = new HostAddresses();
-  for (const node of nodes) addresses.add(node);
+  for (const host of [...nodes, ...Object.keys(program.outside ?? {})]) addresses.add(host);
   const processes = services
     .flatMap((service) => service.nodes.map((node) => contextOf(node, { nodes, addresses })))
     .flatMap((context) => [program.prepare?.(context) ?? [], program.processes(context)].flat());

@@ -205,6 +205,8 @@ export interface StartOptions {
   readonly hostName: string;
   /** The addresses of all hosts, by name. */
   readonly hosts: { readonly [name: string]: string };
+  /** The names of the hosts that are stand-ins. */
+  readonly standIns?: readonly string[];
   readonly processId: number;
   /** All processes that run on the node, including this one. They share its files. */
   readonly processIds: readonly number[];

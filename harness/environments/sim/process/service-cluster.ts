@@ -5,6 +5,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { OutsideCall } from '../../../../histories/outside-calls.ts';
 import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../../nemesis/services.ts';
@@ -18,6 +19,7 @@ import type { ClientOpening, ClusterReport, DeployRequest } from '../../environm
 import { loopbackComplaint } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
+import { StandIns } from '../../outside/stand-ins.ts';
 import { SimCluster } from '../cluster.ts';
 import type { Incarnation } from '../host.ts';
 import { RunServers } from '../server/run-servers.ts';
@@ -29,6 +31,7 @@ import { HostFiles } from './file-system.ts';
 import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { NetworkCard } from './network-card.ts';
+import { serveStandIns } from './outside-hosts.ts';
 import type { RealFiles } from './real-files.ts';
 import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
 import type { ProcessHost } from './simulated-process.ts';
@@ -80,6 +83,7 @@ export class ServiceCluster extends SimCluster {
   readonly #supervisor: Supervisor;
   readonly #servers: RunServers;
   readonly #migrated: Migrated | undefined;
+  readonly #standIns: StandIns | undefined;
   #serverDisks: ServerDisks | undefined;
   #isStopped = false;
 
@@ -107,7 +111,10 @@ export class ServiceCluster extends SimCluster {
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
     const undecided = [...(migrated?.undecided ?? [])];
     const unknownHosts = new Set(migrated?.unknownHosts);
-    const systems = new HostSystems(nodes, request.killLosesWrites !== true);
+    const systems = new HostSystems(
+      [...nodes, ...Object.keys(program.outside ?? {})],
+      request.killLosesWrites !== true,
+    );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
     const gate = request.needsGate ? new Gate() : undefined;
     const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
@@ -164,6 +171,7 @@ export class ServiceCluster extends SimCluster {
     this.#service = service;
     this.#undecided = undecided;
     this.#unknownHosts = unknownHosts;
+    this.#standIns = this.#openStandIns();
     systems.addresses.add(OBSERVER);
     this.#clientThread = new SimulatedClients({
       origin,
@@ -178,6 +186,22 @@ export class ServiceCluster extends SimCluster {
       invokeNemesis: (name, op) => clients.invokeNemesis(name, op),
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
     };
+  }
+
+  #openStandIns(): StandIns | undefined {
+    const { program, random, observer } = this.#request;
+    const outside = program.kind === 'service' ? program.outside : undefined;
+    if (outside === undefined) return undefined;
+    const { clock, gate } = this;
+    const standIns = new StandIns({ outside, clock, gate, random: random.fork('outside'), offersTls: true });
+    const hosts = Object.keys(outside).map((host) => this.#systems.of(this.addObserver(host)));
+    serveStandIns(standIns, hosts, observer?.serviceRecord?.bind(observer));
+    this.faults = { ...this.faults, outside: standIns };
+    return standIns;
+  }
+
+  watchCalls(listener: (call: OutsideCall) => void): void {
+    this.#standIns?.watch(listener);
   }
 
   /** Starts only these services, saves what they leave, and stops. Undefined if the servers cannot be saved. */

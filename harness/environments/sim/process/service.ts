@@ -215,6 +215,7 @@ export class SimulatedService {
       environment: { HARNESS_NODE: host.id, ...step.environment },
       hostName: host.id,
       hosts: addresses.all(),
+      standIns: Object.keys(this.#options.service.outside ?? {}),
       seed: runtime.random.int(2 ** 31),
       files: hostOf(incarnation).files.image(),
       directory: DIRECTORY,

@@ -155,6 +155,8 @@ interface Listener extends Binding {
 
 export class TcpStack {
   readonly listeners = new Bindings<Listener>();
+  /** Set on the host of a stand-in, which has no `listeners`. */
+  onAnyPort: Listener['accept'] | undefined;
   readonly #options: StackOptions;
   readonly #connections = new Map<string, Connection>();
   #nextPort: number;
@@ -198,6 +200,12 @@ export class TcpStack {
   #accept(peer: NodeId, syn: Segment): void {
     const { fromPort: peerPort, toPort: port } = syn;
     const route = decodeRoute(syn.payload);
+    const { onAnyPort } = this;
+    if (onAnyPort !== undefined) {
+      const accepted = this.#open({ peer, peerPort, port, route });
+      accepted.accept(syn, () => Object.assign(accepted, { listener: onAnyPort(accepted) }));
+      return;
+    }
     const listeners = this.listeners.receivers(port, route);
     const listener = listeners[listeners.length > 1 ? this.#options.random.int(listeners.length) : 0];
     if (listener === undefined) this.#reset(peer, port, peerPort);

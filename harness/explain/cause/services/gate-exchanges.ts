@@ -37,12 +37,14 @@ export function gateExchanges(run: GatedRun): { records: readonly ServiceRecord[
   const statements = withoutGreetings(exchangesOf(records));
   const openAt = ({ sent }: Exchange): readonly Exchange[] =>
     requests.filter(({ received, answer }) => isBetween(sent, received, answer?.sent));
-  const placeOf = ({ from, statement }: Exchange): string => `${from} ${statement?.sql ?? statement?.verb}`;
+  const placeOf = ({ from, to, statement }: Exchange): string => `${from} ${statement?.sql ?? statement?.verb ?? to}`;
   const background = new Set(statements.filter((one) => openAt(one).length === 0).map(placeOf));
   const directOwner = (one: Exchange): number | undefined => {
     const [only, other] = openAt(one);
     const isAlone = only !== undefined && other === undefined && run.mayServe(one.from, only.to);
-    const isOwn = isAlone && one.statement?.role === 'work' && !one.statement.isPush && !background.has(placeOf(one));
+    // An exchange without a statement is a call to a stand-in.
+    const { role = 'work', isPush } = one.statement ?? {};
+    const isOwn = isAlone && role === 'work' && !isPush && !background.has(placeOf(one));
     return raced.get(one.sent?.order ?? -1) ?? (isOwn ? only.received?.process : undefined);
   };
   const ofTransactions = new Map(

@@ -3,10 +3,12 @@
  * add it to `PROTOCOLS`. Databases are read in the folder `databases`. The bytes of all others are shown as text, one
  * message for each write.
  */
+
 import { HTTPParser } from 'http-parser-js';
 import { hideSecrets } from '../../../core/secrets.ts';
 import { count } from '../../../core/wording.ts';
 import { withoutPasswords } from './passwords.ts';
+import { type Found, mailsIn, repliesIn } from './smtp.ts';
 
 /** A message within a list of chunks. All numbers are indexes of that list. */
 export interface WireMessage {
@@ -34,7 +36,15 @@ const http: WireProtocol = {
   answers: httpMessages,
 };
 
-const PROTOCOLS: readonly WireProtocol[] = [http];
+const asMessage = (found: Found): WireMessage => ({ ...found, text: shortened(found.text), handled: found.last });
+
+const smtp: WireProtocol = {
+  recognizes: (start) => /^(?:EHLO |HELO |MAIL FROM:)/i.test(start.toString('latin1')),
+  requests: (chunks) => mailsIn(chunks).map(asMessage),
+  answers: (chunks) => repliesIn(chunks).map(asMessage),
+};
+
+const PROTOCOLS: readonly WireProtocol[] = [http, smtp];
 const START_BYTES = 8_192;
 
 export function protocolOf(requests: readonly Uint8Array[]): WireProtocol | undefined {

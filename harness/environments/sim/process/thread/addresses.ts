@@ -31,6 +31,7 @@ export interface Path {
 export class Hosts {
   self = '';
   addresses: { readonly [name: string]: string } = {};
+  standIns: readonly string[] = [];
 
   get ownAddress(): string {
     return this.addresses[this.self] ?? LOOPBACK;

@@ -88,6 +88,11 @@ export class Connection {
     return this.#state === 'listening';
   }
 
+  /** Undefined unless it is connected. */
+  get peerAddress(): string | undefined {
+    return this.#state === 'connected' ? this.#remote?.address : undefined;
+  }
+
   get waitingBytes(): number {
     return this.#writer?.size ?? 0;
   }

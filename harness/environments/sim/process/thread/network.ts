@@ -21,13 +21,13 @@ export class SimulatedNetwork {
     this.#handles = new TcpHandles(kernel, this.#hosts);
     simulateIdleTimeouts();
     replaceLookups(kernel, this.#hosts);
-    runTlsOverSockets(kernel, this.#handles);
+    runTlsOverSockets(kernel, this.#handles, this.#hosts);
     simulateDatagrams(kernel, this.#hosts);
     sendSimulatedDates();
     simulateHttp2Timeouts();
   }
 
-  set hosts(hosts: Pick<Hosts, 'self' | 'addresses'>) {
+  set hosts(hosts: Pick<Hosts, 'self' | 'addresses' | 'standIns'>) {
     Object.assign(this.#hosts, hosts);
   }
 
