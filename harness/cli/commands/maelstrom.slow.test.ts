@@ -199,7 +199,8 @@ describe('real processes', () => {
     const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
     const { code, out } = await sandbox.run(command(`--env local ${words}`));
     expect(code).toBe(1);
-    expect(out.replaceAll(/\s+/g, ' ')).toMatch(/n\d sends gossip \(items \[.*?\]\) to n\d \(lost\)/);
+    const text = out.replaceAll(/\s+/g, ' ');
+    expect(text).toMatch(/n\d sends gossip \(message (\d+)\) to (n\d) \(lost\).* Nobody sends element \1 to \2 again/);
     expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
   });
 

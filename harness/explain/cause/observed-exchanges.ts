@@ -1,5 +1,5 @@
 /** Puts the chosen messages of real nodes into steps: a message with its copies to other nodes, and the answers. */
-import { stringifyJson } from '../../core/json.ts';
+import { type JsonObject, stringifyJson } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { msToNs, NS_PER_S } from '../../core/time.ts';
 import { joinNames, printable } from '../../core/wording.ts';
@@ -7,10 +7,10 @@ import { contentText } from './content.ts';
 import { FieldChoice, type Said } from './field-choice.ts';
 import type { Message, Messages } from './observed-messages.ts';
 import type { Trail } from './observed-trail.ts';
-import { excerptOf, isMarked } from './observed-values.ts';
+import { excerptOf, isMarked, withoutGaps } from './observed-values.ts';
 import type { PictureMessage } from './picture.ts';
 
-export interface Exchange {
+interface Exchange {
   /** Equal messages of one sender, in the order in which they were sent. */
   readonly sent: readonly [Message, ...Message[]];
   /** What the receivers sent back. */
@@ -18,7 +18,7 @@ export interface Exchange {
 }
 
 /** When a step of a node begins. */
-export interface Act {
+interface Act {
   readonly node?: string | undefined;
   readonly timeNs: number;
   /** The node answers a client. */
@@ -69,13 +69,17 @@ export class Exchanges {
     this.#choice = new FieldChoice(said, (field) => isMarked(field, trail.marks));
   }
 
+  #content(message: Message): JsonObject {
+    return excerptOf(this.#messages.bodyOf(message), this.#trail.marks);
+  }
+
   #said(message: Message): Said {
-    const content = excerptOf(this.#messages.bodyOf(message), this.#trail.marks);
+    const content = withoutGaps(this.#content(message));
     return { name: message.name, from: message.from, content, isAnswer: message.request !== undefined };
   }
 
   #excerpt(message: Message): string | undefined {
-    return contentText(this.#said(message).content, { maxLength: Number.POSITIVE_INFINITY });
+    return contentText(this.#content(message), { maxLength: Number.POSITIVE_INFINITY });
   }
 
   #copiesOf(message: Message, told: ReadonlySet<Message>): Exchange['sent'] {
@@ -171,7 +175,7 @@ export class Exchanges {
       .filter(({ isLost, arrivedNs }) => isLost || Number.isFinite(arrivedNs))
       .map((message) => {
         const { from, to, name: label, sentNs, arrivedNs, isLost } = message;
-        const content = contentText(this.#said(message).content);
+        const content = contentText(this.#content(message));
         return { from, to, label, content, sentNs, arrivedNs: isLost ? undefined : arrivedNs };
       });
   }

@@ -30,7 +30,7 @@ export interface Message {
 const UNIT_NS = 1_000;
 const LINE_FEED = 10;
 
-export const isClient = (name: string): boolean => /^c\d+$/.test(name);
+const isClient = (name: string): boolean => /^c\d+$/.test(name);
 
 export class Messages {
   /** Those between nodes and services, in the order in which they were sent. */

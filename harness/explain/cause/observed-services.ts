@@ -21,7 +21,7 @@ interface Access {
 }
 
 /** An add and the requests around it, or a write that no add explains. */
-export interface Miscount {
+interface Miscount {
   readonly add?: Attempt | undefined;
   readonly messages: readonly Message[];
 }

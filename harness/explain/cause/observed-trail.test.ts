@@ -115,6 +115,8 @@ test('a value that never arrived: the lost message, the heal, and that nobody se
     'Nobody sends element 5 to n2 again. In the 800 ms before the answer, n2 gets 1 message (copy) from n0.',
     expect.stringMatching(/^Client 1 sends read\. n2 answers /),
   ]);
+  // The request arrives before the node sends anything.
+  expect(picture.messages[0]).toMatchObject({ from: 'c0', to: 'n0', arrivedNs: 100 * MS });
   expect(picture.messages.filter(({ label }) => label === 'copy')).toEqual([
     { step: 3, from: 'n0', to: 'n1', label: 'copy', content: 'items [5]', sentNs: 105 * MS, arrivedNs: 106 * MS },
     { step: 3, from: 'n0', to: 'n2', label: 'copy', content: 'items [5]', sentNs: 105 * MS, arrivedNs: undefined },

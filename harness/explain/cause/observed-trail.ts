@@ -39,7 +39,7 @@ interface Note {
   readonly text: string;
 }
 
-interface Evidence {
+export interface Evidence {
   readonly messages: Messages;
   /** It begins with the wrong answer. */
   readonly witness: readonly [Attempt, ...Attempt[]];

@@ -163,6 +163,15 @@ export function isMarked({ path, value }: Field, marks: readonly Mark[]): boolea
   );
 }
 
+/** For a choice among fields, in which the gap of a list of objects would count as one. */
+export function withoutGaps(value: Json | undefined): Json | undefined {
+  if (typeof value !== 'object' || value === null) return value;
+  if (!Array.isArray(value))
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withoutGaps(one)]));
+  const hasObjects = value.some((one) => typeof one === 'object' && one !== null && !Array.isArray(one));
+  return hasObjects ? value.filter((one) => one !== GAP).map((one) => withoutGaps(one) ?? null) : value;
+}
+
 const KEPT_ITEMS = 2;
 const GAP = '…';
 

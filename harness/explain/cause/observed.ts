@@ -12,10 +12,10 @@ import { type Attempt, attemptsOf } from '../attempts.ts';
 import { endText, type ToldFault, toldFaults } from '../faults.ts';
 import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
-import { type Act, Exchanges } from './observed-exchanges.ts';
-import { Messages } from './observed-messages.ts';
+import { Exchanges } from './observed-exchanges.ts';
+import { type Message, Messages } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
-import { faultsAt, trailOf } from './observed-trail.ts';
+import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
 import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { type Reign, Reigns, roleText } from './reigns.ts';
@@ -63,38 +63,26 @@ export function observedCause({ story, history, states: recorded, messages: log 
   const named = others.filter((one) => seen.operations.includes(one));
   const shown = [...new Set([...named, ...others.toReversed()])].slice(0, MAX_OPERATIONS - 1);
   const key = story.witness.find((one) => one.key !== undefined)?.key;
-  const trail =
-    messages && trailOf({ messages, witness: [last, ...shown.map(({ attempt }) => attempt)], attempts, faults, key });
-  const operations = [culprit, ...(trail?.operations.map(told) ?? shown)];
-  const toNs = Math.max(...[culprit, ...shown].map(({ attempt }) => endOf(attempt)));
-  const exchanges = messages && trail && new Exchanges(messages, trail, toNs);
-  const sent = exchanges?.all.flatMap(({ sent, returned }) => [...sent, ...returned]) ?? [];
+  const evidence = { witness: [last, ...shown.map(({ attempt }) => attempt)] as const, attempts, faults, key };
+  const followed = messages === undefined ? undefined : follow({ ...evidence, messages });
+  const operations = [culprit, ...(followed?.operations.map(told) ?? shown)];
   const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
-  const lossesNs = sent.filter(({ isLost, againNs }) => isLost || againNs !== undefined).map(({ sentNs }) => sentNs);
   const effective = faults.filter(
     ({ event, decidedNs, toNs }) =>
       !traitsOf(event.nemesis).isBetweenNodes || messages?.hasPeersTalking(decidedNs, toNs) !== false,
   );
+  const { steps: ofMessages = [], lossesNs = [] } = followed ?? {};
   const events = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs });
-  const notes: readonly ObservedStep[] = trail?.notes ?? [];
-  const starts = (exchanges?.all ?? []).map(({ sent: [first] }) => ({ timeNs: first.sentNs, node: first.from }));
   const times = [
-    ...[...events, ...starts, ...notes].flatMap(({ timeNs, untilNs = timeNs }: Omit<ObservedStep, 'text'>) => [
-      timeNs,
-      untilNs,
-    ]),
+    ...[...events, ...ofMessages].flatMap(({ timeNs, untilNs = timeNs }) => [timeNs, untilNs]),
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
   ];
   const ofOperations = operations.flatMap((one) =>
     operationSteps(one, times, { isWrong: one.attempt === wrong, messages }),
   );
-  const ends = operations.map(({ attempt }) => ({ timeNs: attempt.toNs, node: attempt.node, isAnswer: true }));
-  const ofMessages = exchanges === undefined ? [] : messageSteps(exchanges, [...starts, ...ends]);
-  const steps = [...events, ...ofOperations, ...ofMessages, ...notes].sort((a, b) => a.timeNs - b.timeNs);
-  const endNs = Math.max(
-    1,
-    ...[...times, ...sent.flatMap((one) => [one.sentNs, one.arrivedNs])].filter(Number.isFinite),
-  );
+  const steps = [...events, ...ofOperations, ...ofMessages].sort((a, b) => a.timeNs - b.timeNs);
+  const arrivals = ofMessages.flatMap(({ arrows = [] }) => arrows.map(({ sentNs, arrivedNs = sentNs }) => arrivedNs));
+  const endNs = Math.max(1, ...times.filter(Number.isFinite), ...arrivals);
   return {
     cause: seen.title ?? seen.symptom ?? story.headline,
     kind: seen.kind ?? story.kind,
@@ -120,12 +108,31 @@ export function observedCause({ story, history, states: recorded, messages: log 
 
 const endOf = ({ fromNs, toNs }: Attempt): number => (Number.isFinite(toNs) ? toNs : fromNs);
 
-const messageSteps = (exchanges: Exchanges, acts: readonly Act[]): readonly ObservedStep[] =>
-  exchanges.all.map((exchange) => {
+interface Followed extends Pick<Trail, 'operations'>, Pick<Surroundings, 'lossesNs'> {
+  readonly steps: readonly ObservedStep[];
+}
+
+/** The steps that the messages of Maelstrom's protocol add. */
+function follow(evidence: Evidence): Followed {
+  const { messages, witness } = evidence;
+  const trail = trailOf(evidence);
+  const { operations, notes } = trail;
+  const exchanges = new Exchanges(messages, trail, Math.max(...witness.map(endOf)));
+  const acts = [
+    ...exchanges.all.map(({ sent: [first] }) => ({ timeNs: first.sentNs, node: first.from })),
+    ...[witness[0], ...operations].map(({ toNs, node }) => ({ timeNs: toNs, node, isAnswer: true })),
+  ];
+  const steps = exchanges.all.map((exchange) => {
     const { sent, returned } = exchange;
     const arrows = exchanges.arrows([...sent, ...returned]);
     return { timeNs: sent[0].sentNs, node: sent[0].from, text: exchanges.text(exchange, acts), arrows };
   });
+  const lossesNs = exchanges.all
+    .flatMap(({ sent, returned }) => [...sent.filter((one) => trail.messages.includes(one)), ...returned])
+    .filter(({ isLost, againNs }) => isLost || againNs !== undefined)
+    .map(({ sentNs }) => sentNs);
+  return { operations, steps: [...steps, ...notes], lossesNs };
+}
 
 interface Surroundings extends Pick<Recorded, 'states'> {
   /** From the first operation that is shown to the wrong answer. */
@@ -203,13 +210,14 @@ function operationSteps(
 ): readonly ObservedStep[] {
   const { process, node, fromNs, toNs, outcome, error } = told.attempt;
   const { request, answer, label } = told.phrase;
-  const contact = messages?.of(told.attempt).requests[0]?.to;
+  const { requests = [], answers = [] } = messages?.of(told.attempt) ?? {};
+  const contact = requests[0]?.to;
   const isSplit = times.some((timeNs) => timeNs > fromNs && timeNs < toNs);
   const to = contact === undefined || (contact === node && !isSplit) ? '' : ` to ${contact}`;
   const [start, isViolation] = [`Client ${process} ${request}${to}`, isWrong || undefined];
   if (outcome === 'info') return [{ timeNs: fromNs, text: `${start}${unknownOutcomeText(told.attempt)}`, isViolation }];
   const failure = `fails${error === undefined ? '' : `: ${error}`}`;
-  const arrows = arrowsOf(told);
+  const arrows = arrowsOf(told, requests[0], answers.at(-1));
   const alone = node !== undefined && messages?.isSilent(node, told.attempt) ? ', without asking anyone' : '';
   if (!isSplit) {
     const end = node === undefined ? `It returns ${answer}` : `${node} answers ${answer}${alone}`;
@@ -227,15 +235,26 @@ function operationSteps(
 
 const MAX_LABEL_LENGTH = 24;
 
-/** The request and the answer. It is not known when the node received the request, so it is drawn in the middle. */
-function arrowsOf({ attempt: { process, node, fromNs, toNs }, phrase }: Told): readonly Omit<PictureMessage, 'step'>[] {
+/** The request and the answer. Without their messages it is not known when the node served it, so that is the middle. */
+function arrowsOf(
+  { attempt: { process, node, fromNs, toNs }, phrase }: Told,
+  request: Message | undefined,
+  answer: Message | undefined,
+): readonly Omit<PictureMessage, 'step'>[] {
   if (node === undefined) return [];
   const [client, middleNs] = [`c${process}`, Math.round((fromNs + toNs) / 2)];
+  const arrivedNs = request !== undefined && request.arrivedNs <= toNs ? request.arrivedNs : middleNs;
   const short = (text: string): string =>
     text.length <= MAX_LABEL_LENGTH ? text : `${text.slice(0, MAX_LABEL_LENGTH)}…`;
   return [
-    { from: client, to: node, label: short(phrase.label), sentNs: fromNs, arrivedNs: middleNs },
-    { from: node, to: client, label: short(phrase.answerLabel ?? phrase.answer), sentNs: middleNs, arrivedNs: toNs },
+    { from: client, to: request?.to ?? node, label: short(phrase.label), sentNs: fromNs, arrivedNs },
+    {
+      from: node,
+      to: client,
+      label: short(phrase.answerLabel ?? phrase.answer),
+      sentNs: answer?.sentNs ?? middleNs,
+      arrivedNs: toNs,
+    },
   ];
 }
 
