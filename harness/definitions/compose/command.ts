@@ -169,7 +169,8 @@ function fileSteps(words: readonly string[], around: Surroundings): Steps | unde
     return withoutEntrypoint(call, `, because it uses ${steps}`, around);
   const path = relative(around.folder, file);
   around.note(
-    `${path} needs its shell, because it uses ${steps}; check its hosts and paths, because it runs on this machine`, 'missing',
+    `${path} needs its shell, because it uses ${steps}; check its hosts and paths, because it runs on this machine`,
+    'missing',
   );
   return [[runner === 'bash' ? runner : 'sh', path, ...parameters]];
 }

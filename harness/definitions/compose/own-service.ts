@@ -22,6 +22,9 @@ export interface Own extends Listener {
 /** A target has no way to write two braces that begin no placeholder. */
 const hasBraces = (text: string): boolean => text.replaceAll(SECRET, '').includes('{{');
 
+/** Compose sets no limit, and a migration that compiles TypeScript first may need longer than the default. */
+const STEP_SECONDS = 300;
+
 export interface Translated {
   readonly service: OwnService;
   /** The steps of its start script that run once before it, in their order. */
@@ -73,6 +76,7 @@ export function ownServiceOf(own: Own, project: Project): Translated {
     workingDirectory,
     ...(image && { image, docker: { entrypoint: command } }),
     once: true,
+    ready: { within: STEP_SECONDS },
     environment: Object.fromEntries(shared),
   }));
   return { service, before };

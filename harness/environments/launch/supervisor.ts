@@ -311,7 +311,7 @@ export class Supervisor {
   #explained(node: NodeId, headline: string): [message: string, details: readonly string[]] {
     const output = this.#replicas.get(node)?.output ?? [];
     const reason = this.#reasonOf(node);
-    const isSaid = reason === undefined || headline.includes(reason);
+    const isSaid = reason === undefined || headline.includes(reason) || reasonIn([headline]) !== undefined;
     const details = output
       .filter((line) => !/^\S+\s+at .*(?:node:|service-thread\.js)/.test(line))
       .map(stripVTControlCharacters);
