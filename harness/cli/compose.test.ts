@@ -294,6 +294,7 @@ describe('databases and roles', () => {
       {},
       { A: url('app@postgres'), PGUSER: 'app' },
     ],
+    [{}, '', { DB_HOST: 'DB', DB_NAME: 'a&b' }, {}, { DB_NAME: 'postgres' }, 'api gets the database postgres'],
     [{}, 'select 1;', { A: 'host=db dbname=a' }, { database: ['postgres', 'a'] }, {}],
     [{}, '', { A: 'postgres://app@db/postgres' }, {}, { A: '{{db.url}}' }, 'no SQL file of db creates its role app'],
   ])('%j, %j and %j', async (ofServer, sql, ofApi, fields, expected, note = '') => {

@@ -193,9 +193,17 @@ export class Addresses {
       options.get(option) || percentDecoded(text) || this.#written.get(variable)?.value || undefined;
     const written = given(login.replace(/[:@].*/s, ''), 'user', 'PGUSER');
     const user = this.#role(name, logins, { place, value: written ?? '' });
-    const database = logins.ask(this.#self.name, given(path.slice(1), 'dbname', 'PGDATABASE') ?? (written && user));
+    const asked = given(path.slice(1), 'dbname', 'PGDATABASE') ?? (written && user) ?? '';
+    const database = this.#database(logins, { place, value: asked });
     if (isUsual && logins.isOfUrl(user, database)) return `{{${name}.url}}${tail}`;
     return postgresUrl(user, address, database).replace(isJdbc ? /^.*?@/ : /^.*?\/\//, `${scheme}://`) + tail;
+  }
+
+  #database(logins: Logins, { place, value }: Variable): string {
+    const name = logins.ask(this.#self.name, value);
+    const text = `${this.#self.name} gets the database ${name}, because a target does not allow the name of its own`;
+    if (value !== '' && value !== name) this.#reader.note({ place }, text);
+    return name;
   }
 
   /** Policies and grants apply to a role, and not to the superuser. */
@@ -237,7 +245,7 @@ export class Addresses {
     if (/^PORT$/i.test(suffix)) return this.#placeholder(peer, 'port', value);
     if (peer.logins !== undefined) {
       if (USER.test(suffix)) return this.#role(peer.name, peer.logins, variable);
-      if (DATABASE.test(suffix)) return peer.logins.ask(this.#self.name, value);
+      if (DATABASE.test(suffix)) return this.#database(peer.logins, variable);
       return PASSWORD.test(suffix) ? 'postgres' : undefined;
     }
     return peer.use !== undefined && /^(?:USER(?:NAME)?|PASS(?:WORD)?|AUTH)$/i.test(suffix) ? '' : undefined;
@@ -257,8 +265,9 @@ export class Addresses {
 
   /** `localhost` with a published port is the database of the Compose file. A run must not write to the real one. */
   #peerAt(host: string, port: string | undefined): Peer | undefined {
+    const isHost = (one: string): boolean => one.toLowerCase() === host.toLowerCase();
     return this.#peers.find(({ hosts, ports, published }) =>
-      LOCAL.test(host) ? published.includes(port ?? '') : hosts.includes(host) && ports.length > 0,
+      LOCAL.test(host) ? published.includes(port ?? '') : hosts.some(isHost) && ports.length > 0,
     );
   }
 

@@ -34,8 +34,8 @@ export class Logins {
   }
 
   /** Returns the database that the service gets. */
-  ask(service: string, written: string | undefined): string {
-    const name = written !== undefined && isPostgresName(written) ? written : (this.#first ?? this.#ofImage);
+  ask(service: string, written: string): string {
+    const name = isPostgresName(written) ? written : (this.#first ?? this.#ofImage);
     this.#first ??= name;
     this.#asked.push({ name, service });
     return name;

@@ -70,7 +70,7 @@ export function scriptOf(text: string, parameters: readonly string[], environmen
 /** Without comments, and with `then`, `do` and `else` apart from what follows them. */
 function statementsIn(text: string): string[] {
   const statements = [''];
-  for (const [part] of text.replaceAll('\r\n', '\n').replaceAll('\\\n', '').matchAll(PART)) {
+  for (const [part] of text.replaceAll(/\r\n?/g, '\n').replaceAll('\\\n', '').matchAll(PART)) {
     if (part.startsWith('#')) continue;
     const last = statements.pop() ?? '';
     if (part === ';' || (part === '\n' && !/&&\s*$/.test(last))) statements.push(last, '');
