@@ -264,3 +264,24 @@ describe('other objects', () => {
     expect((await judge(swapped, 'fifo-queue')).notes).toBeUndefined();
   });
 });
+
+describe('a witness holds for every first value', () => {
+  const read = (value: string, process = 0) => `${process} invoke read | ${process} ok read ${value}`;
+  test.each([
+    ['a stale read of the first value', `${read('0')} | ${wrote1} | ${read('0', 1)}`, 'stale-read', [0, 2, 4]],
+    ['two first values', `${read('0')} | ${read('5')} | ${wrote1}`, 'unwritten-value', [0, 2]],
+    ['a first value that is written later', `${read('1')} | ${wrote1} | ${read('7')}`, 'unwritten-value', [0, 4]],
+  ])('%s', async (_, lines, kind, ids) => {
+    const { finding, notes } = await judge(lines);
+    expect(finding?.kind).toBe(kind);
+    expect(finding?.operations.map(({ id }) => id)).toEqual(ids);
+    expect(finding?.operations.at(-1)?.role).toBe('culprit');
+    expect(notes?.join()).toContain('--model cas-register:');
+  });
+
+  test('reads of an empty collection alone do not show the object', async () => {
+    const { history, isNilSeen } = decodeHistory(ednOf(`${read('[]')} | ${read('[]', 1)}`), 'x.edn');
+    const file = { name: 'x.edn', history, model: undefined, nil: undefined, isNilSeen, judging: { signal } };
+    expect(await judgeFile({ ...file, facts: { beginsEmpty: true } })).toMatchObject({ valid: 'unknown' });
+  });
+});

@@ -85,9 +85,9 @@ export function versionsMarkdown({ package: harness, node, simulation, servers =
 }
 
 function reproductionMarkdown(text: string): string {
-  const command = fenced('npx harness replay reproduction.json');
+  const command = `With the target of the run in its place:\n\n${fenced('npx harness replay reproduction.json')}`;
   if (text.length > MAX_REPRODUCTION_LENGTH)
-    return `The file reproduction.json in the folder of the run repeats the failure. Attach it:\n\n${command}`;
+    return `The file reproduction.json in the folder of the run repeats the failure: attach it. ${command}`;
   return folded('reproduction.json, which repeats the failure', `${command}\n\n${fenced(text.trimEnd(), 'json')}`);
 }
 
