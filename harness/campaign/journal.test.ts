@@ -214,5 +214,7 @@ test('a short campaign names the faults without an effect, and misses no partiti
       all,
     );
   expect(totalsWith('3')).toMatchObject({ notTried: ['partition', 'kill'], toothless: [] });
+  const combined = paused.map((one) => ({ ...one, bit: ['compound'] }));
+  expect(totalsWith('3', combined).notTried).toEqual(['kill']);
   expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: ['kill'], toothless: ['kill'] });
 });

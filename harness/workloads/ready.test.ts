@@ -60,7 +60,12 @@ const cases: readonly Case[] = [
   ),
   caseOf('counter', workloads.counter(), (bad) => counter(occursIf(bad)), /linearizable/),
   caseOf('counter with decrements', workloads.counter({ decrements: true }), (bad) => counter(occursIf(bad)), /line/),
-  caseOf('set', workloads.set(), (bad) => set(occursIf(bad)), /^set: Element \d+ is lost/),
+  caseOf(
+    'set',
+    workloads.set(),
+    (bad) => set(occursIf(bad)),
+    /^set: (\d+ of \d+ acknowledged elements are lost. )?Element \d+ is lost/,
+  ),
   caseOf('set, linearizable', workloads.set({ linearizable: true }), (bad) => set(occursIf(bad)), /linearizable/),
   caseOf('queue that loses', workloads.queue(), (bad) => queue(bad ? 'loses' : 'none')(), /total-queue: .* lost/),
   caseOf('queue that repeats', workloads.queue(), (bad) => queue(bad ? 'repeats' : 'none')(), /delivered twice/),
