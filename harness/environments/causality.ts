@@ -43,9 +43,18 @@ export type Trigger =
   | { readonly kind: 'callback' }
   | { readonly kind: 'start' }
   /** The process has ended or the power has failed. `lostWrites` were not synced, and are gone in whole or in part. */
-  | { readonly kind: 'crash'; readonly lostWrites: number }
+  | { readonly kind: 'crash'; readonly lostWrites: number; readonly lost?: readonly LostChange[] }
   /** The host acted without an event of its own, for example because the runner gave a client an operation. */
   | { readonly kind: 'call' };
+
+/** Changes of one file that a crash has undone. */
+export interface LostChange {
+  readonly call: 'write' | 'creation' | 'rename' | 'removal';
+  readonly file: string;
+  /** The new name of a rename. */
+  readonly to?: string;
+  readonly times: number;
+}
 
 export interface FileWrite {
   readonly file: string;

@@ -42,6 +42,7 @@ export type ProcessRecord =
       readonly address: string;
       readonly peerPort: number;
     }
+  | { readonly kind: 'closed'; readonly socket: number }
   /** The number of modules that the process has loaded so far. */
   | { readonly kind: 'modules'; readonly count: number }
   /** The bytes of a TLS socket are those before encryption. */

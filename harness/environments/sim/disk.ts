@@ -9,6 +9,7 @@ import { matchesPattern } from '../../../nemesis/file-pattern.ts';
 import { NoSpace } from '../../../targets/runtime.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, NS_PER_US } from '../../core/time.ts';
+import type { LostChange } from '../causality.ts';
 import { drawDamage } from '../damage.ts';
 import { type CrashKind, type CrashLoss, DiskWithFaults, type SyncedFile } from '../disk-faults.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
@@ -104,12 +105,12 @@ export class HostDisk extends DiskWithFaults {
     return undefined;
   }
 
-  /** On a full disk no part of an un-synced write can survive. */
-  crash(kind: CrashKind): CrashLoss {
+  /** On a full disk no part of an un-synced write can survive. Adds what is undone to `lost`. */
+  crash(kind: CrashKind, lost?: LostChange[]): CrashLoss {
     let [writes, bytes] = [0, 0];
     if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
     for (const file of [...(this.fileSystem ? [this.fileSystem] : []), ...this.#files.values()]) {
-      const loss = file.crash(this.isFull && kind !== 'lose-names' ? 'lose' : kind, this.random);
+      const loss = file.crash(this.isFull && kind !== 'lose-names' ? 'lose' : kind, this.random, lost);
       writes += loss.writes;
       bytes += loss.bytes;
     }
@@ -180,7 +181,7 @@ export class DiskFile {
    * the next append. `tear` always stops inside a write. A replacement is never torn, because `Disk.write` is atomic:
    * it stands for a synced temporary file and a rename.
    */
-  crash(kind: CrashKind, random: Random): CrashLoss {
+  crash(kind: CrashKind, random: Random, changes?: LostChange[]): CrashLoss {
     if (kind === 'reorder' || kind === 'lose-names') throw new Error(`the files of a program cannot ${kind}`);
     const unsynced = this.#unsynced;
     const torn = kind === 'lose' ? 0 : random.int(kind === 'tear' ? unsynced.length : unsynced.length + 1);
@@ -192,6 +193,8 @@ export class DiskFile {
     this.#current = this.#durable?.bytes.prefix(this.#durable.length);
     this.#durable = this.#current && { bytes: this.#current, length: this.#current.length };
     this.#unsynced = [];
+    if (lost.length > 0 && this.name !== undefined)
+      changes?.push({ call: 'write', file: this.name, times: lost.length });
     return { writes: lost.length, bytes: lost.reduce((sum, write) => sum + write.end - write.start, -kept) };
   }
 

@@ -10,6 +10,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { Monitor, RunningNode, Violation } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
+import type { LostChange } from '../causality.ts';
 import type { CrashKind, CrashLoss } from '../disk-faults.ts';
 import type { ClusterObserver, ClusterReport, DeployRequest } from '../environment.ts';
 import type { Supervisor } from '../launch/supervisor.ts';
@@ -209,9 +210,10 @@ export class NodeHost extends Host {
   }
 
   #loseUnsynced(kind: CrashKind): CrashLoss {
-    const loss = this.disk.crash(kind);
+    const lost: LostChange[] = [];
+    const loss = this.disk.crash(kind, lost);
     this.context.counts.writesLost += loss.writes;
-    this.context.causes?.begin(this, { kind: 'crash', lostWrites: loss.writes });
+    this.context.causes?.begin(this, { kind: 'crash', lostWrites: loss.writes, lost });
     return loss;
   }
 }

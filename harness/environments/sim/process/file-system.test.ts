@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
+import type { LostChange } from '../../causality.ts';
 import type { CrashKind } from '../../disk-faults.ts';
 import { HostFiles } from './file-system.ts';
 import type { FileChange, FileImage } from './protocol.ts';
@@ -98,6 +99,25 @@ describe('after a crash', () => {
     host.apply(['write', 10, 3, bytes('lost')]);
     expect(host.crash('lose', randomOf(1))).toEqual({ writes: 1, bytes: 4 });
     expect(host.crash('lose', randomOf(1))).toEqual({ writes: 0, bytes: 0 });
+  });
+
+  test('the loss names its files and calls', () => {
+    const host = hostWith(
+      ...create(10, 'a', 'one'),
+      { sync: 10 },
+      ['rename', [DATA, 'a'], [DATA, 'b']],
+      ['write', 10, 3, bytes('lost')],
+      ...create(11, 'c', 'two'),
+      ['unlink', DATA, 'c'],
+    );
+    const lost: LostChange[] = [];
+    host.crash('lose', randomOf(1), lost);
+    expect(lost.map(({ call, file, to = '' }) => `${call} ${file} ${to}`.trim())).toEqual([
+      'rename a b',
+      'creation c',
+      'removal c',
+      'write b',
+    ]);
   });
 });
 

@@ -6,6 +6,7 @@
  * but a service must not rely on them. The simulation and the FUSE disks of real processes both use this model.
  */
 import type { Random } from '../../../core/random.ts';
+import type { LostChange } from '../../causality.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import { type DataChange, FileData } from './file-data.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './protocol.ts';
@@ -177,13 +178,20 @@ export class HostFiles {
 
   /**
    * Decides which un-synced changes survive, see `CrashKind`. Each change of a directory counts as one write without
-   * bytes.
+   * bytes. Adds what is undone to `lost`, the changes of directories first.
    */
-  crash(kind: CrashKind, random: Random): CrashLoss {
+  crash(kind: CrashKind, random: Random, lost?: LostChange[]): CrashLoss {
     this.#writeBack();
     const before = new Set(this.#reachable('current'));
     const kept = this.#survivingChanges(kind, random);
     let [writes, bytes] = [this.#journal.length - kept.length, 0];
+    const survives = new Set(kept);
+    for (const change of this.#journal) if (!survives.has(change) && !change.isCopy) lost?.push(...lostAs(change));
+    const add = ({ name: file }: Inode, loss: CrashLoss): void => {
+      writes += loss.writes;
+      bytes += loss.bytes;
+      if (loss.writes > 0 && file !== undefined) lost?.push({ call: 'write', file, times: loss.writes });
+    };
     this.#journal = kept;
     this.#persist(kept.length);
     this.#dirty.clear();
@@ -192,15 +200,9 @@ export class HostFiles {
     for (const inode of survivors) {
       const loss = inode.data.crash(kind, random);
       // The process had deleted this file, so it does not miss its data.
-      if (!before.delete(inode)) continue;
-      writes += loss.writes;
-      bytes += loss.bytes;
+      if (before.delete(inode)) add(inode, loss);
     }
-    for (const { data } of before) {
-      const loss = data.crash('lose', random);
-      writes += loss.writes;
-      bytes += loss.bytes;
-    }
+    for (const inode of before) add(inode, inode.data.crash('lose', random));
     this.#inodes.clear();
     let highest = survivors.reduce((most, { number }) => Math.max(most, number), ROOT);
     for (const inode of [this.#hidden, ...survivors]) {
@@ -330,6 +332,12 @@ interface DirectoryChange {
   readonly entries: readonly EntryChange[];
   /** It adds what was among the real files before, so the process has no reason to sync it. */
   readonly isCopy: boolean;
+}
+
+function lostAs({ entries: [first, second] }: DirectoryChange): readonly LostChange[] {
+  if (first === undefined) return [];
+  if (second !== undefined) return [{ call: 'rename', file: first.name, to: second.name, times: 1 }];
+  return [{ call: (first.inode?.number ?? HIDDEN) === HIDDEN ? 'removal' : 'creation', file: first.name, times: 1 }];
 }
 
 const addsCopy = ({ name, inode }: EntryChange): boolean =>

@@ -82,6 +82,11 @@ class SocketRecords {
       this.#use(this.#stateOf(socket), this.#contexts.here());
       return call();
     });
+    around(prototype, 'destroy', (socket: NodeSocket, _values, call) => {
+      const state = this.#sockets.get(socket);
+      if (state?.isConnected && !socket.destroyed) this.#contexts.record({ kind: 'closed', socket: state.id });
+      return call();
+    });
     around(prototype, 'push', (socket: NodeSocket, [data], call) => {
       const bytes = bytesOf(data);
       return bytes === undefined ? call() : this.#contexts.run(this.#read(socket, bytes), call);
