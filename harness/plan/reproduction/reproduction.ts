@@ -5,6 +5,7 @@
  * simulation.
  */
 import type { Episode } from '../../../histories/episodes.ts';
+import { type FaultPhase, stepOf } from '../../../histories/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 
@@ -152,10 +153,18 @@ export interface Size {
   readonly seconds: number;
 }
 
-export function sizeOf({ operations, faults, messages, nodes, untilMs, episodes = [] }: Reproduction): Size {
+/** A fault that changes counts again, because it hits other nodes then. */
+const ENDS: ReadonlySet<FaultPhase> = new Set(['stop', 'heal']);
+
+/** The entries of the script that begin, change or end a fault, and the kills of episodes. */
+export const faultEventCount = ({ faults, episodes = [] }: Reproduction): number =>
+  faults.length + episodes.filter(({ kill }) => kill !== undefined).length;
+
+export function sizeOf(reproduction: Reproduction): Size {
+  const { operations, faults, messages, nodes, untilMs } = reproduction;
   return {
     operations: operations.length,
-    faults: faults.length + episodes.filter(({ kill }) => kill !== undefined).length,
+    faults: faultEventCount({ ...reproduction, faults: faults.filter(({ f }) => !ENDS.has(stepOf(f).phase)) }),
     messages: messages.length,
     nodes: nodes.length,
     clients: new Set(operations.map(({ client }) => client)).size,
