@@ -1,6 +1,7 @@
 /**
  * `npm run bench causes [-- WORD...]`: explains the reproduction of every planted bug whose name contains a word, and
- * counts the stories that tell the first effect of their bug (causes/first-effect.ts).
+ * counts the stories that tell the first effect of their bug (causes/first-effect.ts), and the words of their steps.
+ * It also counts each half of the bugs by itself, because the wording was tuned on the first one.
  *
  * `--against FOLDER` also measures the stories of another built checkout. `--from FOLDER` takes other reproductions.
  * `--hunt` measures the time from a new violation to its picture instead.
@@ -34,8 +35,14 @@ interface Case {
 if (values.hunt === true) await timeExplanations(words);
 else {
   const cases = await casesIn(values.from ?? join(ROOT, 'histories/regressions'));
-  if (values.against !== undefined) await measure(values.against, cases, await explainerIn(values.against));
-  await measure('this checkout', cases, ({ plan }) => causeOf(plan));
+  const halves = [0, 1].map((half) => cases.filter((_, at) => at % 2 === half));
+  const before = values.against === undefined ? undefined : await explainerIn(values.against);
+  for (const [at, half] of halves.entries()) {
+    const title = `${at === 0 ? 'first' : 'second'} half`;
+    const old = before && (await measure(`${title}, ${values.against}`, half, before));
+    const now = await measure(`${title}, this checkout`, half, ({ plan }) => causeOf(plan));
+    if (old) console.log(`  ${((100 * now) / old).toFixed(1)} % of the words of ${values.against}`);
+  }
 }
 
 async function casesIn(folder: string): Promise<readonly Case[]> {
@@ -65,9 +72,11 @@ async function explainerIn(checkout: string): Promise<Explain> {
   return ({ stored, name }) => steps.causeOf(plans.planIn(stored, name) as ReproductionPlan);
 }
 
-async function measure(title: string, cases: readonly Case[], explain: Explain): Promise<void> {
+/** Resolves with the number of words. */
+async function measure(title: string, cases: readonly Case[], explain: Explain): Promise<number> {
+  const LINE = 100;
   const missed: string[] = [];
-  const sums = { stories: 0, steps: 0, arrows: 0, untrue: 0, stops: 0, seconds: 0 };
+  const sums = { stories: 0, steps: 0, words: 0, short: 0, arrows: 0, untrue: 0, stops: 0, seconds: 0 };
   for (const one of cases) {
     const { name, plan, effect } = one;
     const before = process.cpuUsage();
@@ -76,8 +85,14 @@ async function measure(title: string, cases: readonly Case[], explain: Explain):
     if (cause === undefined) continue;
     sums.stories++;
     sums.steps += cause.steps.length;
+    for (const { text } of cause.steps) {
+      sums.words += text.split(' ').length;
+      sums.short += Number(text.length <= LINE);
+    }
     sums.arrows += cause.picture.messages.length;
-    if (falseStatements(cause, await recorded(plan)).length > 0) sums.untrue++;
+    const problems = falseStatements(cause, await recorded(plan));
+    if (problems.length > 0) console.log(`  false in ${name}: ${problems.join('; ')}`);
+    sums.untrue += Number(problems.length > 0);
     if (effect === undefined || stepWith(effect, cause) === undefined) missed.push(name);
     const { node, atNs = -1 } = cause.focus ?? {};
     if (effect !== undefined && node === effect.host && effect.timesNs.includes(atNs)) sums.stops++;
@@ -88,5 +103,7 @@ async function measure(title: string, cases: readonly Case[], explain: Explain):
   ${told} (${((100 * told) / stories).toFixed(0)} %) tell the first effect of the bug; the debugger stops at it for ${stops}
   ${untrue} have a false step or arrow
   ${(steps / stories).toFixed(1)} steps and ${(arrows / stories).toFixed(1)} arrows on average
+  ${sums.words} words; ${((100 * sums.short) / steps).toFixed(0)} % of the steps have at most ${LINE} characters
   missed: ${missed.join(', ') || 'none'}`);
+  return sums.words;
 }

@@ -16,7 +16,9 @@ test.each(names)('%s', async (name) => {
   const found = await causeOf(plan);
   if (found === undefined) throw new Error('the regression has no cause');
   expect(falseStatements(found, await recorded(plan))).toEqual([]);
-  expect(found.steps.length).toBeLessThanOrEqual(10 + plan.reproduction.messages.length);
+  // The end of a fault is added to the ten steps, and may split an operation into two.
+  const { messages, faults } = plan.reproduction;
+  expect(found.steps.length).toBeLessThanOrEqual(10 + messages.length + faults.length + 1);
   titles.set(name, `${name}: ${found.cause}\n`);
 });
 

@@ -16,7 +16,7 @@ async function failureOf(example: string, target: string, flags = '--seed 1 --ep
   const folder = sandbox.path(example);
   cpSync(pathOf(`examples/${example}`), folder, { recursive: true });
   symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
-  const { code, result } = await sandbox.json<StoredResult & Pick<Cause, 'interleaving'>>(
+  const { code, result } = await sandbox.json<Omit<StoredResult, 'steps'> & Pick<Cause, 'interleaving' | 'steps'>>(
     `test --target ${join(folder, target)} ${flags}`,
     { isExplained: true },
   );
@@ -95,7 +95,10 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
 const withoutRedis = reasonWithout('redis-server');
 describe.skipIf(withoutRedis)(withoutRedis ?? 'a kill', () => {
   test('of a worker is the only episode of its reproduction, and passes after the repair', async () => {
-    const { folder, file, reproduction } = await failureOf('jobs', 'target.ts');
+    const { folder, file, reproduction, result } = await failureOf('jobs', 'target.ts');
+    expect(result.steps.map(({ text }) => text).join('\n')).toMatch(
+      /^worker-\d is killed when the database has run its BLPOP[\s\S]+last statement to queue: BLPOP .+ it has 1 connection open to queue\.$/m,
+    );
     expect(reproduction.episodes?.map(({ kill }) => kill?.service)).toEqual(['worker']);
     expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
     cpSync(join(folder, 'repaired.mjs'), join(folder, 'worker.mjs'));

@@ -7,6 +7,7 @@ import { failedIn } from '../../histories/episodes.ts';
 import { type OpenedRun, openRun } from '../../histories/index.ts';
 import { reproductionFile, withTemporaryStore } from '../../histories/runs/opened-run.ts';
 import { warnIfRefused } from '../core/errors.ts';
+import { nsToMs } from '../core/time.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import type { Traffic } from '../environments/gate/traffic.ts';
 import { mayServe } from '../episodes/stage.ts';
@@ -19,12 +20,14 @@ import { failureOf } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { attemptsOf } from './attempts.ts';
+import { killText } from './cause/events.ts';
 import { observedCause } from './cause/observed.ts';
 import { gateExchanges } from './cause/services/gate-exchanges.ts';
 import { focusedInterleaving } from './cause/services/interleaving.ts';
 import { type Cause, withoutSecrets } from './cause/steps.ts';
 import { storeCause } from './cause/stored-cause.ts';
 import { witnessedIn } from './cause/violation.ts';
+import { toldFaults } from './faults.ts';
 import { storedFailure } from './stored-failure.ts';
 import { storyOf } from './story.ts';
 
@@ -95,18 +98,26 @@ function confirm(
     // After the history, the run stops all nodes.
     const states = again.states()?.filter(({ time }) => time <= (history.at(-1)?.time ?? 0)) ?? [];
     const { interleaving } = focusedInterleaving(records, states, witnessed, exchanges);
-    const steps = stepsOf(again, failure.checker);
+    const steps = stepsOf(again, plan);
     const smaller = toReproductionPlan({ plan, target }, history, failure);
     return steps && { plan, smaller, cause: withoutSecrets({ ...steps, interleaving }, plan) };
   });
 }
 
 /** The run has only the requests that the failure needs, so all are told, and not only those of the witness. */
-function stepsOf(run: OpenedRun, checker: string): Cause | undefined {
-  const [story, { history }] = [storyOf(run, { checker }), run.history()];
+function stepsOf(run: OpenedRun, { reproduction: { failure, episodes = [] } }: ReproductionPlan): Cause | undefined {
+  const [story, { history }] = [storyOf(run, { checker: failure.checker }), run.history()];
   const witness = attemptsOf(history).map((one) => ({ ...one, text: '', isCulprit: false }));
   const observed = observedCause({ story: { ...story, witness }, history, states: run.states() ?? [] });
   if (observed === undefined) return undefined;
   const { isRecorded: _, ...cause } = observed;
-  return { ...cause, cause: story.headline, symptom: story.headline, isReplayed: true };
+  const steps = [...cause.steps];
+  const kills = episodes.flatMap(({ kill }) => kill ?? []);
+  for (const [at, { decidedNs, text }] of toldFaults(history).entries()) {
+    const timeMs = nsToMs(decidedNs);
+    const known = steps.findIndex((step) => step.timeMs === timeMs && step.text === `${text}.`);
+    // A worker is killed after the last answer.
+    steps[known < 0 ? steps.length : known] = { ...steps[known], timeMs, text: `${killText(text, kills[at])}.` };
+  }
+  return { ...cause, steps, cause: story.headline, symptom: story.headline, isReplayed: true };
 }

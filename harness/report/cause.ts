@@ -5,17 +5,22 @@ import { type Canvas, paragraph, table } from './layout.ts';
 import { proofText, stepTime } from './step-text.ts';
 
 const RECORDED =
-  'These steps are from the recorded run. Real processes cannot repeat a run exactly, so it is not known whether each step is needed.';
+  'These steps are from the recorded run. It cannot be repeated exactly, so it is not known whether each step is needed.';
 
 export function causeText(
-  { cause, rule, steps, untold, isRecorded, isReplayed, interleaving }: Cause,
+  { cause, rule, steps, untold, isRecorded, isReplayed, isShrunk, interleaving }: Cause,
   canvas: Canvas,
+  { isVerbose = false } = {},
 ): string {
   const { style, width } = canvas;
-  const rows = steps.map((step, index) => [`${index + 1}${step.isNeeded ? '*' : ''}`, stepTime(step), step.text]);
+  const rows = steps.map((step, index) => [
+    `${index + 1}${step.isNeeded ? '*' : ''}`,
+    stepTime(step),
+    (isVerbose && step.detail) || step.text,
+  ]);
   return [
     style.bold('Why it happened'),
-    paragraph(cause, width, 2),
+    paragraph(isRecorded || (isReplayed && !isShrunk) ? cause : `In the shrunk run: ${cause}`, width, 2),
     ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
     '',
     paragraph(isRecorded ? RECORDED : proofText({ steps, untold, isReplayed }), width, 2),

@@ -29,6 +29,12 @@ export const inspect: Command = {
       describe: 'Checker whose verdict to explain; default: the first one that is not valid',
       isConfigurable: false,
     },
+    verbose: {
+      group: 'Explanation:',
+      describe: 'Show more fields of the messages in the steps, and all writes and syncs',
+      isSwitch: true,
+      isConfigurable: false,
+    },
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
@@ -46,7 +52,7 @@ export const inspect: Command = {
     const cause = told.verdict === false ? await causeOfRun(run, search, searchContextOf(session)) : undefined;
     const story = { ...told, next: withDebugStep(told.next, run, cause) };
     const about = { run: run.path, plan: planLine(run), pictureWidth: pictureWidth(session) };
-    session.print(page({ story, cause, ...about }, session));
+    session.print(page({ story, cause, ...about, isVerbose: values.isOn('verbose') }, session));
     session.printJson({ run: run.path, ...story, ...(cause && causeFields(cause)) } as unknown as Json);
     // Success means that the run was explained, also if the run is invalid.
     return EXIT.valid;

@@ -3,31 +3,31 @@
  * to the reproduction that prevents it, and is told at the time at which it happened in the run.
  */
 
+import type { EpisodeKill } from '../../../histories/episodes.ts';
 import { faultKey, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
 import { isKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { count, duration } from '../../core/wording.ts';
-import {
-  type MessageEvent,
-  msOf,
-  nsOf,
-  type Reproduction,
-  type ScriptedFault,
-  threadCount,
-} from '../../plan/reproduction/reproduction.ts';
+import type { Json } from '../../core/json.ts';
+import { count, duration, joinNames, printable } from '../../core/wording.ts';
+import { type MessageEvent, msOf, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
 import { nemesisNameOf } from '../../runner/script.ts';
-import { toldFaults } from '../faults.ts';
+import { type ToldFault, toldFaults } from '../faults.ts';
 import { capitalize } from '../telling.ts';
 import { type Moment, placeOf } from './moment.ts';
 import type { Operation, Telling } from './operations.ts';
+import { shortened } from './services/protocols.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import { hostName, LENGTH } from './turn-text.ts';
 
 export interface Event {
   readonly kind: 'operation' | 'fault' | 'end of fault' | 'message';
   readonly moment: Moment;
-  /** Changes to the reproduction after which this event does not happen. */
-  readonly without: Partial<Reproduction>;
+  /** Changes to the reproduction after which this event does not happen. Missing if it is part of an episode. */
+  readonly without?: Partial<Reproduction> | undefined;
+  /** The fault that it begins. */
+  readonly fault?: ToldFault | undefined;
+  /** The index of the event in the history whose fault it ends or replaces. */
+  readonly ends?: number | undefined;
   readonly operation?: Operation;
   /** It is a message that is delayed. */
   readonly isDelay?: boolean;
@@ -45,6 +45,9 @@ function scripted(operations: readonly Operation[], { plan: { reproduction } }: 
   const threads = threadCount(reproduction);
   const left = reproduction.operations.toSorted((a, b) => a.atMs - b.atMs);
   return operations.flatMap((operation): readonly Event[] => {
+    // An episode sends its own retries.
+    if (reproduction.episodes !== undefined && operation.attempt.input.retry !== undefined)
+      return [{ kind: 'operation', moment: operation.whole, operation }];
     // A client that replaces another one has the next number of the same thread.
     const at = left.findIndex(({ client }) => client === operation.attempt.process % threads);
     if (at < 0) return [];
@@ -58,58 +61,76 @@ function faults({ traced }: Telling): readonly Event[] {
   const { history, plan } = traced;
   const { reproduction } = plan;
   const known = toldFaults(history);
-  const done = outcomesIn(history);
-  return reproduction.faults
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .flatMap((fault): readonly Event[] => {
-      const key = faultKey({ nemesis: nemesisNameOf(fault) ?? '', decision: fault.value });
-      const at = done.findIndex((one) => one.f === fault.f && one.time >= nsOf(fault.atMs) && faultKey(one) === key);
-      const [entry] = at < 0 ? [] : done.splice(at, 1);
-      if (entry === undefined) return [];
-      const begun = known.find(({ event }) => event.index === entry.index);
-      const isEnd = begun === undefined;
-      const text = begun?.text ?? known.findLast((one) => one.key === key && one.toNs === entry.time)?.over;
-      if (text === undefined) return [];
-      // A fault that is carried out at once comes before the events that it causes.
-      const decided = history.findLast(
-        ({ index, f, time }) => index < entry.index && f === entry.f && time === entry.time,
-      );
-      const place = placeOf((decided ?? entry).index, traced);
-      const effects = traced.events.filter(
-        ({ id, timeNs }) => timeNs === entry.time && id < placeOf(entry.index, traced) && (!isEnd || id > place),
-      );
-      const moment = {
-        timeNs: entry.time,
-        place,
-        node: nodeIn(fault, reproduction),
-        text: [sentence(text, reproduction), ...lossesIn(effects)].join(' '),
-        messages: [],
-      };
-      const without = { faults: reproduction.faults.filter((one) => one !== fault) };
-      if (isEnd) return [{ kind: 'end of fault', moment, without }];
-      return [
-        {
-          kind: 'fault',
-          moment,
-          without,
-          clause: withClient(text).length <= MAX_CLAUSE_LENGTH ? withClient(text) : begun.short,
-        },
-      ];
-    });
+  const left = reproduction.faults.toSorted((a, b) => a.atMs - b.atMs);
+  const kills = reproduction.episodes?.flatMap(({ kill }) => kill ?? []) ?? [];
+  return outcomesIn(history).flatMap((entry): readonly Event[] => {
+    const key = faultKey(entry);
+    const at = left.findIndex(
+      (one) =>
+        one.f === entry.f &&
+        entry.time >= nsOf(one.atMs) &&
+        faultKey({ nemesis: nemesisNameOf(one) ?? '', decision: one.value }) === key,
+    );
+    const [scripted] = at < 0 ? [] : left.splice(at, 1);
+    // An episode kills without a script.
+    if (scripted === undefined && reproduction.episodes === undefined) return [];
+    const begun = known.find(({ event }) => event.index === entry.index);
+    const ended = known.findLast((one) => one !== begun && one.lasts && one.key === key && one.toNs === entry.time);
+    const text = begun?.text ?? ended?.over;
+    if (text === undefined) return [];
+    // A fault that is carried out at once comes before the events that it causes.
+    const decided = history.findLast(
+      ({ index, f, time }) => index < entry.index && f === entry.f && time === entry.time,
+    );
+    const place = placeOf((decided ?? entry).index, traced);
+    const endPlace = placeOf(entry.index, traced);
+    const effects = traced.events.filter(
+      ({ id, timeNs }) => timeNs === entry.time && id < endPlace && (begun !== undefined || id > place),
+    );
+    const told = scripted === undefined && begun !== undefined ? killText(text, kills.shift()) : text;
+    const moment = {
+      timeNs: entry.time,
+      place,
+      node: nodeIn(entry.decision, reproduction),
+      text: [sentence(told, reproduction), ...effects.flatMap((event) => lossText(event, text) ?? [])].join(' '),
+      messages: [],
+    };
+    const without = scripted && { faults: reproduction.faults.filter((one) => one !== scripted) };
+    const common = { moment, without, ends: ended?.event.index };
+    if (begun === undefined) return [{ kind: 'end of fault', ...common }];
+    const clause = withClient(text).length <= MAX_CLAUSE_LENGTH ? withClient(text) : begun.short;
+    return [{ kind: 'fault', ...common, fault: begun, clause }];
+  });
 }
 
-const lossesIn = (events: Trace['events']): readonly string[] =>
-  events.flatMap(({ trigger, host }) =>
-    trigger.kind === 'crash' && trigger.lostWrites > 0
-      ? `${host} loses ${count(trigger.lostWrites, 'writes without a sync')}.`
-      : [],
+/** `worker-1 is killed when the database has run its BLPOP orders, before it gets the answer` */
+export const killText = (text: string, kill: EpisodeKill | undefined): string =>
+  kill === undefined
+    ? text
+    : `${text} when the database has run its ${shortened(kill.statement, MAX_CLAUSE_LENGTH)}, before it gets the answer`;
+
+const MAX_LOSSES = 3;
+
+/** `n1 loses the rename of log.tmp to log and 2 writes to log.tmp.` */
+function lossText({ trigger, host }: Trace['events'][number], fault: string): string | undefined {
+  if (trigger.kind !== 'crash' || trigger.lostWrites === 0) return undefined;
+  const { lostWrites, lost = [] } = trigger;
+  const shown = lost.slice(0, MAX_LOSSES);
+  const texts = shown.map(({ call, file, to, times }) =>
+    call === 'write'
+      ? `${count(times, 'writes')} to ${printable(file)}`
+      : `the ${call} of ${printable(file)}${to === undefined ? '' : ` to ${printable(to)}`}`,
   );
+  const rest = shown.reduce((sum, { times }) => sum - times, lostWrites);
+  if (rest > 0) texts.push(count(rest, texts.length > 0 ? 'more changes' : 'writes'));
+  return `${host} loses ${joinNames(texts)}${fault.includes('sync') ? '' : ' without a sync'}.`;
+}
 
 /** A longer sentence has too many details for a title. */
 const MAX_CLAUSE_LENGTH = 80;
 
 /** The node that a fault affects, if it is only one. */
-function nodeIn({ value }: ScriptedFault, { nodes }: Reproduction): NodeId | undefined {
+function nodeIn(value: Json | undefined, { nodes }: Reproduction): NodeId | undefined {
   const affected = fieldsIn(value)?.nodes;
   const [first, ...others] = Array.isArray(affected) ? (affected as readonly unknown[]) : [];
   return others.length === 0 ? nodes.find((node) => node === first) : undefined;
@@ -117,7 +138,7 @@ function nodeIn({ value }: ScriptedFault, { nodes }: Reproduction): NodeId | und
 
 /** Names clients as in the operations: `c0` is client 0. */
 const sentence = (text: string, { nodes }: Reproduction): string => `${capitalize(withClient(text), nodes)}.`;
-const withClient = (text: string): string => text.replaceAll(/\bc(\d+)\b/g, 'client $1');
+export const withClient = (text: string): string => text.replaceAll(/\bc(\d+)\b/g, 'client $1');
 
 function messages({ traced, words }: Telling): readonly Event[] {
   const { reproduction } = traced.plan;
@@ -130,7 +151,8 @@ function messages({ traced, words }: Telling): readonly Event[] {
       taken.add(message);
       const { from, to, sentNs, sentBy } = message;
       const rest = `from ${hostName(from)} to ${hostName(to)} ${fateText(event)}`;
-      const text = `${hostName(from)} sends ${words.message(message)} to ${hostName(to)}, which ${fateText(event)}`;
+      const textOf = (told: string): string =>
+        `${hostName(from)} sends ${told} to ${hostName(to)}, which ${fateText(event)}.`;
       const node = reproduction.nodes.includes(from) ? from : undefined;
       return [
         {
@@ -139,7 +161,8 @@ function messages({ traced, words }: Telling): readonly Event[] {
             timeNs: sentNs,
             place: sentBy + 0.25,
             node,
-            text: `${capitalize(text, reproduction.nodes)}.`,
+            text: capitalize(textOf(words.message(message)), reproduction.nodes),
+            brief: (briefing) => textOf(briefing.message(message)),
             messages: [message],
           },
           without: { messages: reproduction.messages.filter((one) => one !== event) },

@@ -27,6 +27,8 @@ const MAX_CHANGES = 2;
 /** The usual names of the numbers that pair a request with its answer. */
 const SERIAL = /^(?:(?:msg|message|req|request|rpc|call)_?id|id|in_?reply_?to|seq|sequence|session|request|nonce)$/i;
 
+export const isSerial = (field: Field): boolean => SERIAL.test(nameOf(field));
+
 /** One object serves one story. Ask it in the order in which a person reads the messages. */
 export class FieldChoice {
   readonly #carries: (field: Field) => boolean;
@@ -42,18 +44,21 @@ export class FieldChoice {
   /** `run` has the messages of the run, or a sample of each name. `carries` recognizes the values of the violation. */
   constructor(run: Iterable<Said>, carries: (field: Field) => boolean) {
     this.#carries = carries;
-    const uses = new Map<string, string | undefined>();
+    // By the name of a field, and then by a sender and a value: the names of the messages that have it.
+    const uses = new Map<string, Map<string, Set<string>>>();
     for (const { name, from, content, isAnswer } of run) {
       for (const field of fieldsOf(content)) {
         const [names, text] = [namesOf(field), textOfValue(field.value)];
         addTo(this.#paths, name, names.join('.'));
         for (const [at, one] of names.entries()) addTo(this.#values, one, at === names.length - 1 ? text : '{...}');
-        if (isAnswer && !isOpaque(field.value)) continue;
-        const use = `${from} ${names.at(-1)} ${text}`;
-        if (uses.has(use) && uses.get(use) !== name) this.#shared.add(names.at(-1) ?? '');
-        uses.set(use, name);
+        if (isAnswer && typeof field.value !== 'string') continue;
+        const own = uses.get(nameOf(field)) ?? new Map<string, Set<string>>();
+        uses.set(nameOf(field), own);
+        addTo(own, `${from} ${text}`, name ?? '');
       }
     }
+    for (const [name, own] of uses)
+      if (3 * [...own.values()].filter(({ size }) => size > 1).length >= own.size) this.#shared.add(name);
   }
 
   /** A value of the violation is shown once in each step. */
@@ -64,13 +69,16 @@ export class FieldChoice {
   /** The step has said this in its own words, such as the term in `becomes leader of term 2`. */
   know(name: string, value: unknown): void {
     this.#told.set(name, textOfValue(value));
-    this.#inStep.add(`${name} ${textOfValue(value)}`);
+    this.#inStep.add(`${name.split('.').at(-1)} ${textOfValue(value)}`);
   }
 
   /** `term 2, voteGranted true`, in the order of the message. Undefined if no field matters. */
   text(message: Said, { changes = MAX_CHANGES, limit = MAX_FIELDS, isWanted }: Choosing = {}): string | undefined {
     const fields = fieldsOf(message.content);
-    const verdict = fields.find(({ value }) => isWord(value) || (message.isAnswer && typeof value === 'boolean'));
+    const isOfClient = /^c\d+$/.test(message.from);
+    const verdict = fields.find(({ value }) =>
+      message.isAnswer ? isWord(value) || typeof value === 'boolean' : isOfClient && isWord(value),
+    );
     const labelled = fields.map((field) => ({ field, label: this.#labelOf(field, message) }));
     const chosen = new Set<Field>();
     const take = (most: number, fits: (field: Field, label: string) => boolean): void => {
@@ -80,34 +88,46 @@ export class FieldChoice {
         this.know(label, field.value);
       }
     };
-    const isNew = ({ value }: Field, label: string): boolean => !this.#inStep.has(`${label} ${textOfValue(value)}`);
+    const isNew = (field: Field): boolean => !this.#inStep.has(`${nameOf(field)} ${textOfValue(field.value)}`);
     take(limit, (field) => isWanted?.(field) === true);
-    take(limit, (field, label) => field === verdict && changes > 0 && isNew(field, label));
-    take(limit, (field, label) => this.#carries(field) && isNew(field, label));
-    const most = Math.max(changes, chosen.size + Math.min(1, changes));
-    // Words and flags select a branch of the code, so they say more than counters.
-    take(most, (field, label) => isFlag(field.value) && this.#hasChanged(field, label));
-    take(most, (field, label) => this.#hasChanged(field, label));
+    take(limit, (field) => field === verdict && changes > 0 && isNew(field));
+    take(limit, (field) => this.#carries(field) && isNew(field));
+    const most = changes < MAX_CHANGES ? changes : Math.max(changes, chosen.size + 1);
+    // Data, words and flags say more than counters.
+    for (const isOfRank of [hasNameOfValue, isFlag, () => true]) {
+      take(most, (field, label) => {
+        const isNoise = isOfClient && isSerial(field);
+        return isOfRank(field) && !isNoise && isNew(field) && this.#hasChanged(field, label);
+      });
+    }
     const texts = labelled.filter(({ field }) => chosen.has(field));
     return texts.map(({ field, label }) => `${label} ${shortText(field.value)}`).join(', ') || undefined;
   }
 
   #hasChanged(field: Field, label: string): boolean {
     const { value } = field;
-    const name = namesOf(field).at(-1) ?? '';
+    const name = nameOf(field);
     if (value === 0 || value instanceof Uint8Array || (this.#values.get(name)?.size ?? 0) < 2) return false;
-    if ((SERIAL.test(name) || isOpaque(value)) && !this.#shared.has(name)) return false;
+    if ((isSerial(field) || isOpaque(value)) && !this.#shared.has(name)) return false;
     return textOfValue(value) !== (this.#told.get(label) ?? 'false');
   }
 
-  /** The end of its path that no other field of such messages has: `value`, or `accepted.ballot` beside `ballot`. */
+  /** Its last name, and an earlier one if such messages have that name twice: `accepted.ballot` beside `ballot`. */
   #labelOf(field: Field, { name }: Said): string {
-    const names = namesOf(field);
-    const others = [...(this.#paths.get(name) ?? [])].filter((path) => path !== names.join('.'));
-    const ends = names.map((_, at) => names.slice(-1 - at).join('.'));
-    return ends.find((end) => !others.some((path) => `.${path}`.endsWith(`.${end}`))) ?? names.join('.');
+    const [names, last] = [namesOf(field), nameOf(field)];
+    const others = [...(this.#paths.get(name) ?? [])]
+      .filter((path) => path !== names.join('.'))
+      .map((path) => path.split('.'))
+      .filter((path) => path.at(-1) === last);
+    const own = names.find((one) => !others.some((path) => path.includes(one)));
+    return others.length === 0 || own === undefined ? last : `${own}.${last}`;
   }
 }
+
+export const nameOf = (field: Field): string => namesOf(field).at(-1) ?? '';
+
+export const hasNameOfValue = (field: Field): boolean =>
+  /^(?:v|val|value|message|element|item|data)s?$/i.test(nameOf(field));
 
 function addTo<Key>(sets: Map<Key, Set<string>>, key: Key, item: string): void {
   sets.set(key, (sets.get(key) ?? new Set<string>()).add(item));
@@ -119,8 +139,11 @@ export const isOpaque = (value: unknown): boolean =>
 
 const isWord = (value: unknown): boolean => typeof value === 'string' && /^[a-z][a-zA-Z_-]{0,13}$/.test(value);
 
-const isFlag = (value: unknown): boolean =>
-  typeof value === 'boolean' || value === null || isWord(value) || textOfValue(value) === '[]';
+/** It selects a branch of the code, or is a list of names such as nodes. */
+const isFlag = ({ value }: Field): boolean =>
+  Array.isArray(value)
+    ? value.every((item) => typeof item === 'string')
+    : typeof value === 'boolean' || value === null || isWord(value);
 
 const OPAQUE_LENGTH = 6;
 

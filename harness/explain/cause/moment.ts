@@ -1,5 +1,7 @@
 /** A step of a story before it is numbered, and its place in the order of the run. */
 import type { NodeId } from '../../../targets/runtime.ts';
+import type { Attempt } from '../attempts.ts';
+import type { Brief } from './brief.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import type { Turn } from './turns.ts';
 
@@ -13,6 +15,10 @@ export interface Moment {
   /** Several nodes that do the same. */
   readonly nodes?: readonly NodeId[] | undefined;
   readonly text: string;
+  /** Missing if `text` is short already. */
+  readonly brief?: Brief | undefined;
+  /** The operation that it tells. */
+  readonly attempt?: Attempt | undefined;
   /** The messages that the text names. */
   readonly messages: readonly TracedMessage[];
   /** Further messages that led to it, for the diagram. */
@@ -31,3 +37,10 @@ const GAP = 1e-6;
 /** The place of an entry of the history among the events. */
 export const placeOf = (index: number, { eventsBefore }: Trace): number =>
   (eventsBefore.get(index) ?? 0) - 0.5 + index * GAP;
+
+/** Continues both wordings of a moment with a sentence. */
+export const withSentence = (moment: Moment, sentence: string): Moment => ({
+  ...moment,
+  text: `${moment.text} ${sentence}`,
+  brief: (briefing) => `${moment.brief?.(briefing) ?? moment.text} ${sentence}`,
+});

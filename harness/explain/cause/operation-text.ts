@@ -44,7 +44,8 @@ export const unknownOutcomeText = ({ error }: Attempt): string =>
 function requestPhrase(f: string, input: RequestInput, output: JsonObject | undefined): Phrase {
   const answer = output === undefined ? 'ok' : answerText(output as RequestAnswer, valueText);
   const phrase = plainPhrase(requestLabel(f, input.request), requestDetails(input, valueText), answer);
-  return { ...phrase, answerLabel: String(output?.status ?? answer) };
+  const request = input.retry === undefined ? phrase.request : `${phrase.request} again`;
+  return { ...phrase, request, answerLabel: String(output?.status ?? answer) };
 }
 
 const changedFields = (input: JsonObject, output: JsonObject = {}): JsonObject =>

@@ -5,6 +5,7 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import { joinNames } from '../../core/wording.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
+import type { Brief, Briefing } from './brief.ts';
 import { type Moment, placeOf } from './moment.ts';
 import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import type { Phrase } from './phrases.ts';
@@ -76,6 +77,8 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
     timeNs: fromNs,
     place: placeOf(id, traced),
     text: `${start}.`,
+    brief: (briefing: Briefing) => briefing.operation(attempt, `${start}.`),
+    attempt,
     messages: [],
     context: requests.slice(0, 1),
   };
@@ -87,7 +90,8 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
   if (endPlace === undefined || outcome === 'info') {
     const text = outcome === 'info' ? `${start}${unknownOutcomeText(attempt)}` : begin.text;
     const begins = outcome === 'info' ? undefined : `c${process}`;
-    const whole = { ...begin, text, begins, context: [...requests.slice(0, 1), ...requests.slice(-1)] };
+    const brief: Brief = (briefing) => briefing.operation(attempt, text);
+    const whole = { ...begin, text, brief, begins, context: [...requests.slice(0, 1), ...requests.slice(-1)] };
     return { ...known, answer: undefined, decision: undefined, whole, halves: undefined };
   }
   const answer = answering && answerOf(attempt, answering, telling);
@@ -108,8 +112,20 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
     messages: [...(reception?.messages ?? []), ...(last?.received === undefined ? [] : [last.received]), ...lost],
     context: [...chain.slice(0, MAX_CHAIN).flatMap(({ received }) => received ?? []), ...requests.slice(-1)],
   };
-  const end = { ...told, timeNs: toNs, place: endPlace, text: `${texts.end}.${rest}` };
-  const whole = { ...begin, ...told, untilNs: toNs, text: `${start}${texts.whole}.${rest}` };
+  const briefOf =
+    (part: 'whole' | 'end'): Brief =>
+    (briefing) => {
+      // If a client has asked the only node several things, its last message says little about the result.
+      const isTold = hasDetail && decision && (answering !== undefined || traced.plan.reproduction.nodes.length > 1);
+      const after = isTold ? briefing.reception(decision, { changes: 0, isOfOperation: true }) : undefined;
+      const text = endTexts(attempt, phrase, answer, after)[part];
+      return briefing.operation(
+        attempt,
+        `${part === 'whole' ? start : ''}${text}.${/\(\d+ of \d+/.test(after ?? '') ? '' : rest}`,
+      );
+    };
+  const end = { ...told, attempt, timeNs: toNs, place: endPlace, text: `${texts.end}.${rest}`, brief: briefOf('end') };
+  const whole = { ...begin, ...told, untilNs: toNs, text: `${start}${texts.whole}.${rest}`, brief: briefOf('whole') };
   return { ...known, answer, decision, whole, halves: [{ ...begin, begins: `c${process}` }, end] };
 }
 
@@ -123,7 +139,7 @@ function endTexts(
   const why = error === undefined ? '' : `: ${error}`;
   const finishes = `Client ${process} finishes ${what}`;
   if (answer === undefined) {
-    const after = reception === undefined ? '' : `, when it gets ${reception}`;
+    const after = reception === undefined ? '' : `, after ${reception}`;
     const end =
       outcome === 'fail' ? `fails${why}${after}` : `${f === 'whoLeads' ? 'says' : 'returns'} ${result}${after}`;
     return { whole: `. It ${end}`, end: `${finishes}. It ${end}` };

@@ -71,12 +71,17 @@ export interface Suspicion {
   readonly behaviours: Behaviours;
 }
 
-/** `needed` are the events of the reproduction that the failure needs. */
-export function suspicionOf(violation: Violation, needed: readonly Event[], telling: Telling): Suspicion {
+/** `needed` are the events of the reproduction that the failure needs. Only the last `most` turns are judged. */
+export function suspicionOf(
+  violation: Violation,
+  needed: readonly Event[],
+  telling: Telling,
+  most = Number.POSITIVE_INFINITY,
+): Suspicion {
   const operations = needed.flatMap(({ operation }) => operation ?? []);
   const involved = operations.filter(({ attempt }) => violation.operations.has(attempt.id));
   const decisions = involved.flatMap(({ decision }) => decision ?? []);
-  const turns = turnsBefore(violation, involved, telling);
+  const turns = turnsBefore(violation, involved, telling).slice(-most);
   const behaviours = new Behaviours(turns, telling.traced);
   const loops = new Map<Turn, readonly Turn[]>();
   for (const turn of violation.event === undefined ? turns : []) {

@@ -11,13 +11,14 @@ import { toldFaults } from '../faults.ts';
 import { type Event, eventsOf } from './events.ts';
 import { operationsOf } from './operations.ts';
 import { pictureOf } from './picture.ts';
-import { candidateOfEvent, momentsOf } from './selection.ts';
+import { candidateOfEvent } from './selection.ts';
 import { focusedInterleaving } from './services/interleaving.ts';
-import { type Cause, failingTrace, stepOf, withoutSecrets } from './steps.ts';
+import { type Cause, failingTrace, withoutSecrets } from './steps.ts';
 import type { Trace } from './trace.ts';
 import { TurnWords } from './turn-text.ts';
 import { Turns } from './turns.ts';
 import { violationOf, witnessedIn } from './violation.ts';
+import { completed, stepsOf } from './wording.ts';
 
 export interface Replayed {
   readonly cause: Cause;
@@ -45,24 +46,28 @@ export function toldFrom(traced: Trace): Replayed {
   );
   const turns = new Turns(traced);
   const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, []) };
-  const operations = operationsOf(
-    telling,
-    Number.POSITIVE_INFINITY,
-    ids.length > 0 ? new Set(ids) : violation.operations,
-  );
+  const shown = ids.length > 0 ? new Set(ids) : violation.operations;
+  // An episode with a kill has one request, which may be sent again.
+  const hasKill = traced.plan.reproduction.episodes?.some(({ kill }) => kill !== undefined) === true;
+  const operations = operationsOf(telling, Number.POSITIVE_INFINITY, hasKill ? undefined : shown);
   const events = eventsOf(telling, operations);
   const times = [
     ...operations.flatMap(({ whole }) => [whole.timeNs, whole.untilNs ?? whole.timeNs]),
     ...(interleaving?.actions ?? []).map(({ timeMs }) => msToNs(timeMs)),
   ];
-  const told = [...events.filter(({ operation }) => operation !== undefined), ...faultsAt(times, events, traced)];
-  const moments = momentsOf(told.map((event) => candidateOfEvent(event, telling)));
+  const ofOperations = events.filter(({ operation }) => operation !== undefined);
+  const told = hasKill ? events : [...ofOperations, ...faultsAt(times, events, traced)];
+  const moments = completed(
+    told.map((event) => candidateOfEvent(event, telling)),
+    { events, violation },
+    telling,
+  );
   const messages = new Set(operations.flatMap((one) => [...one.turns].flatMap(({ sent }) => sent)));
   const cause: Cause = {
     cause: violation.headline,
     kind: violation.kind,
     symptom: violation.headline,
-    steps: moments.map(stepOf),
+    steps: stepsOf(moments, violation, telling),
     interleaving,
     picture: pictureOf(moments, traced, messages),
     isReplayed: true,

@@ -5,8 +5,9 @@
  */
 import { joinNames, number } from '../../core/wording.ts';
 import { capitalize, instant } from '../telling.ts';
+import type { Brief } from './brief.ts';
 import type { Event } from './events.ts';
-import type { Moment } from './moment.ts';
+import { type Moment, withSentence } from './moment.ts';
 import type { Telling } from './operations.ts';
 import type { Suspicion } from './ranking.ts';
 import type { TracedMessage } from './trace.ts';
@@ -102,8 +103,18 @@ export function choose(choice: Choice, telling: Telling): readonly Candidate[] {
 function alwaysTold({ required: ending, needed, sources }: Choice, telling: Telling) {
   let required: readonly Candidate[] = [];
   for (const one of ending) if (momentsOf([...required, one]).length < MAX_STEPS) required = [...required, one];
-  const untold = sources.last.filter((turn) => !required.some(({ tells }) => tells.get(turn) === 1));
-  required = [...required, ...untold.map((turn) => candidateOfTurn([turn], needed, telling))];
+  // An operation does not tell what else its node sends with the answer.
+  const untold = sources.last.filter(
+    (turn) => turn === sources.givenUp || !required.some(({ tells }) => tells.get(turn) === 1),
+  );
+  for (const turn of untold) {
+    const one = candidateOfTurn([turn], needed, telling);
+    const isGivenUp = turn === sources.givenUp;
+    required = [
+      ...required,
+      isGivenUp ? { ...one, moment: withSentence(one.moment, 'The lost message is never sent again.') } : one,
+    ];
+  }
   let always = required;
   for (const event of needed) {
     if (event.kind !== 'message' || always.some(({ tells }) => tells.get(event) === 1)) continue;
@@ -168,8 +179,10 @@ export function momentsOf(chosen: readonly Candidate[]): readonly Moment[] {
     const before = moments[at - 1];
     if (isJoined(at)) return [];
     if (before === undefined || !isJoined(at - 1)) return [moment];
-    const { timeNs, place, isNeeded } = before;
-    return [{ ...moment, timeNs, place, isNeeded, text: `${before.text} ${moment.text}` }];
+    const { timeNs, place, isNeeded, attempt } = before;
+    const both = [before, moment];
+    const brief: Brief = (briefing) => both.map((one) => one.brief?.(briefing) ?? one.text).join(' ');
+    return [{ ...moment, timeNs, place, isNeeded, attempt, text: `${before.text} ${moment.text}`, brief }];
   });
 }
 
@@ -200,6 +213,7 @@ export function candidateOfTurn(
     node: group.length === 1 && nodes.includes(turn.host) ? turn.host : undefined,
     nodes: group.length === 1 ? undefined : group.map(({ host }) => host),
     text: `${capitalize(`${joinNames(group.map(({ host }) => hostName(host)))} ${text}`, nodes)}.`,
+    brief: (briefing) => briefing.turn(group),
     messages,
     context: request?.from === turn.host ? [request] : [],
   };
@@ -207,8 +221,8 @@ export function candidateOfTurn(
 }
 
 function repeated(first: Candidate, loop: readonly Turn[]): Candidate {
-  const text = `${first.moment.text} This repeats ${number(loop.length - 1)} times until ${instant(loop.at(-1)?.timeNs ?? 0)}.`;
-  return { ...first, moment: { ...first.moment, text } };
+  const sentence = `This repeats ${number(loop.length - 1)} times until ${instant(loop.at(-1)?.timeNs ?? 0)}.`;
+  return { ...first, moment: withSentence(first.moment, sentence) };
 }
 
 /** The words of such a turn say how long ago its message was sent. */

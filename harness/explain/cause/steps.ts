@@ -6,26 +6,26 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Target } from '../../../targets/target.ts';
 import { hideSecretsIn } from '../../core/secrets.ts';
-import { nsToMs } from '../../core/time.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
-import { type Reproduction, sizeOf } from '../../plan/reproduction/reproduction.ts';
+import { faultEventCount, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { repeated } from '../../search/search.ts';
 import { capitalize } from '../telling.ts';
-import { type Event, eventsOf, withoutMessage } from './events.ts';
-import type { Moment } from './moment.ts';
+import { type Event, eventsOf, withClient, withoutMessage } from './events.ts';
+import { type Moment, withSentence } from './moment.ts';
 import { operationsOf, type Telling } from './operations.ts';
 import { type Picture, pictureOf } from './picture.ts';
 import { type Suspicion, suspicionOf } from './ranking.ts';
-import { type Candidate, candidateOfEvent, candidateOfTurn, choose, momentsOf } from './selection.ts';
+import { type Candidate, candidateOfEvent, candidateOfTurn, choose } from './selection.ts';
 import { type Interleaving, interleavingOf } from './services/interleaving.ts';
 import { standstill, titleOf, type WrongState } from './title.ts';
 import { type Trace, type TracedMessage, trace } from './trace.ts';
 import { TurnWords } from './turn-text.ts';
 import { isBlank, type Turn, Turns } from './turns.ts';
 import { type Violation, violationOf, witnessedIn } from './violation.ts';
-import { lossesOfElement, type Sources, sourcesOf } from './wrong-value.ts';
+import { completed, type Step, stepsOf } from './wording.ts';
+import { lossesOfElement, type Sources, sourcesOf, sourcesOfElement } from './wrong-value.ts';
 
 export interface Cause {
   /** One sentence. */
@@ -47,8 +47,10 @@ export interface Cause {
   readonly interleaving?: Interleaving | undefined;
   /** The steps were recorded from real processes, so nothing proves that the failure needs each one. */
   readonly isRecorded?: true;
-  /** The steps are from one replay of a backend, so nothing proves that the failure needs each one. */
+  /** The steps are from one replay, so nothing proves that the failure needs each one. */
   readonly isReplayed?: true;
+  /** The replay was one of a smaller run, whose times and values may differ from those of the whole run. */
+  readonly isShrunk?: true;
 }
 
 export interface Focus {
@@ -69,27 +71,14 @@ export const causeFields = ({ cause, rule, steps, interleaving, isReplayed }: Ca
   ...(isReplayed && { isReplayed }),
 });
 
-export interface Step {
-  readonly timeMs: number;
-  /** When it ends, if it takes time. */
-  readonly untilMs?: number | undefined;
-  /** The node on which it happened, or which answered. */
-  readonly node?: NodeId | undefined;
-  /** In place of `node`, if several nodes do the same. */
-  readonly nodes?: readonly NodeId[] | undefined;
-  readonly text: string;
-  /** It broke an invariant, or its answer was wrong. Without such a step, the last one is the violation. */
-  readonly isViolation?: true | undefined;
-  /** The run was repeated without its operation, fault or received message, and did not fail in this way. */
-  readonly isNeeded?: true | undefined;
-}
+export type { Step };
 
 /** Each event costs one more run, and a long list of steps would explain nothing. */
 export const MOST_EVENTS = 60;
 
 export function eventCount({ reproduction }: ReproductionPlan): number {
-  const { operations, faults, messages } = sizeOf(reproduction);
-  return operations + faults + messages;
+  const { operations, messages } = reproduction;
+  return operations.length + faultEventCount(reproduction) + messages.length;
 }
 
 /** Undefined if the reproduction does not fail any more, or if the user interrupts. */
@@ -126,6 +115,10 @@ export async function provenCause(traced: Trace, trying: Trying): Promise<Cause 
   return signal?.aborted === true ? undefined : withoutSecrets(cause, plan);
 }
 
+/** Makes no further runs, so the run may have any number of events. */
+export const unprovenCause = async (traced: Trace, { target }: Trying): Promise<Cause> =>
+  withoutSecrets({ ...(await explain(traced, target, undefined)), isReplayed: true }, traced.plan);
+
 export const withoutSecrets = (cause: Cause, plan: ReproductionPlan): Cause =>
   hideSecretsIn(cause, namesIn(cause, plan));
 
@@ -138,7 +131,7 @@ function namesIn({ kind = '', interleaving }: Cause, { reproduction }: Reproduct
 /** Whether the failure is gone after a change of the reproduction. */
 type Passes = (change: Partial<Reproduction>) => Promise<boolean>;
 
-async function explain(traced: Trace, { bugs }: Target, passes: Passes): Promise<Cause> {
+async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefined): Promise<Cause> {
   const { plan } = traced;
   const violation = violationOf(traced);
   const turns = new Turns(traced);
@@ -146,37 +139,75 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes): Promise
   const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, losses) };
   // What happens after an invariant is broken is no cause.
   const endPlace = violation.event?.id ?? Number.POSITIVE_INFINITY;
-  const events = eventsOf(telling, operationsOf(telling, endPlace)).filter(({ moment }) => moment.place < endPlace);
-  const needed: Event[] = [];
-  for (const event of events) if (await passes(event.without)) needed.push(event);
-  const suspicion = suspicionOf(violation, needed, telling);
+  const operations = operationsOf(telling, endPlace, passes ? undefined : violation.operations);
+  const events = eventsOf(telling, operations).filter(({ moment }) => moment.place < endPlace);
+  const needed = passes === undefined ? nearViolation(events, violation) : [];
+  for (const event of passes ? events : [])
+    if (event.without === undefined || (await passes?.(event.without))) needed.push(event);
+  const suspicion = suspicionOf(violation, needed, telling, passes ? undefined : RECENT_TURNS);
   const { required, state } = endingOf(violation, { events, needed }, telling);
   const culprit = events.find(({ operation }) => operation && operation.attempt.id === violation.culprit)?.operation;
   const sources: Sources =
     losses.length > 0
-      ? { last: [...new Set(losses.flatMap((message) => turns.senderOf(message) ?? []))] }
+      ? sourcesOfElement(losses, violation, telling)
       : sourcesOf(state === undefined ? culprit : undefined, violation, telling);
   const candidates = choose({ required, needed, suspicion, sources }, telling);
+  const proven = passes && (await provenAmong(candidates, { needed, suspicion, traced }, passes));
+  const chosen = candidates.map((one) => (proven?.has(one) ? marked(one, { isNeeded: true }) : one));
+  const moments = completed(chosen, { events, violation }, telling);
+  const isTold = (event: Event): boolean =>
+    chosen.some(({ tells }) => tells.get(event) === 1) || moments.some(({ place }) => place === event.moment.place);
+  return {
+    // Only a fault that the failure is known to need can be named as its cause.
+    cause:
+      titleOf(
+        passes ? needed : [],
+        { state, culprit: violation.missedNs === undefined ? culprit : undefined, isTold },
+        traced,
+      ) ?? withClient(violation.headline),
+    rule: bugs.find(({ name }) => name === plan.bug)?.rule,
+    kind: violation.kind,
+    symptom: withClient(violation.headline),
+    steps: stepsOf(moments, violation, telling),
+    untold: passes && needed.filter((event) => !isTold(event)).length,
+    focus: focusOf(moments, suspicion, traced, sources.again),
+    interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, passes !== undefined)),
+    picture: pictureOf(moments, traced),
+  };
+}
+
+/** In a run that was not shrunk, only so many turns and events before the violation may become steps. */
+const RECENT_TURNS = 1_500;
+const RECENT_EVENTS = 4;
+
+/** Stands in for the events that the failure needs: the operations of the violation, and the last faults before its end. */
+function nearViolation(events: readonly Event[], { culprit }: Violation): Event[] {
+  const wrong = events.find(({ operation }) => operation && operation.attempt.id === culprit)?.operation;
+  const endPlace = wrong?.halves?.[1].place ?? Number.POSITIVE_INFINITY;
+  const others = events.filter(({ operation, moment }) => operation === undefined && moment.place < endPlace);
+  const recent = [
+    ...others.slice(-RECENT_EVENTS),
+    ...events.filter(({ operation }) => operation).slice(-MAX_OPERATIONS),
+  ];
+  return events.filter((event) => recent.includes(event) || event.operation === (wrong ?? null));
+}
+
+/** The steps without whose event or received message the run does not fail. */
+async function provenAmong(
+  candidates: readonly Candidate[],
+  { needed, suspicion, traced }: { needed: readonly Event[]; suspicion: Suspicion; traced: Trace },
+  passes: Passes,
+): Promise<ReadonlySet<Candidate>> {
   const proven = new Set(
     candidates.filter(({ moment, tells }) =>
-      needed.some((one) => (one.kind === 'message' || one.moment.place === moment.place) && tells.has(one)),
+      needed.some(
+        (one) => one.without && (one.kind === 'message' || one.moment.place === moment.place) && tells.has(one),
+      ),
     ),
   );
   for (const [one, message] of receptionsAmong(candidates, suspicion, traced))
     if (await passes(withoutMessage(message, traced))) proven.add(one);
-  const chosen = candidates.map((one) => (proven.has(one) ? marked(one, { isNeeded: true }) : one));
-  const moments = momentsOf(chosen);
-  return {
-    cause: titleOf(needed, { state, culprit }, traced) ?? violation.headline,
-    rule: bugs.find(({ name }) => name === plan.bug)?.rule,
-    kind: violation.kind,
-    symptom: violation.headline,
-    steps: moments.map(stepOf),
-    untold: needed.filter((event) => !chosen.some(({ tells }) => tells.get(event) === 1)).length,
-    focus: focusOf(moments, suspicion, traced, sources.again),
-    interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, true)),
-    picture: pictureOf(moments, traced),
-  };
+  return proven;
 }
 
 interface Ending {
@@ -199,8 +230,10 @@ function endingOf(
   if (event !== undefined && broken !== undefined && clause !== undefined) {
     const one = candidateOfTurn([broken], needed, telling);
     const untilNs = Math.max(broken.untilNs, event.timeNs);
-    const text = isBlank(broken) ? `${clause}.` : `${one.moment.text} Now ${clause}.`;
-    const last = marked(one, { isViolation: true, untilNs, text });
+    const told = isBlank(broken)
+      ? { text: `${clause}.`, brief: undefined }
+      : withSentence(one.moment, `Now ${clause}.`);
+    const last = marked(one, { isViolation: true, untilNs, text: told.text, brief: told.brief });
     return { required: [last], state: { clause, timeNs: event.timeNs } };
   }
   const { checker } = traced.plan.reproduction.failure;
@@ -217,8 +250,21 @@ function endingOf(
   const involved = events.filter(({ operation }) => operation && violation.operations.has(operation.attempt.id));
   const culprit = involved.find(({ operation }) => operation?.attempt.id === violation.culprit);
   const others = involved.filter((one) => one !== culprit).slice(1 - MAX_OPERATIONS);
-  const wrong = culprit === undefined ? [] : [marked(candidateOfEvent(culprit, telling), { isViolation: true })];
+  const wrong = culprit === undefined ? [] : [wrongAnswer(culprit, telling)];
   return { required: [...wrong, ...others.reverse().map((one) => candidateOfEvent(one, telling))], state: undefined };
+}
+
+/** A node that is behind the others is the most likely reason for a wrong answer. */
+function wrongAnswer(culprit: Event, telling: Telling): Candidate {
+  const { moment, halves, tells } = marked(candidateOfEvent(culprit, telling), { isViolation: true });
+  const withState = (told: Moment): Moment => ({
+    ...told,
+    brief(briefing) {
+      const behind = told.turn && told.node !== undefined ? briefing.states.behindOthers(told.turn) : undefined;
+      return `${told.brief?.(briefing) ?? told.text}${behind === undefined ? '' : ` ${behind}.`}`;
+    },
+  });
+  return { moment: withState(moment), halves: halves && [halves[0], withState(halves[1])], tells };
 }
 
 /** Of an operation, only the end is a violation. */
@@ -253,18 +299,6 @@ function receptionsAmong(
     .sort((a, b) => b.share - a.share)
     .slice(0, TRIED.messages)
     .map(({ one, message }) => [one, message]);
-}
-
-export function stepOf({ timeNs, untilNs = timeNs, node, nodes, text, isViolation, isNeeded }: Moment): Step {
-  return {
-    timeMs: nsToMs(timeNs),
-    ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
-    node,
-    ...(nodes && { nodes }),
-    text,
-    ...(isViolation && { isViolation }),
-    ...(isNeeded && { isNeeded }),
-  };
 }
 
 /**

@@ -11,7 +11,7 @@ import { excerptOf, UserError } from '../../core/errors.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { harnessVersions, type MadeWith } from '../../core/versions.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
-import { type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
+import { faultEventCount, type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
 import type { Story } from '../story-data.ts';
 import type { Cause } from './steps.ts';
 
@@ -19,7 +19,7 @@ export interface StoredCause extends Cause {
   readonly version: typeof CAUSE_VERSION;
   /** The checker that found the failure. */
   readonly checker: string;
-  /** The size of the smallest run, from which the steps are. */
+  /** The size of the smallest run, from which the steps are. The end of a fault counts here, too. */
   readonly size: Size;
   readonly madeWith?: MadeWith;
 }
@@ -33,7 +33,7 @@ export function storeCause(run: string, cause: Cause, { reproduction }: Reproduc
   const stored: StoredCause = {
     version: CAUSE_VERSION,
     checker,
-    size: sizeOf(reproduction),
+    size: { ...sizeOf(reproduction), faults: faultEventCount(reproduction) },
     ...cause,
     madeWith: harnessVersions(),
   };
@@ -96,6 +96,7 @@ const SHAPE: Shape = {
       node: 'text?',
       'nodes?': ['text'],
       text: 'text',
+      detail: 'text?',
       isViolation: 'flag?',
       isNeeded: 'flag?',
     },

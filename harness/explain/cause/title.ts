@@ -23,10 +23,17 @@ interface Wrong {
   readonly state: WrongState | undefined;
   /** The operation whose answer is wrong, if nothing else is. */
   readonly culprit: Operation | undefined;
+  /** A title names only what the steps show. */
+  isTold(event: Event): boolean;
 }
 
-export function titleOf(needed: readonly Event[], { state, culprit }: Wrong, traced: Trace): string | undefined {
-  const trigger = triggerOf(needed, state?.timeNs ?? culprit?.attempt.toNs ?? Number.POSITIVE_INFINITY);
+export function titleOf(
+  needed: readonly Event[],
+  { state, culprit, isTold }: Wrong,
+  traced: Trace,
+): string | undefined {
+  const told = needed.filter((event) => event.kind !== 'fault' || isTold(event));
+  const trigger = triggerOf(told, state?.timeNs ?? culprit?.attempt.toNs ?? Number.POSITIVE_INFINITY);
   const after = afterText(trigger);
   const { checker } = traced.plan.reproduction.failure;
   if (state !== undefined)
@@ -34,7 +41,7 @@ export function titleOf(needed: readonly Event[], { state, culprit }: Wrong, tra
   // These are not about a single answer.
   if (culprit?.answer === undefined || checker === 'limits' || checker === 'liveness') return undefined;
   const { answer, phrase, attempt } = culprit;
-  if (attempt.f === 'replicas') return missedWrite(needed);
+  if (attempt.f === 'replicas') return missedWrite(told);
   const old = oldLeader(answer, phrase, traced);
   if (old !== undefined) return old;
   // That the node asked no other one is no cause: the tail of a chain, or a leader with a lease, is right to do so.

@@ -46,43 +46,35 @@ export class TurnWords {
 
   /** Continues `n2 and n3`: `get prepare (ballot 1) from n1, sync a write, and send promise (ballot 1) to n1` */
   deeds(group: readonly [Turn, ...Turn[]]): Told {
-    const [turn, ...others] = group;
-    const verb = (word: string): string => (others.length === 0 ? `${word}s` : word);
-    const sent = (part: (one: Turn) => readonly TracedMessage[]): readonly Told[] =>
-      group.some((one) => part(one).length > 0) ? [prefixed(`${verb('send')} `, this.#sent(group.flatMap(part)))] : [];
-    const { files, sentBeforeSync } = turn;
-    const became = newRoleOf(turn);
-    // What a node answers to its set-up is not recorded.
-    const isSilent = turn.sent.length + files.length === 0 && became === undefined && turn.trigger.kind !== 'start';
-    const isSyncedFirst = sentBeforeSync === 0;
-    const late = sent((one) => one.sent.slice(one.sentBeforeSync ?? one.sent.length));
-    const parts: readonly Told[] = [
-      ...this.#trigger(group, verb),
-      ...(became === undefined ? [] : [plain(`${verb('become')} ${roleText(became)}`)]),
-      ...(files.length === 0 ? [] : [plain(isSyncedFirst ? `${verb('sync')} a write` : `${verb('write')} to disk`)]),
-      ...sent((one) => one.sent.slice(0, one.sentBeforeSync)),
-      ...(sentBeforeSync === undefined || (isSyncedFirst && files.length > 0) ? [] : [plain(verb('sync'))]),
-      ...late,
-      ...(isSilent ? [plain(`${verb('send')} nothing`)] : []),
-    ];
-    const texts = parts.map(({ text }) => text);
-    const deeds = texts.length === 1 ? texts.join('') : `${texts.slice(0, -1).join(', ')}, and ${texts.at(-1)}`;
+    const [turn] = group;
+    const verb = verbFor(group);
+    const reception = this.reception(turn);
+    const trigger =
+      reception === undefined
+        ? this.wakeUp(group, { hasLog: true, hasDelay: true })
+        : `${verb('get')} ${reception.text}`;
+    const messages = group.flatMap((one) => this.reception(one)?.messages ?? []);
+    const deeds = deedsText(group, {
+      trigger: trigger === undefined ? [] : [trigger],
+      became: newRoleOf(turn),
+      hasDisk: true,
+      sent: (some) => {
+        const told = this.#sent(some);
+        messages.push(...told.messages);
+        return `${verb('send')} ${told.text}`;
+      },
+    });
     const request = this.#requestOf(turn);
-    return {
-      text: `${deeds}${request?.text ?? ''}`,
-      messages: [...parts, ...(request === undefined ? [] : [request])].flatMap(({ messages }) => messages),
-    };
+    return { text: `${deeds}${request?.text ?? ''}`, messages: [...messages, ...(request?.messages ?? [])] };
   }
 
   /** `vote (term 2) from n4, following vote (term 2) from n1 (2 of 4 answers)`. Undefined if no message began the turn. */
   reception(turn: Turn, { isOfOperation = false } = {}): Told | undefined {
-    const { received, timeNs } = turn;
+    const { received } = turn;
     if (received === undefined) return undefined;
     const length = isOfOperation ? LENGTH.side : LENGTH.main;
     const { earlier, requests } = this.#turns.roundOf(turn);
-    const asked = [...new Set(requests.map(({ to }) => hostName(to)))];
-    const age =
-      timeNs - received.sentNs < LATE_NS ? '' : ` (sent ${duration(nsToMs(timeNs - received.sentNs))} before)`;
+    const asked = receiversOf(requests);
     const before = groupsOf(earlier).map(([first, ...rest], at) => {
       const what = haveSameBytes(first, received) ? 'the same' : this.message(first, at === 0 ? length : LENGTH.none);
       return `${what} from ${joinNames([first, ...rest].map(({ from }) => hostName(from)))}`;
@@ -92,7 +84,7 @@ export class TurnWords {
     const whom = isOfOperation ? ` to ${requests[0]?.name ?? 'a message'}, sent to ${joinNames(asked)}` : '';
     const share = asked.length < 2 ? '' : ` (${earlier.length + 1} of ${asked.length} answers${whom})`;
     return {
-      text: `${this.message(received, length)} from ${hostName(received.from)}${age}${after}${share}`,
+      text: `${this.message(received, length)} from ${hostName(received.from)}${ageText(turn)}${after}${share}`,
       messages: [...(isOfOperation && asked.length > 1 ? requests : []), ...earlier, received],
     };
   }
@@ -137,37 +129,35 @@ export class TurnWords {
     };
   }
 
-  #trigger(group: readonly [Turn, ...Turn[]], verb: (word: string) => string): readonly Told[] {
-    const [turn] = group;
-    const { trigger, logs, before } = turn;
-    if (trigger.kind === 'timer') return [plain(`${verb('run')} a timer of ${duration(trigger.ms)}`)];
-    if (trigger.kind === 'start') {
-      const logged = logs.flatMap(({ detail }) => contentText(detail, { maxLength: LENGTH.main }) ?? []);
-      return [
-        plain(`${verb(before === undefined ? 'start' : 'restart')}${logged.length === 0 ? '' : ` (${logged[0]})`}`),
-      ];
-    }
-    const reception = this.reception(turn);
-    if (reception === undefined) return [];
-    const messages = group.flatMap((one) => this.reception(one)?.messages ?? []);
-    return [{ text: `${verb('get')} ${reception.text}`, messages }];
+  /** The timer or the start that began the turns. `hasLog` adds what the node has logged at its start. */
+  wakeUp(
+    group: readonly [Turn, ...Turn[]],
+    { hasLog, hasDelay }: { readonly hasLog: boolean; readonly hasDelay: boolean },
+  ): string | undefined {
+    const [[{ trigger, logs, before }], verb] = [group, verbFor(group)];
+    if (trigger.kind === 'timer') return `${verb('run')} a timer${hasDelay ? ` of ${duration(trigger.ms)}` : ''}`;
+    if (trigger.kind !== 'start') return undefined;
+    const [logged] = logs.flatMap(({ detail }) => contentText(detail, { maxLength: LENGTH.main }) ?? []);
+    return `${verb(before === undefined ? 'start' : 'restart')}${logged === undefined || !hasLog ? '' : ` (${logged})`}`;
   }
 
-  /** Answers to clients come first, because heartbeats often leave with them. */
-  #sent(messages: readonly TracedMessage[]): Told {
+  /** The messages that a step names. Answers to clients come first, because heartbeats often leave with them. */
+  sentGroups(messages: readonly TracedMessage[]): readonly Group[] {
     const { nodes } = this.#traced.plan.reproduction;
     const isAnswer = ([{ to }]: Group): number => (nodes.includes(to) ? 0 : 1);
     const rank = (group: Group): number => (group.some((one) => this.#wanted.includes(one)) ? 2 : isAnswer(group));
-    const groups = groupsOf(messages).toSorted((a, b) => rank(b) - rank(a));
-    const shown = groups.slice(0, SENT_LENGTHS.length);
-    const texts = shown.map((group, at) => {
-      const receivers = (some: readonly TracedMessage[]) => [...new Set(some.map(({ to }) => hostName(to)))];
-      const [all, lost] = [receivers(group), receivers(group.filter(({ isLost }) => isLost))];
-      const isAllLost = group.every(({ isLost }) => isLost);
-      const fate = lost.length === 0 ? '' : isAllLost ? ' (lost)' : ` (lost to ${joinNames(lost)})`;
-      return `${this.message(group[0], SENT_LENGTHS[at])} to ${joinNames(all)}${fate}`;
-    });
-    const hidden = groups.slice(shown.length).flat().length;
+    return groupsOf(messages)
+      .toSorted((a, b) => rank(b) - rank(a))
+      .slice(0, SENT_LENGTHS.length);
+  }
+
+  #sent(messages: readonly TracedMessage[]): Told {
+    const shown = this.sentGroups(messages);
+    const texts = shown.map(
+      (group, at) =>
+        `${this.message(group[0], SENT_LENGTHS[at])} to ${joinNames(receiversOf(group))}${fateText(group)}`,
+    );
+    const hidden = messages.length - shown.flat().length;
     return {
       text: [...texts, ...(hidden === 0 ? [] : [`${count(hidden, 'messages')} more`])].join(' plus '),
       messages: shown.flat(),
@@ -197,7 +187,7 @@ const MAX_COMPARED = 40;
 type Group = readonly [TracedMessage, ...TracedMessage[]];
 
 /** Messages with the same bytes. */
-function groupsOf(messages: readonly TracedMessage[]): readonly Group[] {
+export function groupsOf(messages: readonly TracedMessage[]): readonly Group[] {
   const groups: [TracedMessage, ...TracedMessage[]][] = [];
   for (const message of messages) {
     const own = groups.find(([first]) => haveSameBytes(first, message));
@@ -207,7 +197,56 @@ function groupsOf(messages: readonly TracedMessage[]): readonly Group[] {
   return groups;
 }
 
-const plain = (text: string): Told => ({ text, messages: [] });
-const prefixed = (prefix: string, { text, messages }: Told): Told => ({ text: `${prefix}${text}`, messages });
+export const receiversOf = (messages: readonly TracedMessage[]): readonly string[] => [
+  ...new Set(messages.map(({ to }) => hostName(to))),
+];
+
+export function fateText(group: Group): string {
+  const lost = group.filter(({ isLost }) => isLost);
+  if (lost.length === 0) return '';
+  return lost.length === group.length ? ' (lost)' : ` (lost to ${joinNames(receiversOf(lost))})`;
+}
+
+export function ageText({ received, timeNs }: Turn): string {
+  const ageNs = timeNs - (received?.sentNs ?? timeNs);
+  return ageNs < LATE_NS ? '' : ` (sent ${duration(nsToMs(ageNs))} before)`;
+}
+
+export const verbFor =
+  (group: readonly Turn[]) =>
+  (word: string): string =>
+    group.length === 1 ? `${word}s` : word;
+
+interface Deeds {
+  readonly trigger: readonly string[];
+  readonly became: NodeStatus | undefined;
+  /** Whether writes and syncs are told. */
+  readonly hasDisk: boolean;
+  sent(messages: readonly TracedMessage[]): string;
+}
+
+/** What the turns did, in its order: `get ..., sync a write, and send ...` */
+export function deedsText(group: readonly [Turn, ...Turn[]], { trigger, became, hasDisk, sent }: Deeds): string {
+  const [[turn], verb] = [group, verbFor(group)];
+  const { files, sentBeforeSync } = turn;
+  const part = (of: (one: Turn) => readonly TracedMessage[]): readonly string[] =>
+    group.some((one) => of(one).length > 0) ? [sent(group.flatMap(of))] : [];
+  // What a node answers to its set-up is not recorded.
+  const isSilent = turn.sent.length + files.length === 0 && became === undefined && turn.trigger.kind !== 'start';
+  const isSyncedFirst = sentBeforeSync === 0;
+  const withDisk = (): readonly string[] => [
+    ...(files.length === 0 ? [] : [isSyncedFirst ? `${verb('sync')} a write` : `${verb('write')} to disk`]),
+    ...part((one) => one.sent.slice(0, one.sentBeforeSync)),
+    ...(sentBeforeSync === undefined || (isSyncedFirst && files.length > 0) ? [] : [verb('sync')]),
+    ...part((one) => one.sent.slice(one.sentBeforeSync ?? one.sent.length)),
+  ];
+  const texts = [
+    ...trigger,
+    ...(became === undefined ? [] : [`${verb('become')} ${roleText(became)}`]),
+    ...(hasDisk ? withDisk() : part((one) => one.sent)),
+    ...(isSilent ? [`${verb('send')} nothing`] : []),
+  ];
+  return texts.length === 1 ? texts.join('') : `${texts.slice(0, -1).join(', ')}, and ${texts.at(-1)}`;
+}
 
 export const roleText = ({ role, term }: NodeStatus): string => (term === undefined ? role : `${role} of term ${term}`);

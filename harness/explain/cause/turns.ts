@@ -20,6 +20,8 @@ export interface Turn {
   readonly previous: Turn | undefined;
   /** The last status of the node before this turn, also if it has crashed since. */
   readonly before: NodeStatus | undefined;
+  /** The status of the node after it. */
+  after?: NodeStatus | undefined;
   readonly logs: readonly LogEntry[];
   readonly sent: TracedMessage[];
   /** The names of the files that it wrote. */
@@ -46,6 +48,7 @@ export class Turns {
   readonly #ofEvent: Turn[] = [];
   readonly #ofHost = new Map<NodeId, Turn[]>();
   readonly #senders = new Map<TracedMessage, Turn>();
+  readonly #answers = new Set<TracedMessage>();
 
   constructor(traced: Trace) {
     this.#traced = traced;
@@ -70,6 +73,11 @@ export class Turns {
 
   senderOf(message: TracedMessage): Turn | undefined {
     return this.#senders.get(message);
+  }
+
+  /** It goes to a client, or back to the sender of a request. */
+  isAnswer(message: TracedMessage): boolean {
+    return this.#answers.has(message);
   }
 
   /** The turn and those whose messages led to it, latest first. The chain ends at a timer, a start or an invocation. */
@@ -153,11 +161,15 @@ export class Turns {
   ): void {
     const hasChanged = status !== undefined && (status.role !== before?.role || status.term !== before.term);
     if (hasChanged) turn.became = status;
+    turn.after = status ?? turn.after;
+    const request = turn.received && !this.#answers.has(turn.received) ? turn.received : undefined;
     if (hasChanged || sent.length > 0) turn.untilNs = timeNs;
     if (trigger.kind === 'sync') turn.sentBeforeSync ??= turn.sent.length;
     for (const message of sent.flatMap((number) => messages.get(number) ?? [])) {
       turn.sent.push(message);
       this.#senders.set(message, turn);
+      const isBack = message.to === request?.from && message.name !== request.name;
+      if (isBack || /^c\d+$/.test(message.to)) this.#answers.add(message);
     }
     for (const { file } of writes) if (!turn.files.includes(file)) turn.files.push(file);
   }

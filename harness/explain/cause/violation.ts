@@ -22,12 +22,14 @@ export interface Violation {
   readonly event: CausalEvent | undefined;
   /** What is wrong after this event, as a part of a sentence. */
   readonly clause: string | undefined;
+  /** Set for a rule that has not come to hold in the end: when the run stopped waiting. No answer is wrong then. */
+  readonly missedNs: number | undefined;
   /** Values of operations that can be recognized in messages. */
   readonly values: ReadonlySet<unknown>;
 }
 
 /** A smaller number in a message is more likely a term or a counter than the value of an operation. */
-const LOWEST_VALUE = 13;
+export const LOWEST_VALUE = 13;
 
 export function violationOf(traced: Trace): Violation {
   const { checker, because } = traced.plan.reproduction.failure;
@@ -39,7 +41,10 @@ export function violationOf(traced: Trace): Violation {
   const values = traced.history
     .filter(({ process }) => process !== 'nemesis')
     .flatMap(({ value }) => fieldsOf({ value }).flatMap((field) => [field.value].flat(2)));
+  const rule = finding?.facts.rule;
+  const found = typeof rule === 'string' ? resultOf(traced.history, rule) : undefined;
   return {
+    missedNs: found?.result.outcome === 'missed' ? found.op.time : undefined,
     kind: finding?.kind === UNNAMED_KIND ? undefined : finding?.kind,
     headline: finding?.headline ?? because,
     operations: new Set(operations.map(({ id }) => id)),

@@ -82,7 +82,7 @@ async function explained(events: Partial<Reproduction>) {
   };
   const plan = planOf({ ...DEFAULTS, target, nodes: 3, nemesis: events.faults ? nemesis : 'none', seed: 1 });
   const cause = await causeOf({ ...plan, reproduction }, { target });
-  return { ...cause, story: cause?.steps.map(({ text }) => text).join('\n') };
+  return { ...cause, story: cause?.steps.map(({ text, detail = text }) => detail).join('\n') };
 }
 
 test('tells the lost ack, the retransmission, and the turn that applies it', async () => {

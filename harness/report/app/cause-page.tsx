@@ -233,12 +233,12 @@ function Steps({ cause: { steps }, step, onStep }: AtStep & Pick<PlayerProps, 'o
   const violation = violationAmong(steps);
   return (
     <ol class="steps" aria-label="Steps that led to the failure">
-      {steps.map(({ timeMs, untilMs, text, isNeeded }, at) => (
+      {steps.map(({ timeMs, untilMs, text, detail = text, isNeeded }, at) => (
         <li key={`${timeMs} ${text}`} class={at + 1 === violation ? 'bad' : ''}>
           <button type="button" aria-current={at + 1 === step ? 'step' : undefined} onClick={() => onStep(at + 1)}>
             <b>{at + 1}</b>
             <span>
-              {text}{' '}
+              {at + 1 === step ? detail : text}{' '}
               <small>
                 {stepTime({ timeMs, untilMs })} s{isNeeded && ', needed'}
               </small>

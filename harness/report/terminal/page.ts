@@ -19,9 +19,11 @@ interface Page {
   readonly plan: string;
   /** In columns. A picture may be wider than the text. */
   readonly pictureWidth: number;
+  /** Shows the steps of the cause with their details. */
+  readonly isVerbose?: boolean;
 }
 
-export function page({ story, cause, run, plan, pictureWidth }: Page, canvas: Canvas): string {
+export function page({ story, cause, run, plan, pictureWidth, isVerbose = false }: Page, canvas: Canvas): string {
   const { style, width } = canvas;
   const blocks = [
     [title(story, canvas), paragraph(plan, width)].join('\n'),
@@ -38,7 +40,7 @@ export function page({ story, cause, run, plan, pictureWidth }: Page, canvas: Ca
       canvas,
     ),
     section('Around the violation', aroundLines(story, canvas), canvas),
-    cause === undefined ? '' : causeText(cause, canvas),
+    cause === undefined ? '' : causeText(cause, canvas, { isVerbose }),
     section(
       'Missing data',
       story.missing.map((text) => paragraph(text, width, 2)),

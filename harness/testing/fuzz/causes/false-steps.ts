@@ -13,7 +13,11 @@ export function falseStatements(story: Story, run: RecordedRun): readonly string
   const { steps, picture, focus } = story;
   const isFocus = ({ host, timeNs }: { host: string; timeNs: number }) => host === focus?.node && timeNs === focus.atNs;
   return [
-    ...steps.flatMap((step, at) => problemsOf(step, steps[at + 1], run).map((problem) => `step ${at + 1}: ${problem}`)),
+    ...steps.flatMap((step, at) =>
+      [step.text, ...(step.detail === undefined ? [] : [step.detail])]
+        .flatMap((text) => problemsOf({ ...step, text }, steps[at + 1], run))
+        .map((problem) => `step ${at + 1}: ${problem}`),
+    ),
     ...picture.messages.flatMap((arrow) => arrowProblem(arrow, run) ?? []),
     ...(focus === undefined || run.events.some(isFocus) ? [] : ['the debugger stops at no event']),
   ];
@@ -59,7 +63,9 @@ function contains(message: RecordedMessage, content: string): boolean {
     .matchAll(/(?:^|, |[{.])(\w+) \[*([\w:/+=-][\w.:/+=-]*)/g);
   const isKnown = (name: string, value: string): boolean =>
     [...leaves].some((leaf) => leaf.endsWith(`${name} ${value.slice(0, 12)}`));
-  return [...pairs].every(([, name = '', value = '']) => isKnown(name, value));
+  const isBegun = (name: string, value: string): boolean =>
+    content.includes(`${value}…`) && [...leaves].some((leaf) => leaf.startsWith(`${name} ${value}`));
+  return [...pairs].every(([, name = '', value = '']) => isKnown(name, value) || isBegun(name, value));
 }
 
 const HOST = String.raw`(?:n\d+|[Cc]lient \d+|[Nn]emesis)`;
@@ -80,11 +86,70 @@ interface Span {
 
 function problemsOf(step: Step, next: Step | undefined, run: RecordedRun): readonly string[] {
   const span = { step, fromNs: nsOf(step.timeMs), untilNs: nsOf(step.untilMs ?? step.timeMs), run };
+  const text = step.text.replace(AHEAD, '$1 gets').replace(FALL, '').replace(BEHIND, '');
+  return [...stateProblems(span), ...deedProblems({ ...span, step: { ...step, text: spelledOut(text, run) } }, next)];
+}
+
+const AHEAD = /(n\d+) \((\S+) (\d+)\) gets/;
+const FALL = / The (\S+) of (n\d+) falls from (\d+) to (\d+)\./;
+const BEHIND = / (n\d+) has (\S+) (\d+), (n\d+) has (\d+)\./;
+
+/** Each number must be one that the node reports when the step begins, or during it. */
+function stateProblems({ step: { text }, fromNs, untilNs, run }: Span): readonly string[] {
+  const [ahead, fall, behind] = [AHEAD, FALL, BEHIND].map((one) => one.exec(text)?.slice(1));
+  const claims = [
+    ...(ahead ? [ahead] : []),
+    ...(fall ? [2, 3].map((at) => [fall[1], fall[0], fall[at]]) : []),
+    ...(behind ? [behind, [behind[3], behind[1], behind[4]]] : []),
+  ];
+  // The node has answered before its client finishes.
+  const answerNs = run.messages.findLast(({ from, arrivals }) => from === behind?.[0] && arrivals.includes(untilNs));
+  const sinceNs = Math.min(
+    fromNs,
+    answerNs
+      ? (run.events.find(({ sent }) => sent.some((one) => run.messages[one] === answerNs))?.timeNs ?? fromNs)
+      : fromNs,
+  );
+  return claims.flatMap(([node, name = '', value]) => {
+    const own = run.events.filter(({ host, status, timeNs }) => host === node && status && timeNs <= untilNs);
+    const since = own.slice(
+      Math.max(
+        0,
+        own.findLastIndex(({ timeNs }) => timeNs < sinceNs),
+      ),
+    );
+    const has = since.some(({ status }) => String({ term: status?.term, ...status?.detail }[name as 'term']) === value);
+    return has ? [] : `${node} has no ${name} ${value} then`;
+  });
+}
+
+/** Writes out the hosts that a short step leaves to the reader: the client that has just sent, the asker, and `all`. */
+function spelledOut(text: string, { nodes }: RecordedRun): string {
+  const [, client = ''] = /^Client (\d+)/.exec(text) ?? [];
+  const withSender = text.replace(new RegExp(`( gets ${MESSAGE})(?=[,.]| \\(sent)(?<!from \\w+)`), (all: string) =>
+    client === '' ? all : `${all} from client ${client}`,
+  );
+  const [, actors = '', asker] =
+    new RegExp(`(?:^|\\. )(${HOSTS}) (?:gets? ${MESSAGE} from (${HOST}))?`, 'g')
+      .exec(withSender.replace(/^Client \d+ (?:sends|asks|reads|wants|watches) .+?\. (?=n\d|Client)/, ''))
+      ?.filter((_, at) => at < 2 || at > 3) ?? [];
+  const others = nodes.filter((node) => !hostsIn(actors).includes(node)).join(', ');
+  return withSender
+    .replace(
+      new RegExp(`(, (?:and )?)answers? (${MESSAGE.replace('(?: \\(', '(?: \\((?!lost)')})`),
+      `$1sends $2 to ${asker}`,
+    )
+    .replace(new RegExp(`(sends? ${MESSAGE})( plus ${MESSAGE}( to (?:all|${HOSTS})(?: \\(lost[^)]*\\))?))`), '$1$7$4')
+    .replaceAll(/ to all\b/g, ` to ${others}`);
+}
+
+function deedProblems(span: Span, next: Step | undefined): readonly string[] {
+  const { step, run } = span;
   const nextNs = next === undefined ? Number.POSITIVE_INFINITY : nsOf(next.timeMs);
   const order = nextNs < span.fromNs ? ['it is listed before an earlier step'] : [];
   const { text, isViolation } = step;
   const turn = new RegExp(
-    `(?:^|\\. )(${HOSTS}) ((?:gets?|runs? a timer|starts|restarts|becomes? (?!a traitor)|sends (?=.+, which is ))\\b.*)`,
+    `(?:^|\\. )(${HOSTS}) ((?:gets?|runs? a timer|starts|restarts|becomes? (?!a traitor)|sends (?=.+, which is )|(?<=n\\d+ )(?:sends|writes|syncs))\\b.*)`,
   ).exec(text);
   const isOperation = /^Client \d+ (?:sends|asks|says|reads|wants|watches|finishes) (?!.+, which is )/.test(text);
   const ofLost = /^The message (\w+) from (.+) to (.+) is (?:lost|late)/.exec(text);
@@ -113,14 +178,15 @@ function standstillProblems({ step: { text }, run }: Span): readonly string[] {
 
 function faultProblems({ step, fromNs, run }: Span): readonly string[] {
   const entries = run.history.filter(({ process, time }) => process === 'nemesis' && time === fromNs);
+  if (step.text === 'All faults are healed.') return entries.some(({ f }) => f === 'heal-all') ? [] : ['no healing'];
   if (entries.length === 0) return ['no fault happens at this time'];
   const decided = JSON.stringify(entries.map(({ value }) => value));
   const strangers = hostsIn(step.text).filter((host) => !decided.includes(`"${host}"`));
-  const lost = [...step.text.matchAll(/(n\d+) loses (\d+) write/g)].filter(
-    ([, node, writes]) =>
+  const lost = [...step.text.matchAll(/(n\d+) loses (\d+ write[^.]*)/g)].filter(
+    ([, node, writes = '']) =>
       !run.events.some(
         ({ host, timeNs, trigger }) =>
-          host === node && timeNs === fromNs && trigger.kind === 'crash' && trigger.lostWrites === Number(writes),
+          host === node && timeNs === fromNs && trigger.kind === 'crash' && trigger.lostWrites === sumOf(writes),
       ),
   );
   return [
@@ -128,6 +194,9 @@ function faultProblems({ step, fromNs, run }: Span): readonly string[] {
     ...lost.map(([text]) => `not true: ${text}`),
   ];
 }
+
+const sumOf = (text: string): number =>
+  [...text.matchAll(/\b\d+(?= write| more)/g)].reduce((sum, [one]) => sum + Number(one), 0);
 
 function operationProblems(span: Span, nextNs: number, hasEnd: boolean): readonly string[] {
   const { step, fromNs, untilNs, run } = span;

@@ -1,0 +1,159 @@
+/**
+ * Words the steps of a story for a person who reads them once, from the first to the last. It leaves out what an earlier
+ * step has said. turn-text.ts has the whole wording of a turn, which does not depend on the other steps.
+ */
+import type { NodeId } from '../../../targets/runtime.ts';
+import { joinNames } from '../../core/wording.ts';
+import type { Attempt } from '../attempts.ts';
+import { type Field, fieldsOf } from './content.ts';
+import { type Choosing, FieldChoice, type Said } from './field-choice.ts';
+import { NodeStates } from './node-states.ts';
+import { onKey } from './phrases.ts';
+import type { Trace, TracedMessage } from './trace.ts';
+import { ageText, deedsText, fateText, groupsOf, hostName, receiversOf, type TurnWords, verbFor } from './turn-text.ts';
+import { haveSameBytes, newRoleOf, type Turn, type Turns } from './turns.ts';
+
+/** The short text of a step. Call it through `Briefing.step`. */
+export type Brief = (briefing: Briefing) => string;
+
+/** So many different messages of each name show which fields vary. */
+const MAX_COMPARED = 60;
+
+export class Briefing {
+  readonly states: NodeStates;
+  readonly #traced: Trace;
+  readonly #turns: Turns;
+  readonly #words: TurnWords;
+  readonly #fields: FieldChoice;
+  /** Whether a node syncs matters only if it crashes. */
+  readonly #crashing: ReadonlySet<NodeId>;
+  readonly #hasOneKey: boolean;
+  #isKeyTold = false;
+  /** The client whose operation the present step has begun. */
+  #client: NodeId | undefined;
+
+  constructor(
+    { traced, turns, words }: { readonly traced: Trace; readonly turns: Turns; readonly words: TurnWords },
+    told: readonly Attempt[],
+    carries: (field: Field) => boolean,
+  ) {
+    [this.#traced, this.#turns, this.#words] = [traced, turns, words];
+    const samples = new Map<string | undefined, Map<string, TracedMessage>>();
+    for (const message of traced.messages) {
+      const sample = samples.get(message.name) ?? new Map<string, TracedMessage>();
+      if (sample.size < MAX_COMPARED) samples.set(message.name, sample.set(`${message.from} ${message.key}`, message));
+    }
+    const sample = [...samples.values()].flatMap((one) => [...one.values()]);
+    this.#fields = new FieldChoice(
+      sample.map((message) => this.#said(message)),
+      carries,
+    );
+    this.states = new NodeStates(traced, turns, sample);
+    this.#crashing = new Set(traced.events.filter(({ trigger }) => trigger.kind === 'crash').map(({ host }) => host));
+    this.#hasOneKey = new Set(told.map(({ input }) => onKey(input))).size === 1;
+  }
+
+  step(brief: Brief): string {
+    this.#fields.beginStep();
+    this.#client = undefined;
+    return brief(this);
+  }
+
+  /** A text about the operation. If all operations have the same key, only the first text names it. */
+  operation({ process, f, input }: Attempt, text: string): string {
+    this.#client = `c${process}`;
+    this.#fields.know('f', f);
+    for (const { path, value } of fieldsOf(input)) this.#fields.know(path.join('.'), value);
+    const isKnown = this.#hasOneKey && this.#isKeyTold;
+    this.#isKeyTold ||= text.includes(onKey(input));
+    return isKnown ? text.replace(onKey(input), '') : text;
+  }
+
+  /** `n4 (lastIndex 1) gets requestVote (lastLogIndex 0) from n5, and answers vote (voteGranted true).` */
+  turn(group: readonly [Turn, ...Turn[]]): string {
+    const [turn] = group;
+    const { host, received, before } = turn;
+    const verb = verbFor(group);
+    const ahead = group.length === 1 ? this.states.aheadOfSender(turn) : undefined;
+    const fall = group.length === 1 ? this.states.fallIn(turn) : undefined;
+    const { nodes } = this.#traced.plan.reproduction;
+    const isForwarded = turn.sent.length > 0 && turn.sent.every(({ to }) => to !== received?.from);
+    const reception = this.reception(turn, {
+      ...(isForwarded && !nodes.includes(received?.from ?? host) && nodes.includes(host) && { changes: 1 }),
+      isWanted: ({ path }) => path.join() === ahead?.path,
+    });
+    const role = newRoleOf(turn);
+    const became = role?.role === before?.role ? undefined : role;
+    if (became?.term !== undefined) this.#fields.know('term', became.term);
+    // The step has told the request already.
+    const isImplied = isForwarded && received?.from === this.#client && reception === received?.name;
+    const isIdle = turn.sent.length === 0 && became === undefined;
+    const trigger =
+      reception === undefined
+        ? [this.#words.wakeUp(group, { hasLog: before !== undefined && fall === undefined, hasDelay: isIdle })]
+        : [isImplied ? undefined : `${verb('get')} ${reception}`];
+    const deeds = deedsText(group, {
+      trigger: trigger.filter((text) => text !== undefined),
+      became,
+      hasDisk: isIdle || group.some((one) => this.#crashing.has(one.host)),
+      sent: (messages) => this.#sent(messages, group, became === undefined ? {} : { changes: 1 }),
+    });
+    const subject = `${joinNames(group.map((one) => hostName(one.host)))}${ahead ? ` (${ahead.text})` : ''}`;
+    return `${subject} ${deeds}.${fall === undefined ? '' : ` The ${fall.name} of ${host} falls ${fall.text}.`}`;
+  }
+
+  /** `vote (voteGranted true) from n4 (2 of 4)`. Undefined if no message began the turn. */
+  reception(turn: Turn, choosing: Choosing & { readonly isOfOperation?: boolean } = {}): string | undefined {
+    const { received, host } = turn;
+    if (received === undefined) return undefined;
+    const { nodes } = this.#traced.plan.reproduction;
+    const message = this.message(received, choosing);
+    const sender = received.from === this.#client ? '' : ` from ${hostName(received.from)}`;
+    const { earlier, requests } = this.#turns.roundOf(turn);
+    const asked = this.#turns.isAnswer(received) ? receiversOf(requests).length : 0;
+    const isChoice = choosing.isOfOperation && asked < nodes.filter((node) => node !== host).length;
+    const whom = isChoice ? ` answers to ${requests[0]?.name ?? 'a message'}` : '';
+    const share = asked < 2 ? '' : ` (${earlier.length + 1} of ${asked}${whom})`;
+    const before = groupsOf(earlier.filter(({ from }) => from !== host && nodes.includes(from))).flatMap((group) => {
+      const isSame = haveSameBytes(group[0], received);
+      const what = isSame ? 'the same' : this.message(group[0], { changes: 1 });
+      const isPlain = isSame ? share !== '' : what === received.name;
+      return isPlain ? [] : `${what} from ${joinNames(group.map(({ from }) => hostName(from)))}`;
+    });
+    const after = before.length === 0 || sender === '' ? '' : `, following ${joinNames(before)}`;
+    return `${message}${sender}${ageText(turn)}${after}${share}`;
+  }
+
+  /** `vote (voteGranted true)` */
+  message(message: TracedMessage, choosing?: Choosing): string {
+    const [name, content] = [message.name ?? 'a message', this.#fields.text(this.#said(message), choosing)];
+    return content === undefined ? name : `${name} (${content})`;
+  }
+
+  /** `choosing` is for the first message. */
+  #sent(messages: readonly TracedMessage[], turns: readonly [Turn, ...Turn[]], choosing: Choosing): string {
+    const [[{ host, received }], verb] = [turns, verbFor(turns)];
+    const { nodes } = this.#traced.plan.reproduction;
+    const others = nodes.filter((node) => node !== host).sort();
+    const [first, second] = this.#words.sentGroups(messages).map((group, at) => {
+      const receivers = receiversOf(group);
+      const isAll = others.length > 1 && nodes.includes(host) && receivers.toSorted().join() === others.join();
+      return {
+        message: this.message(group[0], at === 0 ? choosing : { changes: 1 }),
+        to: ` to ${isAll ? 'all' : joinNames(receivers)}${fateText(group)}`,
+        fate: fateText(group),
+        isAnswer: group.every((one) => one.to === received?.from && this.#turns.isAnswer(one)),
+      };
+    });
+    if (first === undefined) return '';
+    const rest = second === undefined ? '' : ` plus ${second.message}${second.to}`;
+    if (second?.to === first.to) return `${verb('send')} ${first.message}${rest}`;
+    const [word, to] = first.isAnswer ? ['answer', first.fate] : ['send', first.to];
+    return `${verb(word)} ${first.message}${to}${rest}`;
+  }
+
+  #said(message: TracedMessage): Said {
+    const { name, from } = message;
+    return { name, from, content: this.#traced.decoded(message), isAnswer: this.#turns.isAnswer(message) };
+  }
+}

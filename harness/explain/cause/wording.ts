@@ -1,0 +1,108 @@
+/**
+ * Turns the chosen moments of a story into its steps. It adds what a reader would otherwise assume wrongly: that a fault
+ * has ended, and what the workers did while their work was left undone. Then it words each step briefly.
+ */
+import { isHealing } from '../../../histories/faults.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+import { nsToMs } from '../../core/time.ts';
+import { attemptsOf } from '../attempts.ts';
+import { capitalize } from '../telling.ts';
+import { Briefing } from './brief.ts';
+import type { Event } from './events.ts';
+import { type Moment, placeOf } from './moment.ts';
+import type { Telling } from './operations.ts';
+import { type Candidate, candidateOfEvent, momentsOf } from './selection.ts';
+import { lastWorkIn } from './services/idle-workers.ts';
+import type { Trace } from './trace.ts';
+import type { Violation } from './violation.ts';
+import { carrierOf } from './wrong-value.ts';
+
+export interface Step {
+  readonly timeMs: number;
+  /** When it ends, if it takes time. */
+  readonly untilMs?: number | undefined;
+  /** The node on which it happened, or which answered. */
+  readonly node?: NodeId | undefined;
+  /** In place of `node`, if several nodes do the same. */
+  readonly nodes?: readonly NodeId[] | undefined;
+  /** What happened. Of a message it has only the fields that matter after the steps before. */
+  readonly text: string;
+  /** The same with the other fields, writes and syncs. Missing if `text` leaves nothing out. */
+  readonly detail?: string | undefined;
+  /** It broke an invariant, or its answer was wrong. Without such a step, the last one is the violation. */
+  readonly isViolation?: true | undefined;
+  /** The run was repeated without its operation, fault or received message, and did not fail in this way. */
+  readonly isNeeded?: true | undefined;
+}
+
+/** The chosen steps, and those that complete them. `events` are all events of the run. */
+export function completed(
+  chosen: readonly Candidate[],
+  { events, violation }: { readonly events: readonly Event[]; readonly violation: Violation },
+  telling: Telling,
+): readonly Moment[] {
+  const work = [...chosen, ...idleWorkers(violation, telling.traced)];
+  const lastPlace = Math.max(...momentsOf(work).map(({ place }) => place));
+  const isTold = (event: Event): boolean => chosen.some(({ tells }) => tells.get(event) === 1);
+  const faults = events.filter(isTold).flatMap(({ fault }) => (fault?.lasts ? fault : []));
+  const ends = events.filter((event) => !isTold(event) && faults.some((fault) => event.ends === fault.event.index));
+  const healing = telling.traced.history.find((op) => isHealing(op, 'done'));
+  const isHealed = faults.some(({ event }) => !events.some(({ ends }) => ends === event.index));
+  const heal = healing && { timeNs: healing.time, place: placeOf(healing.index, telling.traced), text: HEALED };
+  const added = [
+    ...ends.map((event) => candidateOfEvent(event, telling)),
+    ...(heal && isHealed ? [candidateOf(heal)] : []),
+  ];
+  // Without this word, a partition that replaces another one reads as a second one.
+  const replacing = faults.flatMap(({ event }) => events.find(({ ends }) => ends === event.index) ?? []);
+  return momentsOf([...work, ...added.filter(({ moment }) => moment.place < lastPlace)]).map((moment) => {
+    const clause = replacing.find((event) => event.moment.place === moment.place)?.clause;
+    return clause === undefined || moment.turn
+      ? moment
+      : { ...moment, brief: () => `Instead, ${uncapitalized(moment)}` };
+  });
+}
+
+const HEALED = 'All faults are healed.';
+
+const uncapitalized = ({ text }: Moment): string => `${text.charAt(0).toLowerCase()}${text.slice(1)}`;
+
+const candidateOf = (moment: Omit<Moment, 'messages'>): Candidate => ({
+  moment: { ...moment, messages: [] },
+  tells: new Map(),
+});
+
+function idleWorkers({ missedNs }: Violation, traced: Trace): readonly Candidate[] {
+  return (missedNs === undefined ? [] : lastWorkIn(traced, missedNs)).map((work) => {
+    const place = traced.events.findLastIndex(({ timeNs }) => timeNs <= work.timeNs) + 0.25;
+    return candidateOf({ ...work, place });
+  });
+}
+
+/** A broken invariant has no operations, so the values of the last ones stand in. */
+const LAST_OPERATIONS = 4;
+
+export function stepsOf(moments: readonly Moment[], violation: Violation, telling: Telling): readonly Step[] {
+  const { history, plan } = telling.traced;
+  const attempts = attemptsOf(history);
+  const involved = attempts.filter(({ id }) => violation.operations.has(id));
+  const told = moments.flatMap(({ attempt }) => attempt ?? []);
+  const briefing = new Briefing(
+    telling,
+    told,
+    carrierOf(involved.length > 0 ? involved : [...told, ...attempts.slice(-LAST_OPERATIONS)]),
+  );
+  return moments.map(({ timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded }) => {
+    const text = brief === undefined ? detail : capitalize(briefing.step(brief), plan.reproduction.nodes);
+    return {
+      timeMs: nsToMs(timeNs),
+      ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
+      node,
+      ...(nodes && { nodes }),
+      text,
+      ...(text !== detail && { detail }),
+      ...(isViolation && { isViolation }),
+      ...(isNeeded && { isNeeded }),
+    };
+  });
+}
