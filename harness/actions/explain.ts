@@ -18,7 +18,6 @@ import {
   searchCause,
   storedReproduction,
 } from '../explain/cause-search.ts';
-import { isBackend } from '../explain/first-replay.ts';
 import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
@@ -28,10 +27,6 @@ import { failureOf, isSameFailure } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { addReport } from './test.ts';
 
-/** On most machines the number of simulated events ends a search earlier. */
-const TIME_LIMIT_MS = 60_000;
-const SHRINKING_SHARE = 0.7;
-
 /** Searches for the cause, and brings the report of the run up to date. */
 export async function explainRun(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
   const found = await searchCause(search, context);
@@ -40,31 +35,31 @@ export async function explainRun(search: CauseSearch, context: SearchContext): P
   return found;
 }
 
-async function causeWithin(timeMs: number, search: CauseSearch, context: SearchContext): Promise<Cause | undefined> {
-  const shrinkingMs = timeMs * SHRINKING_SHARE;
-  const { cause, doubt } = await explainRun({ ...search, shrinkingMs, explainingMs: timeMs - shrinkingMs }, context);
+/** A run that does not fail again, for example because its code has changed, is told as it was recorded. */
+async function toldCause(search: CauseSearch, context: SearchContext): Promise<Cause | undefined> {
+  const { cause, doubt } = await explainRun(search, context);
   if (doubt !== undefined) context.warn(doubt);
-  return cause;
+  return cause ?? (context.signal?.aborted === true ? undefined : recordedCause(search.run, search.checker));
 }
 
 interface FinderOptions {
   /** Whether runs of the simulation are shrunk, and whether episodes of real processes are played again. */
   readonly isOn: boolean;
-  /** For all searches together. */
-  readonly timeLimitMs?: number;
+  /** For each search. Without it, only counted work ends a search, so a busy machine finds the same. */
+  readonly timeLimitMs?: number | undefined;
 }
 
-/** For runs that have just failed. Searches once for each kind of failure, and within a limited time. */
+/** For runs that have just failed. Searches once for each kind of failure. */
 export class CauseFinder {
   readonly #context: SearchContext;
   readonly #isOn: boolean;
   readonly #searched: Failure[] = [];
-  #leftMs: number;
+  readonly #timeLimitMs: number | undefined;
 
-  constructor(context: SearchContext, { isOn, timeLimitMs = TIME_LIMIT_MS }: FinderOptions) {
+  constructor(context: SearchContext, { isOn, timeLimitMs }: FinderOptions) {
     this.#context = context;
     this.#isOn = isOn;
-    this.#leftMs = timeLimitMs;
+    this.#timeLimitMs = timeLimitMs;
   }
 
   /**
@@ -79,7 +74,6 @@ export class CauseFinder {
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
     if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
-    const startedAt = performance.now();
     try {
       const [run, { checker }] = [openRun(path), failure];
       if (isReal && !(this.#isOn && hasEpisodes(plan))) return recordedCause(run, checker);
@@ -87,20 +81,12 @@ export class CauseFinder {
       const { reproduction } = plan;
       const known = reproduction ? { ...plan, reproduction: { ...reproduction, failure } } : undefined;
       const target = own ?? (await targetOfPlan(plan));
-      // The first replay of a backend has no time limit.
-      if (this.#leftMs <= 0 && !isBackend({ plan, target })) return undefined;
-      const cause = await causeWithin(
-        Math.max(0, this.#leftMs),
-        { run, plan, target, checker, failure, known },
-        this.#context,
-      );
-      return cause ?? (isReal ? recordedCause(run, checker) : undefined);
+      const search = { run, plan, target, checker, failure, known, timeLimitMs: this.#timeLimitMs };
+      return await toldCause(search, this.#context);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       this.#context.warn(`the cause was not found: ${error.message}`);
       return undefined;
-    } finally {
-      this.#leftMs -= performance.now() - startedAt;
     }
   }
 }
@@ -124,7 +110,7 @@ export async function causeOfRun(
     if (remark !== undefined) context.warn(remark);
     const stored = storedReproduction(run, own);
     const known = stored?.reproduction.failure.checker === checker ? stored : undefined;
-    return await causeWithin(TIME_LIMIT_MS, { ...resolve(planOfRun(run, own), own), run, checker, known }, context);
+    return await toldCause({ ...resolve(planOfRun(run, own), own), run, checker, known }, context);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     context.warn(`the cause was not searched: ${error.message}`);

@@ -107,8 +107,6 @@ async function storeFailure(finding: Finding, plan: TestPlan, options: FindingsO
   }
 }
 
-const EXPLAINING_LIMIT_MS = 20_000;
-
 /**
  * Shrinks and explains a stored run, and copies its reproduction into the folder for regressions unless the same failure
  * is there already. Resolves with undefined if the run cannot be shrunk.
@@ -119,7 +117,7 @@ async function toRegression(
 ): Promise<Pick<Finding, 'shrunk' | 'regression'> | undefined> {
   if (failure === undefined || !hasCause(failure.checker)) return undefined;
   const { checker, shape } = failure;
-  const limits = { effort: options.effort, explainingMs: EXPLAINING_LIMIT_MS, shrinks: 'if-cheap' } as const;
+  const limits = { effort: options.effort, shrinks: 'if-cheap' } as const;
   const target = targetIn(plan);
   const { shrunk, doubt } = await searchCause(
     { run: openRun(run), plan, target, checker, failure, ...limits },

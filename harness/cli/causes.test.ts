@@ -3,15 +3,18 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { OpenedRun } from '../../histories/index.ts';
-import { type Cause, causeOf } from '../explain/cause/steps.ts';
+import { type Cause, causeOf, type Step } from '../explain/cause/steps.ts';
 import { storeCause, storedCause } from '../explain/cause/stored-cause.ts';
-import { afterShrinking, searchCause, unfinishedWarning } from '../explain/cause-search.ts';
+import { searchCause, unfinishedWarning } from '../explain/cause-search.ts';
+import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { targetIn } from '../plan/test.ts';
 import { regression } from '../testing/cli/regressions.ts';
 import { falseStatements } from '../testing/fuzz/causes/false-steps.ts';
 import { recorded } from '../testing/fuzz/causes/recorded-run.ts';
+
+const wholeText = ({ text, detail = text }: Step): string => detail;
 
 test('tells which events led to a stale read, and which node answered', async () => {
   const found = await causeOf(regression('raft-stale-leader-serves-reads'));
@@ -25,7 +28,8 @@ test('tells which events led to a stale read, and which node answered', async ()
     node: 'n1',
     timeMs: 590,
     untilMs: 590.6,
-    text: expect.stringMatching(/^Client 0 sends read on key 1\. n1 answers \w+, without hearing from another node\.$/),
+    text: 'Client 0 sends read. n1 answers null, without hearing from another node. n1 has term 1, n2 has 2.',
+    detail: 'Client 0 sends read on key 1. n1 answers null, without hearing from another node.',
     isViolation: true,
   });
   expect(found?.focus).toMatchObject({ node: 'n1', atNs: 590_300_000 });
@@ -54,12 +58,12 @@ test.each([
   ['shards-coordinator-decides-in-memory', /read of all accounts\. It returns 104, 96, 100, 100, 102, together 502/],
   ['elections-lower-coordinator-followed', 'Client 0 asks who leads. n5 answers that n4 leads.'],
 ])('puts the last step of %s into words', async (name, text) => {
-  expect((await causeOf(regression(name)))?.steps.at(-1)?.text).toMatch(text);
+  expect((await causeOf(regression(name)))?.steps.map(wholeText).at(-1)).toMatch(text);
 });
 
 test('marks the wrong answer as the violation, although others follow', async () => {
   const found = await causeOf(regression('multi-paxos-retry-applied-in-two-slots'));
-  const marked = found?.steps.filter(({ isViolation }) => isViolation).map(({ text }) => text);
+  const marked = found?.steps.filter(({ isViolation }) => isViolation).map(wholeText);
   expect(marked).toEqual([expect.stringMatching(/^Client 1 finishes read on key 4\. n1 has answered 819/)]);
 });
 
@@ -92,7 +96,7 @@ test.each([
     [/remove on key 11\. .+ n1 does not receive it\.$/, /sends digests.+This repeats \d+ times/],
   ],
 ])('tells the events of %s in their order', async (name, patterns) => {
-  let texts = (await causeOf(regression(name)))?.steps.map(({ text }) => text) ?? [];
+  let texts = (await causeOf(regression(name)))?.steps.map(wholeText) ?? [];
   for (const pattern of patterns) {
     expect(texts).toContainEqual(expect.stringMatching(pattern));
     texts = texts.slice(texts.findIndex((text) => pattern.test(text)) + 1);
@@ -104,7 +108,8 @@ test('the check of stories finds a false order, a misnamed message and a wrong n
   const [found, run] = [await causeOf(plan), await recorded(plan)];
   if (found === undefined) throw new Error('the regression has no cause');
   expect(falseStatements(found, run)).toEqual([]);
-  const text = JSON.stringify(found);
+  const steps = found.steps.map((step) => ({ ...step, text: wholeText(step), detail: undefined }));
+  const text = JSON.stringify({ ...found, steps });
   for (const [from, to, problem] of [
     ['"timeMs":20,', '"timeMs":21.2,', /false order: c2 sends no operation/],
     [
@@ -136,26 +141,65 @@ test('has no cause for a run that does not fail', async () => {
   expect(await causeOf({ ...regression('raft-stale-leader-serves-reads'), bug: null })).toBeUndefined();
 });
 
-test('says that a run with too many events was not explained', async () => {
+test('tells a run with too many events from one replay', async () => {
   const plan = regression('raft-stale-leader-serves-reads');
   const { operations } = plan.reproduction;
-  const many = Array.from({ length: 50 }, () => operations).flat();
-  const large = { ...plan, reproduction: { ...plan.reproduction, operations: many } };
-  // A stored reproduction is not shrunk again, so no limit of this search is to blame.
-  const run = { path: 'store/my run' } as OpenedRun;
-  const found = await searchCause(
-    { run, plan, target: targetIn(plan), checker: 'linearizable', known: large },
-    { warn: expect.unreachable },
-  );
-  expect(found.cause).toBeUndefined();
-  expect(found.doubt).toMatch(
-    /still has 101 events, and the search takes at most 60\. Go on without a time limit: npx harness shrink 'store\/my run' --checker linearizable$/,
+  const idle = Array.from({ length: 70 }, (_, at) => ({
+    atMs: at,
+    client: 5,
+    contact: 'n2',
+    f: 'read',
+    value: { key: 9 },
+  }));
+  const large = { ...plan, reproduction: { ...plan.reproduction, operations: [...operations, ...idle] } };
+  const path = mkdtempSync(join(tmpdir(), 'harness-cause-'));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  const search = { run: { path } as OpenedRun, plan, target: targetIn(plan), checker: 'linearizable', known: large };
+  const { cause } = await searchCause(search, { warn: expect.unreachable });
+  if (cause === undefined) throw new Error('the run has no cause');
+  expect(cause.isReplayed).toBe(true);
+  expect(cause.steps.filter(({ isNeeded }) => isNeeded)).toEqual([]);
+  expect(cause.steps.map(({ text }) => text)).toContain('n1 is partitioned from n2 and n3.');
+  expect(cause.steps.at(-1)).toMatchObject({ isViolation: true, node: 'n1' });
+  expect(falseStatements(cause, await recorded(large))).toEqual([]);
+});
+
+test.each([
+  [
+    'raft-candidate-log-not-compared',
+    'n4 (lastIndex 1) gets requestVote (lastLogIndex 0) from n5, and answers vote (voteGranted true).',
+  ],
+  ['raft-candidate-log-not-compared', 'Instead, n4 and n5 receive nothing from n3.'],
+  ['raft-late-snapshot-installed', 'The lastIndex of n2 falls from 4 to 3.'],
+  ['raft-read-before-own-commit', 'n3 has commitIndex 6, n1 has 7.'],
+  ['raft-log-cut-before-snapshot-synced', 'n1 loses 1 write to snapshot.'],
+  ['raft-overwritten-entry-acknowledged', 'All faults are healed.'],
+  ['locks-token-not-checked', 'Client 0 resumes.'],
+])('a step of %s says: %s', async (name, text) => {
+  expect((await causeOf(regression(name)))?.steps.map((step) => step.text)).toContainEqual(
+    expect.stringContaining(text),
   );
 });
 
-test('advises more effort only if shrinking has used it up', () => {
-  expect(afterShrinking({ cutShort: true }, 'More.')).toBe('Shrinking used up its effort. More.');
-  expect(afterShrinking({ cutShort: false }, 'More.')).not.toContain('More.');
+test('the check of stories reads the short steps', async () => {
+  const plan = regression('raft-candidate-log-not-compared');
+  const [found, run] = [await causeOf(plan), await recorded(plan)];
+  for (const [from, to, problem] of [
+    ['(lastIndex 1) gets', '(lastIndex 2) gets', /n4 has no lastIndex 2/],
+    ['(lastLogIndex 0) from', '(lastLogIndex 1) from', /gets no such requestVote/],
+    ['answers vote (voteGranted true)', 'answers vote (voteGranted false)', /n4 sends no such vote to n5/],
+    ['to all (lost to n5)', 'to all (lost)', /sends no such requestVote to n4/],
+    ['a timer, and sends requestVote (term 2)', 'a timer, and sends requestVote (term 3)', /sends no such requestVote/],
+  ] as const) {
+    const changed = JSON.parse(JSON.stringify(found).replace(from, to)) as Cause;
+    expect(falseStatements(changed, run).join('\n')).toMatch(problem);
+  }
+});
+
+test('counts a fault and its end once', () => {
+  const { reproduction } = regression('raft-commit-past-last-new-entry');
+  expect(reproduction.faults.map(({ f }) => f)).toEqual(['start-partition', 'stop-partition']);
+  expect(sizeOf(reproduction).faults).toBe(1);
 });
 
 test('warns if the steps are from a large run that shrinking has not finished', () => {

@@ -22,14 +22,14 @@ import { failureOf } from '../runner/failure.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { START } from '../runner/start-collision.ts';
-import { costOfModules, repeated } from '../search/search.ts';
+import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
 import { observedCause } from './cause/observed.ts';
-import { replayedCause } from './cause/replayed.ts';
-import { type Cause, causeOf, eventCount, MOST_EVENTS, provenCause } from './cause/steps.ts';
+import { replayedCause, toldFrom } from './cause/replayed.ts';
+import { type Cause, eventCount, failingTrace, MOST_EVENTS, provenCause, unprovenCause } from './cause/steps.ts';
 import { causeOfStory, storeCause } from './cause/stored-cause.ts';
-import { type FirstReplay, firstReplay, isBackend, untilViolation } from './first-replay.ts';
+import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, untilViolation } from './first-replay.ts';
 import { realEpisodesCause } from './real-episodes.ts';
 import { storedFailure } from './stored-failure.ts';
 import { storyOf } from './story.ts';
@@ -53,8 +53,8 @@ interface FailedRun extends Targeted {
 interface SearchLimits {
   /** Of shrinking, in millions of simulated events. */
   readonly effort?: number;
-  readonly shrinkingMs?: number;
-  readonly explainingMs?: number;
+  /** In real time, if the user has asked for it. The search then ends with one replay, which has no limit. */
+  readonly timeLimitMs?: number | undefined;
   /** The advice if a limit was too low. Default: to go on with `harness shrink`. */
   readonly goOn?: string;
 }
@@ -96,6 +96,8 @@ const EVENTS_PER_EFFORT = 1_000_000;
 const FEW_EVENTS = 20;
 /** Little is left to remove from a run that has only the operations of the witness. */
 const SHARE_AFTER_SHORTCUT = 1 / 6;
+/** The rest of a time limit is for finding out which events the failure needs. */
+const SHRINKING_SHARE = 0.7;
 /** Fewer runs hardly make a run smaller. */
 const MIN_RUNS = 12;
 
@@ -183,52 +185,55 @@ function storeUnshrunk(
 }
 
 async function shrunkCause(search: LaterSearch, context: SearchContext): Promise<FoundCause> {
-  const { known, first, shrinkingMs, goOn = `Go on without a time limit: ${shrinkCommand(search)}` } = search;
-  const within = (ms: number | undefined) => (ms === undefined ? context.signal : withTimeLimit(ms, context.signal));
-  const unexplained = (signal: AbortSignal | undefined, shrunk?: StoredShrunk): FoundCause => {
-    const isLate = signal?.aborted === true && context.signal?.aborted !== true;
-    return { shrunk, cause: undefined, doubt: isLate ? `the cause was not found in time. ${goOn}` : undefined };
-  };
-  const shrinking = within(shrinkingMs);
+  const { known, first, target, timeLimitMs, goOn = `Go on: ${shrinkCommand(search)}` } = search;
+  const within = (share: number) =>
+    timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
+  const [shrinking, proving] = [within(SHRINKING_SHARE), within(1)];
   const shrunk = known ? undefined : await shrinkStored(search, { ...context, signal: shrinking });
-  const plan = known ?? shrunk?.plan;
-  if (plan === undefined) return unexplained(shrinking);
-  const explaining = within(search.explainingMs);
-  if (explaining?.aborted === true) return unexplained(explaining, shrunk);
-  const late = `Shrinking ended at its time limit of ${duration(shrinkingMs ?? 0)}, which a busy machine reaches sooner. ${goOn}`;
-  const next = shrunk === undefined ? goOn : shrunk.interrupted ? late : afterShrinking(shrunk, goOn);
-  const events = eventCount(plan);
-  if (events > MOST_EVENTS && first === undefined) {
-    const doubt = `the cause was not searched: the smallest failing run so far still has ${events} events, and the search takes at most ${MOST_EVENTS}. ${next}`;
-    return { shrunk, cause: undefined, doubt };
-  }
-  const cause = await causeOfSmallest(plan, search, { target: search.target, signal: explaining });
-  if (cause === undefined) return unexplained(explaining, shrunk);
+  const isLate = shrinking?.aborted === true;
+  const plan = known ?? shrunk?.plan ?? (isLate && first === undefined ? wholeRun(search) : undefined);
+  const nothing = { shrunk, cause: undefined, doubt: undefined };
+  if (plan === undefined || context.signal?.aborted === true) return nothing;
+  const told = await causeOfSmallest(plan, search, { trying: { target, signal: context.signal }, proving });
+  if (told === undefined) return nothing;
+  const cause: Cause = told.isReplayed && shrunk !== undefined ? { ...told, isShrunk: true } : told;
   store({ cause, plan }, search, context);
-  const warning = shrunk && unfinishedWarning(events, shrunk);
-  return { shrunk, cause, doubt: warning && `${warning} ${next}` };
+  const warning = unfinishedWarning(eventCount(plan), shrunk ?? { cutShort: false, interrupted: isLate });
+  const late = `Shrinking ended at its time limit of ${duration(timeLimitMs ?? 0)}. ${goOn}`;
+  return { shrunk, cause, doubt: warning && `${warning} ${isLate ? late : `Shrinking used up its effort. ${goOn}`}` };
 }
 
-/** A backend is repeated without each event only if they are few, and if its start leaves the effort for that. */
+function wholeRun(search: CauseSearch): ReproductionPlan | undefined {
+  const failure = search.failure ?? storedFailure(search.run.results, search.checker);
+  return failure && untilViolation(search, search.run.history().history, failure);
+}
+
+/**
+ * The run is repeated without each event only if they are few, and if the effort is enough for that. Otherwise it is told
+ * from one replay. `proving` ends only these repetitions.
+ */
 async function causeOfSmallest(
   plan: ReproductionPlan,
   search: LaterSearch,
-  trying: Trying,
+  { trying, proving }: { readonly trying: Trying; readonly proving: AbortSignal | undefined },
 ): Promise<Cause | undefined> {
   const { first, known } = search;
-  if (first === undefined) return causeOf(plan, trying);
   const events = eventCount(plan);
-  if (events <= FEW_EVENTS && events * first.startCost <= budgetOf(search))
-    return known ? provenCause(first.traced, trying) : causeOf(plan, trying);
-  return known ? first.cause : (await replayedCause(plan, trying))?.cause;
+  const canProve = (most: number, cost: number): boolean => events <= most && events * cost <= budgetOf(search);
+  if (first !== undefined && !canProve(FEW_EVENTS, first.startCost))
+    return known ? first.cause : (await replayedCause(plan, trying))?.cause;
+  if (first !== undefined && proving?.aborted === true) return undefined;
+  const traced = known && first ? first.traced : await failingTrace(plan, trying);
+  if (traced === undefined) return undefined;
+  const cost = costOf(trying.target, traced.result) + costOfModules(modulesIn(traced));
+  const isProvable = first !== undefined || events <= FEW_EVENTS || canProve(MOST_EVENTS, cost);
+  const proven = isProvable ? await provenCause(traced, { ...trying, signal: proving }) : undefined;
+  if (proven !== undefined || trying.signal?.aborted === true) return proven;
+  return first === undefined ? unprovenCause(traced, trying) : toldFrom(traced).cause;
 }
 
 export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
   `npx harness shrink ${shellWord(run.path)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
-
-/** Why shrinking that was not interrupted has left so many events. `goOn` is the advice if more effort can help. */
-export const afterShrinking = ({ cutShort }: Pick<Shrunk, 'cutShort'>, goOn: string): string =>
-  cutShort ? `Shrinking used up its effort. ${goOn}` : 'Shrinking found nothing more to remove: try another seed.';
 
 /** Undefined if shrinking has finished, or has left so little that more of it would hardly change the steps. */
 export function unfinishedWarning(
@@ -253,14 +258,15 @@ async function shrinkStored(search: LaterSearch, context: SearchContext): Promis
   const earlier = await failingReproduction(run, trying, context);
   const progress = context.showProgress?.();
   const { witness } = storyOf(run, { checker: failure.checker });
-  const startCost = first?.startCost ?? 0;
+  const modules = first?.modules ?? (await modulesOfStart(toReproductionPlan(search, history, failure), trying));
+  const startCost = first?.startCost ?? costOfModules(modules);
   const start = await witnessRun({ plan, history, failure, witness }, trying, budgetOf(search) / startCost / 2);
   const budget = Math.max(MIN_RUNS * startCost, budgetOf(search) * (start === undefined ? 1 : SHARE_AFTER_SHORTCUT));
   const smaller = await shrink(
     { plan: start ?? first?.plan ?? plan, target, history, failure },
     {
       budget,
-      runCost: costOfModules(first?.modules ?? 0),
+      runCost: costOfModules(modules),
       signal: context.signal,
       onProgress: (at) => progress?.update(at),
     },

@@ -3,16 +3,19 @@
  * counts what a start of its system costs. It stores nothing, and does not shrink.
  */
 import type { Op } from '../../histories/op.ts';
+import { isService } from '../../targets/target.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { type Failure, msOf } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
+import type { Trying } from '../runner/run-options.ts';
 import { cutAt, SLACK_MS } from '../search/passes/schedule.ts';
 import { costOf, costOfModules } from '../search/search.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { API_WORKLOAD } from '../workloads/api/index.ts';
 import { checkerOfRule, isRuleEvent, type RuleResult } from '../workloads/api/rule-event.ts';
 import { type Replayed, replayedCause } from './cause/replayed.ts';
+import { trace } from './cause/trace.ts';
 
 export interface FirstReplay extends Replayed {
   /** It fails in the way of the run. */
@@ -49,11 +52,8 @@ export async function firstReplay(
 ): Promise<FirstReplay | undefined> {
   const replayed = await replayedCause(plan, trying);
   if (replayed === undefined) return undefined;
-  const { records, history, eventsBefore, result } = replayed.traced;
-  const counts = new Map(
-    records.flatMap(({ process, record }) => (record.kind === 'modules' ? [[process, record.count]] : [])),
-  );
-  const modules = [...counts.values()].reduce((sum, one) => sum + one, 0);
+  const { history, eventsBefore, result } = replayed.traced;
+  const modules = modulesIn(replayed.traced);
   const events = eventsBefore.get(history.find(({ type }) => type === 'invoke')?.index ?? 0) ?? 0;
   const failure = failureOf(result.checkers, plan.reproduction.failure.checker) ?? plan.reproduction.failure;
   return {
@@ -62,4 +62,24 @@ export async function firstReplay(
     modules,
     startCost: costOf(trying.target, { counts: { events } }) + costOfModules(modules),
   };
+}
+
+/** Those that all processes of a run have loaded. */
+export function modulesIn({ records }: Replayed['traced']): number {
+  const counts = new Map(
+    records.flatMap(({ process, record }) => (record.kind === 'modules' ? [[process, record.count]] : [])),
+  );
+  return [...counts.values()].reduce((sum, one) => sum + one, 0);
+}
+
+/** For a service that has no first replay: starts it for its first operation. 0 for a program, and if the signal aborts. */
+export async function modulesOfStart(plan: ReproductionPlan, trying: Trying): Promise<number> {
+  const operations = plan.reproduction.operations.slice(0, 1);
+  if (!isService(trying.target) || operations[0] === undefined) return 0;
+  const untilMs = operations[0].atMs + SLACK_MS;
+  const reproduction = { ...plan.reproduction, operations, faults: [], healAtMs: undefined, untilMs };
+  return trace({ ...plan, reproduction }, trying, Number.POSITIVE_INFINITY).then(modulesIn, (error: unknown) => {
+    if (trying.signal?.aborted !== true) throw error;
+    return 0;
+  });
 }

@@ -189,8 +189,8 @@ export interface ExpectOptions {
   /** Whether an invalid run of the simulation is shrunk, to tell why it happened. Default: true. */
   readonly shrink?: boolean;
   /**
-   * The time limit for that. The timeout of the test must leave room for it, and for one replay of a backend.
-   * Default: 20.
+   * A time limit for that, after which the steps are from one more replay. Default: none, because a counted amount of work
+   * ends the search, after about 15 seconds.
    */
   readonly shrinkSeconds?: number;
   /** Ends the shrinking early. */
@@ -202,7 +202,6 @@ const EXPECT_OPTIONS = Object.keys({
   shrinkSeconds: true,
   signal: true,
 } satisfies Record<keyof ExpectOptions, true>);
-const SHRINK_SECONDS = 20;
 const MAX_SHRINK_SECONDS = 86_400;
 
 /**
@@ -220,7 +219,7 @@ export async function expectValid(
   const warnings: string[] = [];
   const finder = new CauseFinder(
     { signal, warn: (text) => warnings.push(text) },
-    { isOn: shrink, timeLimitMs: shrinkSeconds * 1000 },
+    { isOn: shrink, timeLimitMs: shrinkSeconds && shrinkSeconds * 1000 },
   );
   throw new NotValid(errorMessage(result, await finder.find(result, carriedBy(result.plan)), warnings), result);
 }
@@ -228,14 +227,15 @@ export async function expectValid(
 function checkedExpectOptions(options: ExpectOptions) {
   // In `results.map(expectValid)`, the second argument is an index.
   const given = typeof options === 'object' ? options : {};
-  const { shrink = true, shrinkSeconds = SHRINK_SECONDS, signal } = given;
+  const { shrink = true, shrinkSeconds, signal } = given;
   const unknown = Object.keys(given).find((name) => !EXPECT_OPTIONS.includes(name));
   if (unknown !== undefined) {
     const hint = didYouMean(unknown, EXPECT_OPTIONS);
     throw new UserError(`expectValid(): unknown option ${unknown}${hint}; available: ${EXPECT_OPTIONS.join(', ')}`);
   }
   if (typeof shrink !== 'boolean') throw new UserError(`expectValid(): shrink must be true or false, got ${shrink}`);
-  if (typeof shrinkSeconds !== 'number' || !(shrinkSeconds > 0 && shrinkSeconds <= MAX_SHRINK_SECONDS)) {
+  const isInRange = typeof shrinkSeconds === 'number' && shrinkSeconds > 0 && shrinkSeconds <= MAX_SHRINK_SECONDS;
+  if (shrinkSeconds !== undefined && !isInRange) {
     throw new UserError(
       `expectValid(): shrinkSeconds must be a number above 0 and at most ${MAX_SHRINK_SECONDS}, got ${shrinkSeconds}`,
     );
