@@ -374,7 +374,7 @@ test.each([
 ])('the own .env of a program names a database and the mail container with %s', async (fields, host, port) => {
   const { target, services } = await init({
     'compose.yaml': `${withApi('expose: [80]', 'depends_on: [maildev]')['compose.yaml']}  maildev: { ${fields} }`,
-    '.env': `DB_HOST=localhost\nDB_PORT=5433\nDB_NAME=shop\nMAIL_HOST=${host}\nMAIL_PORT=${port}\nJWT_SECRET=abc\n`,
+    '.env': `DB_HOST=localhost\nDB_PORT=5433\nDB_NAME=shop\nMAIL_HOST=${host}\nMAIL_PORT=${port}\nMAIL_USER=\nJWT_SECRET=a\n`,
   });
   expect([target.outside, services.db.database]).toEqual([{ maildev: 'mail' }, 'shop']);
   expect(services.api.environment).toEqual({
@@ -382,6 +382,7 @@ test.each([
     DB_PORT: '{{db.port}}',
     MAIL_HOST: '{{maildev.host}}',
     MAIL_PORT: '{{maildev.port}}',
+    MAIL_USER: 'sink@example.com',
     PORT: '{{port}}',
   });
 });

@@ -243,6 +243,8 @@ export class Addresses {
   #inGroup(peer: Peer, suffix: string, variable: Variable): string | undefined {
     const { value } = variable;
     if (/^PORT$/i.test(suffix)) return this.#placeholder(peer, 'port', value);
+    // The sink offers a login, unlike most mail containers, and then Nodemailer refuses to go on with an empty one.
+    if (peer.isMail && value === '' && (USER.test(suffix) || PASSWORD.test(suffix))) return 'sink@example.com';
     if (peer.logins !== undefined) {
       if (USER.test(suffix)) return this.#role(peer.name, peer.logins, variable);
       if (DATABASE.test(suffix)) return this.#database(peer.logins, variable);
