@@ -28,12 +28,12 @@ export function RecordedViolation({ title, isSizeOnly }: { readonly title?: stri
   return <ViolationFigure shown={shown} title={title} />;
 }
 
-/** Undefined if the witness has all of them, because it then shows them with their values. */
+/** Undefined if the witness has all of them, because it then shows them with their values. A loss is always named. */
 function affectedTimes({ run: { report, operations }, affected, witness }: Page): AffectedTimes | undefined {
   if (operations === undefined || report.affected === undefined) return undefined;
   const { id, f, kind, callNs, endNs } = operations;
   const places = [...affected];
-  if (report.affected.how === 'wrong' && places.every((at) => witness.has(at))) return undefined;
+  if (report.affected.how !== 'lost' && places.every((at) => witness.has(at))) return undefined;
   const intervalAt = (at: number): Interval => {
     // The columns have rounded times, which would be other instants on the axis than those of the witness.
     const exact = report.story.witness.find((one) => one.id === id[at] && one.kind === undefined);
