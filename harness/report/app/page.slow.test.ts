@@ -247,7 +247,8 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
     });
 
     test('would be refused with labels that touch, or that leave their picture', async () => {
-      const labels = '<text x="0" y="20">command</text><text x="30" y="22">session</text><text x="-9" y="60">0.005 s</text>';
+      const labels =
+        '<text x="0" y="20">command</text><text x="30" y="22">session</text><text x="-9" y="60">0.005 s</text>';
       await page.goto('about:blank');
       await page.setContent(`<div id="page"><svg>${labels}</svg></div>`);
       expect(await unreadableTexts(page)).toEqual(['"command" covers "session"', '"0.005 s" is cut off']);

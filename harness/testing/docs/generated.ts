@@ -29,7 +29,7 @@ export async function generated(markdown: string, store: string): Promise<string
 export const masked = (markdown: string): string =>
   markdown.replace(/^(Speed +[\d.]+ s of the run's time in ).+$/gm, '$1...').replace(/^(Stored +).+$/gm, '$1...');
 
-async function outputOf(command: string, exit: number, store: string): Promise<string> {
+export async function outputOf(command: string, exit: number, store: string): Promise<string> {
   const typed = command.replaceAll('\\\n', '').matchAll(/"([^"]*)"|\S+/g);
   const [npx, harness, ...words] = Array.from(typed, ([word, quoted]) => quoted ?? word);
   if (npx !== 'npx' || harness !== 'harness') throw new Error(`a transcript must begin with npx harness: ${command}`);
