@@ -88,9 +88,11 @@ export class Briefing {
     // The step has told the request already.
     const isImplied = isForwarded && received?.from === this.#client && reception === received?.name;
     const isIdle = turn.sent.length === 0 && became === undefined;
+    // A fixed delay names the timer in the code. One with a fraction is drawn at random.
+    const hasDelay = isIdle || (turn.trigger.kind === 'timer' && Number.isInteger(turn.trigger.ms));
     const trigger =
       reception === undefined
-        ? [this.#words.wakeUp(group, { hasLog: before !== undefined && fall === undefined, hasDelay: isIdle })]
+        ? [this.#words.wakeUp(group, { hasLog: before !== undefined && fall === undefined, hasDelay })]
         : [isImplied ? undefined : `${verb('get')} ${reception}`];
     const deeds = deedsText(group, {
       trigger: trigger.filter((text) => text !== undefined),

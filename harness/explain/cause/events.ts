@@ -118,13 +118,15 @@ function lossText({ trigger, host }: Trace['events'][number], fault: string): st
   const shown = lost.slice(0, MAX_LOSSES);
   const texts = shown.map(({ call, file, to, times }) =>
     call === 'write'
-      ? `${count(times, 'writes')} to ${printable(file)}`
-      : `the ${call} of ${printable(file)}${to === undefined ? '' : ` to ${printable(to)}`}`,
+      ? `${count(times, 'writes')} to ${fileText(file)}`
+      : `the ${call} of ${fileText(file)}${to === undefined ? '' : ` to ${fileText(to)}`}`,
   );
   const rest = shown.reduce((sum, { times }) => sum - times, lostWrites);
   if (rest > 0) texts.push(count(rest, texts.length > 0 ? 'more changes' : 'writes'));
   return `${host} loses ${joinNames(texts)}${fault.includes('sync') ? '' : ' without a sync'}.`;
 }
+
+const fileText = (name: string): string => (/^\d+$/.test(name) ? `file ${name}` : printable(name));
 
 /** A longer sentence has too many details for a title. */
 const MAX_CLAUSE_LENGTH = 80;
