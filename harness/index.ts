@@ -10,6 +10,7 @@ export type { Model } from '../checkers/models/model.ts';
 export type { Finding, FindingOperation } from '../histories/finding.ts';
 export type { Invocation, Op, Operation, OpType, Output, Process, Vocabulary } from '../histories/op.ts';
 export type { LockingOps, RegisterOps } from '../histories/vocabularies.ts';
+export type { OutsideCall, RecordedCall } from '../histories/outside-calls.ts';
 export type * from '../nemesis/faults.ts';
 export { type NemesisName, nemeses, nemesisNames, parseNemeses, shapesOf } from '../nemesis/index.ts';
 export type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily } from '../nemesis/nemesis.ts';

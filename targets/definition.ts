@@ -46,6 +46,7 @@ export type {
   StatusPattern,
   ValueTest,
 } from './api-definition.ts';
+export type { CannedAnswer, Outside, StandIn } from './outside-definition.ts';
 
 /** A target definition without type parameters: the default export of a target file, or the content of a YAML file. */
 export interface AnyDefinition extends Deployment, Api {

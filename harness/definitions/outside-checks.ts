@@ -14,6 +14,9 @@ const RESERVED = [MAIL, 'body', 'headers', 'cookies', 'key', 'unique', 'uuid'];
 
 export function* outsideProblems(definition: AnyDefinition): Generator<Problem> {
   const { outside = {}, requests = {} } = definition;
+  if (definition.outside !== undefined && definition.nemeses?.outside !== undefined) {
+    yield { path: ['nemeses', 'outside'], text: 'stand-ins have a nemesis of this name: choose another one' };
+  }
   const names = new Set<string>();
   for (const [host, standIn] of Object.entries(outside)) {
     const path = ['outside', host];

@@ -21,6 +21,8 @@ type NodeSocket = net.Socket & {
   readonly parser?: object | null;
   /** The request or the answer that `node:http` writes now. */
   readonly _httpMessage?: object | null;
+  /** The socket that TLS runs over. */
+  readonly _parent?: object | null;
   readonly _handle?: {
     getsockname?(out: Partial<net.AddressInfo>): number;
     getpeername?(out: Partial<net.AddressInfo>): number;
@@ -141,11 +143,13 @@ class SocketRecords {
   }
 
   #stateOf(socket: NodeSocket): SocketState {
+    // After STARTTLS, a new socket continues the conversation of the plain one.
+    const below = socket._parent ? this.#sockets.get(socket._parent) : undefined;
     const state = this.#sockets.get(socket) ?? {
       id: ++this.#count,
       isConnected: false,
-      users: new Set(),
-      last: UNKNOWN,
+      users: new Set(below?.users),
+      last: below?.last ?? UNKNOWN,
     };
     this.#sockets.set(socket, state);
     return state;
