@@ -3,16 +3,15 @@ services:
   db: postgres
   migrate: { command: node server.mjs migrate, once: true }
   api: { command: node server.mjs, replicas: 2, port: 8080, dependsOn: [migrate], restart: on-failure }
+outside: { smtp.mail.example: mail }
 environment: { DATABASE_URL: "{{db.url}}", HOST: "{{host}}", PORT: "{{port}}" }
 requests:
   ask:
     request: POST /api/auth/sign-in/magic-link
     body: { email: "u{{user}}@example.com" }
     inputs: { user: unique }
-  mail:
-    request: GET /mail/u{{ask.user}}@example.com
   verify:
-    request: GET /api/auth/magic-link/verify?token={{mail.body.token}}
+    request: GET /api/auth/magic-link/verify?token={{ask.mail.token}}
     fail: 302
     twice: 0.3
 rules:
