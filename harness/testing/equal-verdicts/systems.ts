@@ -93,6 +93,15 @@ createServer(async ({ url, headers }, response) => {
   response.writeHead(status, more).end();
 }).listen(Number(process.env.PORT));
 `,
+  'charging.mjs': `import { createServer } from 'node:http';
+const { HAS_KEY, PORT } = process.env;
+createServer(async ({ url }, response) => {
+  const headers = HAS_KEY === 'true' ? { 'idempotency-key': url } : {};
+  const charge = () => fetch('https://pay.test/charges', { method: 'POST', headers, body: JSON.stringify({ url, role: 'admin' }) });
+  await charge().then(charge).catch(() => { response.statusCode = 500; });
+  response.end();
+}).listen(Number(PORT));
+`,
   'schema.sql': 'create table users (name text not null, role text not null);\n',
 };
 
@@ -202,6 +211,19 @@ function coupons(locks: boolean) {
   return { ...system, data: { ...data, services, requests } };
 }
 
+/** It sends each charge twice, with or without an idempotency key. */
+function charging(hasKey: boolean) {
+  const { data, ...system } = api(
+    "select body->>'url' from {{charge}} where body->>'role' = 'admin' group by 1 having count(*) > 1",
+  );
+  const services = { api: { command: 'node charging.mjs', port: 8080, environment: { HAS_KEY: hasKey } } };
+  const outside = { 'pay.test': { charge: { request: 'POST /charges', idempotencyKey: 'headers.idempotency-key' } } };
+  return {
+    ...system,
+    data: { ...data, services, outside, requests: { order: { request: 'POST /orders/{{unique}}' } } },
+  };
+}
+
 /** Its API is idle. Without one, the database would run as a real process by default. */
 function sql(workload: string, asked: string, isolation: string) {
   const { services, environment } = api('').data;
@@ -281,6 +303,8 @@ export const SYSTEMS: readonly System[] = [
   { name: 'api-with-race-and-no-rules', fails: 'serial', ...withoutRules(false) },
   { name: 'api-that-migrates-under-a-lock', ...migrating(true) },
   { name: 'api-whose-migrations-collide', fails: 'start', ...migrating(false) },
+  { name: 'api-that-charges-once', ...charging(true) },
+  { name: 'api-that-charges-twice', fails: 'rule', ...charging(false) },
   { name: 'sql-bank-at-read-committed', ...sql('bank', 'read committed', 'read-committed') },
   { name: 'sql-that-promises-too-much', fails: 'isolation', ...sql('list-append', 'read committed', 'serializable') },
 ];

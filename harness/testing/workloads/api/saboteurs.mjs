@@ -37,8 +37,28 @@ const errorOf = ({ kind }) => (kind === 'graphql' ? { errors: [{ message: 'down'
 const soldOutAt = (stock) => (request) =>
   request.kind === 'open' && entries.filter(({ account }) => !account).length >= stock ? [409, {}] : api(request);
 
+/** Tells a bank of each deposit, this many times. It is a provider that honours idempotency keys. */
+const notifying = (timesOf, keyOf) => async (request) => {
+  for (let time = 0; request.kind === 'deposit' && time < timesOf(request); time++) {
+    await fetch(`https://bank.test/${request.deposit}`, { method: 'POST', headers: { key: keyOf(request, time) } });
+  }
+  return api(request);
+};
+
 const layer = {
   none: api,
+  'repeats-call-with-key': notifying(
+    () => 2,
+    ({ deposit }) => deposit,
+  ),
+  'repeats-call': notifying(
+    (request) => (isThird(request) ? 2 : 1),
+    ({ deposit }, time) => `${deposit}-${time}`,
+  ),
+  'drops-call': notifying(
+    (request) => (isThird(request) ? 0 : 1),
+    ({ deposit }) => deposit,
+  ),
   'sold-out': soldOutAt(5),
   'sold-out-late': soldOutAt(14),
   drops: (request) => (isThird(request) ? store({}) : api(request)),
@@ -51,9 +71,9 @@ const layer = {
   'errors-with-200': (request) => (isHit(request) ? [200, errorOf(request)] : api(request)),
 }[SABOTEUR];
 
-createServer(({ url }, response) => {
+createServer(async ({ url }, response) => {
   const [, kind, id, deposit] = url.split('/');
   // Rules read the truth.
-  const [status, body] = (kind === 'audit' ? api : layer)({ kind, id: Number(id), deposit: Number(deposit) });
+  const [status, body] = await (kind === 'audit' ? api : layer)({ kind, id: Number(id), deposit: Number(deposit) });
   response.writeHead(status).end(JSON.stringify(body));
 }).listen(Number(PORT));

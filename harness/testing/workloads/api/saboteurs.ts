@@ -27,6 +27,9 @@ export const CELLS: readonly Cell[] = [
   ['locks-only-the-buyer', USERS, false, 'rule:one-use'],
   ['mixes-sessions', USERS, false, 'rule:one-user'],
   ['asks-for-login', USERS, 'unknown', 'exceptions'],
+  ['repeats-call-with-key', 'all', true, 'rule:notified-once'],
+  ['repeats-call', 'all', false, 'rule:notified-once'],
+  ['drops-call', 'all', false, 'rule:notified'],
   ...['all', ...KINDS].flatMap((kind): Cell[] => [
     ['fails', kind, false, 'liveness'],
     ['refuses', kind, 'unknown', 'liveness'],
@@ -66,6 +69,7 @@ const sameAccount = (read, deposit) => read.earlier.open.body.id === deposit.ear
 export default {
   name: 'accounts',
   ${systemOf('saboteurs.mjs')}
+  outside: { 'bank.test': { notice: { request: 'POST /:deposit', idempotencyKey: 'headers.key' } } },
   requests: {
     list: { request: 'GET /list', ...rest },
     open: { request: 'POST /open', ...rest },
@@ -87,6 +91,12 @@ export default {
         const all = await stored(get);
         return sent.deposit.filter(({ outcome, inputs }) => outcome === 'fail' && all.includes(inputs.unique));
       },
+    },
+    'notified once': { never: ({ calls, groupBy }) => groupBy(calls.notice, ({ path }) => path).filter((all) => all.length > 1) },
+    // Only some layers call the bank at all.
+    notified: {
+      never: ({ ok, calls }) => calls.notice.length === 0 ? [] : ok.deposit.filter(({ inputs }) =>
+        !calls.notice.some(({ params }) => Number(params.deposit) === inputs.unique)),
     },
     'reads are new': {
       never: ({ ok }) => ok.read.filter((read) => ok.deposit.some((one) =>
