@@ -35,7 +35,10 @@ function callers(requests: object, environment = {}): string {
     subject: { never: ({ calls }) => calls.mail.filter(({ subject }) => subject !== 'Grüße') },
   }`;
   // A process loads each file once.
-  const file = sandbox.write(`target-${Object.keys(environment).length}.mjs`, `export default { ...${JSON.stringify(fields)}, rules: ${rules} };`);
+  const file = sandbox.write(
+    `target-${Object.keys(environment).length}.mjs`,
+    `export default { ...${JSON.stringify(fields)}, rules: ${rules} };`,
+  );
   return `test --target ${file} --seed 1 --time-limit 1 --rate 30`;
 }
 
