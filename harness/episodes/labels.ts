@@ -16,6 +16,12 @@ export function labelOf({ commands, connection }: Statement): string {
   return label.length <= MAX_LENGTH ? label : `${label.slice(0, half)} ... ${label.slice(-half)}`;
 }
 
+/** Both are undefined for the label of a statement. */
+export function callLabelled(label: string): { readonly host: string | undefined; readonly call: string | undefined } {
+  const [, host, call] = /^([\w.-]+): (.*)/.exec(label) ?? [];
+  return { host, call };
+}
+
 const ofSql = ([sql = '']: Command): string =>
   sql
     .replaceAll(/\$\d+/g, '?')

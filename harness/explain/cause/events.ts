@@ -9,6 +9,7 @@ import { isKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { count, duration, joinNames, printable } from '../../core/wording.ts';
+import { callLabelled } from '../../episodes/labels.ts';
 import { type MessageEvent, msOf, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
 import { nemesisNameOf } from '../../runner/script.ts';
 import { type ToldFault, toldFaults } from '../faults.ts';
@@ -104,10 +105,12 @@ function faults({ traced }: Telling): readonly Event[] {
 }
 
 /** `worker-1 is killed when the database has run its BLPOP orders, before it gets the answer` */
-export const killText = (text: string, kill: EpisodeKill | undefined): string =>
-  kill === undefined
-    ? text
-    : `${text} when the database has run its ${shortened(kill.statement, MAX_CLAUSE_LENGTH)}, before it gets the answer`;
+export function killText(text: string, kill: EpisodeKill | undefined): string {
+  if (kill === undefined) return text;
+  const { host, call = kill.statement } = callLabelled(kill.statement);
+  const done = host === undefined ? 'the database has run' : `${host} has taken`;
+  return `${text} when ${done} its ${shortened(call, MAX_CLAUSE_LENGTH)}, before it gets the answer`;
+}
 
 const MAX_LOSSES = 3;
 

@@ -130,7 +130,7 @@ const FAULTS: { readonly [shape: string]: string } = {
 };
 
 function callsText(row: Json, calls: readonly RecordedCall[]): readonly string[] {
-  const values = leavesOf(row).filter(isDistinct);
+  const values = leavesOf(row).filter((value) => isDistinct(value) || /^[a-z]+_\d+$/i.test(value));
   const own = calls.filter(({ body, path, answer, recipients, token }) =>
     leavesOf([body, path?.split('/'), answer, recipients, token]).some((one) => values.includes(one)),
   );
