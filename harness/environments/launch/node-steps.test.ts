@@ -12,6 +12,9 @@ mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
 writeFileSync(join(folder, 'node_modules/.bin/serve'), '#!/usr/bin/env node\n');
 writeFileSync(join(folder, '.env'), '# comment\nA="file"\n');
 writeFileSync(join(folder, 'b.env'), 'A=b\n');
+for (const name of ['app.js', 'index.js']) writeFileSync(join(folder, name), '');
+writeFileSync(join(folder, 'watch.json'), JSON.stringify({ watch: ['src'], exec: 'ts-node a.ts', env: { A: 7 } }));
+writeFileSync(join(folder, 'again.json'), JSON.stringify({ exec: 'nodemon --config again.json' }));
 
 /** Each step as `directory A program parameters`, with the value of the variable A; or the obstacle. */
 function steps(command: string, scripts: object): readonly string[] | string {
@@ -46,7 +49,16 @@ test.each([
   ['npm run dev', {}, 'which finds no script dev in ./package.json'],
   ['npm start', { start: 'node a | pino-pretty' }, 'whose script start uses |, which needs a shell'],
   ['npm start', { start: 'node a $(date)' }, 'whose script start uses (, which needs a shell'],
-  ['npm start', { start: 'nest start' }, 'whose script start uses nest, which starts child processes'],
+  ['npm start', { start: 'nest start' }, expect.stringMatching(/nest, which starts child .*ts-node .* src\/main.ts/)],
+  ['npm start', { start: 'nodemon -L --watch b.env -r b.env app -q x -- -w' }, ['. 0 app x -w']],
+  ['npm start', { start: 'nodemon -e ts --exec "A=1 node pre && tsx" app.js' }, ['. 1 pre', '. 0 app.js']],
+  ['npm start', { start: 'nodemon -x "npm run go"', go: 'node a' }, ['. 0 a']],
+  ['npm start', { start: 'nodemon --config watch.json x' }, ['. 7 a.ts x']],
+  ['npm start', { start: 'nodemon --inspect=0.0.0.0:9229' }, ['. 0 index.js']],
+  ['npm start', { start: 'tsnd --respawn --ignore-watch b -r b -- a.ts --watch x' }, ['. 0 a.ts --watch x']],
+  ['npm start', { start: 'nodemon --cwd api' }, 'whose script start uses nodemon, which has the option --cwd'],
+  ['nodemon --config b.env', {}, 'which cannot read b.env as JSON'],
+  ['nodemon --config again.json', {}, 'which starts itself'],
   ['npm start', { ...around, prestart: 'rm -r a' }, 'whose script prestart uses rm, which is no Node.js program'],
   ['npm start', { start: 'npm start' }, 'whose script start uses the script start, which calls itself'],
   ['npm start -w api', {}, 'which has the option -w (local.workingDirectory can name the package)'],

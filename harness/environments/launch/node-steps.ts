@@ -13,6 +13,7 @@ import { findTool, findUp, type Launch, PACKAGE_MANAGERS, withoutNpxOptions } fr
 import { machineObstacle, replicationOption, type ServerStep, serverOf } from './server-command.ts';
 import { ASSIGNMENT, commandsIn, NeedsShell, shellWords } from './shell-words.ts';
 import { isVariableTool, unwrapped as withoutTool } from './variable-tools.ts';
+import { isWatcher, watchedBy } from './watchers.ts';
 
 export interface NodeStep extends NodeCommand {
   readonly environment: Launch['environment'];
@@ -42,13 +43,15 @@ interface Shell {
   readonly workingDirectory: string | undefined;
   /** The scripts that have led here, the innermost last. */
   readonly scripts: readonly { readonly name: string; readonly file: string }[];
+  readonly isWatched?: boolean;
 }
 
 /** Programs for Node.js that run the service in a child process. */
 const SUPERVISORS = new Set([
-  ...['concurrently', 'dotenvx', 'nest', 'nodemon', 'npm-run-all', 'nx', 'pm2', 'pm2-runtime'],
-  ...['run-p', 'run-s', 'ts-node-dev', 'tsnd', 'turbo'],
+  ...['concurrently', 'dotenvx', 'nest', 'npm-run-all', 'nx', 'pm2', 'pm2-runtime'],
+  ...['run-p', 'run-s', 'turbo'],
 ]);
+const FOR_NEST = ' (the command "ts-node -r tsconfig-paths/register src/main.ts" does not)';
 
 function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
   const [first = '', ...rest] = words;
@@ -62,7 +65,16 @@ function stepsOf(words: readonly string[], shell: Shell): readonly Step[] {
     if (typeof inner === 'string') throw obstacle(shell, name, inner);
     return toolSteps(inner.command, { ...shell, environment: inner.environment });
   }
-  if (SUPERVISORS.has(name) || isVariableTool(name)) throw obstacle(shell, name, 'starts child processes');
+  if (isWatcher(name) && shell.workingDirectory !== undefined) {
+    if (shell.isWatched) throw obstacle(shell, name, 'starts itself');
+    const inner = watchedBy(name, rest, shell.workingDirectory);
+    if (typeof inner === 'string') throw obstacle(shell, name, inner);
+    const environment = { ...shell.environment, ...inner.variables };
+    return scriptSteps(inner.script, inner.words, { ...shell, environment, isWatched: true });
+  }
+  if (SUPERVISORS.has(name) || isVariableTool(name) || isWatcher(name)) {
+    throw obstacle(shell, name, `starts child processes${name === 'nest' && rest[0] === 'start' ? FOR_NEST : ''}`);
+  }
   // The field `user` has added this, and the simulation does not need it.
   const { user, command: unwrapped } = userOf(words);
   if (user !== undefined) return stepsOf(unwrapped, shell);
