@@ -238,6 +238,13 @@ export interface Isolation {
   readonly hasSetup: boolean;
 }
 
+/** `node` has logged it first. */
+export interface LoggedError {
+  readonly node: NodeId;
+  readonly text: string;
+  readonly count: number;
+}
+
 /** What the environment saw during a run, such as crashes and broken invariants. */
 export interface ClusterReport {
   /** Counters by name, such as messages sent, delivered and dropped, events, and syncs. */
@@ -262,6 +269,8 @@ export interface ClusterReport {
   readonly notReached?: readonly string[];
   /** The names that simulated processes looked up in vain, such as that of a payment provider. */
   readonly unknownHosts?: readonly string[];
+  /** What the nodes logged as errors, the most frequent one first. The runner adds this. */
+  readonly loggedErrors?: readonly LoggedError[];
   /** Those of the cluster after its end. The verdict is then unknown. The runner adds this. */
   readonly lostMachines?: readonly string[] | undefined;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */

@@ -20,6 +20,7 @@ import { withSteps } from '../../nemesis/scenario.ts';
 import { needsLeader } from '../../nemesis/victims.ts';
 import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
+import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
 import { SERIAL, serialChecker } from '../episodes/serial/verdict.ts';
@@ -76,7 +77,7 @@ export async function judgeRun(
     ...ofCluster,
     ...withRecoveryDoubts(withHintAtNodes(test, verdicts, workloadCheckers), report?.recoveryDoubts),
     ...unansweredVerdicts(history),
-    ...withUnknownHosts(verdicts, report?.unknownHosts),
+    ...withLikelyReasons(verdicts, report),
     ...(report?.isLeaderless && missedLeader(test, verdicts)),
     ...(report === undefined || plan.limits === undefined
       ? {}
@@ -133,11 +134,18 @@ function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []):
   return { ...verdicts, liveness: { ...recovery, because: [recovery.because, ...doubts].join(' ') } };
 }
 
-/** A request may never succeed because its handler calls a host outside of the run. */
-function withUnknownHosts({ requests }: Verdicts, hosts: readonly string[] = []): Verdicts {
-  if (requests?.valid !== 'unknown' || hosts.length === 0) return {};
+const SHOWN_ERRORS = 2;
+
+/** An answer such as 500 does not say why a request never succeeds. A log often does, or a host outside of the run. */
+function withLikelyReasons({ requests }: Verdicts, report: ClusterReport | undefined): Verdicts {
+  if (requests?.valid !== 'unknown') return {};
+  const { unknownHosts: hosts = [], loggedErrors = [] } = report ?? {};
+  const errors = loggedErrors
+    .slice(0, SHOWN_ERRORS)
+    .map(({ node, text, count }) => printable(`${node} logged "${text}"${count > 1 ? ` (${count} such lines)` : ''}.`));
   const advice = `A service looked up ${hosts.join(', ')} in vain. If the request needs such a host, ${standInAdvice(hosts[0] ?? '')}.`;
-  return { requests: { ...requests, because: `${requests.because} ${advice}` } };
+  const because = [requests.because, ...errors, ...(hosts.length > 0 ? [advice] : [])].join(' ');
+  return { requests: { ...requests, because } };
 }
 
 /** A mistake in `status` would otherwise turn faults of the leader into faults of any node, without a word. */

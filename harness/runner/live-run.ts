@@ -233,7 +233,8 @@ export class LiveRun {
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
-      return { ...report, lostMachines, logs: this.#logs.verdicts(), isLeaderless: this.leaderChanges === undefined };
+      const [logs, loggedErrors] = [this.#logs.verdicts(), this.#logs.errors()];
+      return { ...report, lostMachines, logs, loggedErrors, isLeaderless: this.leaderChanges === undefined };
     } finally {
       await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
     }

@@ -83,3 +83,22 @@ test('log files of the nodes are read, and deleted if the run has no store', asy
   logs.discard();
   expect(existsSync(folder)).toBe(false);
 });
+
+test.each([
+  ['api: createUser({ email: key-N@example.com }) >> Error: no table "users"', 'Error: no table "users"'],
+  ['2025-01-01 00:00:1N UTC [N] ERROR:  relation "t" does not exist', 'ERROR: relation "t" does not exist'],
+  ['api: sqlalchemy.exc.IntegrityError: key N is taken', 'sqlalchemy.exc.IntegrityError: key 1 is taken'],
+  ['{"level":50,"time":N,"err":{"type":"E","message":"no \\"t\\""},"msg":"failed"}', 'no "t"'],
+  ['\u001b[31m[Nest] N ERROR [Handler] QueryFailedError: no t\u001b[39m', 'QueryFailedError: no t'],
+  ['GET /errors/N 200', undefined],
+  ['{"level":30,"msg":"N errors"}', undefined],
+  ['    at handleError (/app/error.js:N:1)', undefined],
+])('the most frequent error of %s', (line, text) => {
+  const { logs } = logsWith();
+  logs.read('n2', 'TypeError: only once');
+  for (const number of '123') logs.read('n1', line.replaceAll(/N\b/g, number));
+  const once = { node: 'n2', text: 'TypeError: only once', count: 1 };
+  expect(logs.errors()).toEqual(text === undefined ? [once] : [{ node: 'n1', text, count: 3 }, once]);
+  expect(logs.verdicts()).toEqual({});
+  logs.discard();
+});

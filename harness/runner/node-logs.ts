@@ -15,6 +15,8 @@ import type { NodeId } from '../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../core/secrets.ts';
+import type { LoggedError } from '../environments/environment.ts';
+import { errorIn } from '../environments/launch/failure-reason.ts';
 
 /**
  * Lines that always tell of a defect, although the process continues. Not here: lines that a process prints before it
@@ -34,6 +36,7 @@ const DEFECTS: readonly RegExp[] = [
 
 /** Patterns and assertions beyond this number are counted and not kept. */
 const MAX_FINDINGS = 20;
+const MAX_ERRORS = 200;
 const MARK = '{"antithesis_assert":';
 
 /** The fields of an assertion that matter here. `message` is its name. */
@@ -72,6 +75,8 @@ export class NodeLogs {
   readonly #broken = new Findings();
   /** Names of the assertions that were evaluated. */
   readonly #evaluated = new Set<string>();
+  /** By their text without its numbers. */
+  readonly #errors = new Map<string, LoggedError>();
 
   constructor({ rules: { forbidden, allowed }, program, stored, reached }: NodeLogsOptions) {
     this.#folder = stored;
@@ -91,9 +96,25 @@ export class NodeLogs {
   }
 
   #ordinaryLine(node: NodeId, line: string): void {
+    this.#countError(node, line);
     const pattern = this.#forbidden.find((one) => one.test(line));
     if (pattern === undefined || this.#allowed.some((one) => one.test(line))) return;
     this.#defects.add({ node, message: line.trim(), invariant: pattern.source });
+  }
+
+  #countError(node: NodeId, line: string): void {
+    // Hidden first, because the text may be cut inside a secret.
+    const text = errorIn(line) && errorIn(hideSecrets(line));
+    if (text === undefined) return;
+    const key = text.replaceAll(/\d+/g, '');
+    const known = this.#errors.get(key);
+    if (known !== undefined) this.#errors.set(key, { ...known, count: known.count + 1 });
+    else if (this.#errors.size < MAX_ERRORS) this.#errors.set(key, { node, text, count: 1 });
+  }
+
+  /** The most frequent one first. They decide no verdict. */
+  errors(): readonly LoggedError[] {
+    return [...this.#errors.values()].sort((a, b) => b.count - a.count);
   }
 
   /** The folder that receives the log files that the nodes write themselves, when the cluster has stopped. */

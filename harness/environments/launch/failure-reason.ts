@@ -1,4 +1,4 @@
-/** Finds the line of a log that says why a start has failed. It only chooses what to quote, and decides no verdict. */
+/** Finds the line of a log that says why a start or a request has failed. It only chooses what to quote, and decides no verdict. */
 import { stripVTControlCharacters } from 'node:util';
 
 /** Stack frames, the source and the fields that Node.js prints with an error, warnings, and the bare news of an exit. */
@@ -26,4 +26,17 @@ export function reasonIn(output: readonly string[]): string | undefined {
 export function remedyFor(service: string, line: string): string | undefined {
   const [, kind, name] = /\bFATAL: {2}(database|role) "(.+)" does not exist/.exec(line) ?? [];
   return name && `${service} has no ${kind} ${name}: add ${kind === 'role' ? 'user' : kind}: ${name} to this service`;
+}
+
+const JSON_ERROR = /"level": ?(?:[56]0|"(?:error|fatal)")/i;
+const LOGGED_ERROR = /(?<![\w.])(?:[\w.]*(?:Error|Exception)(?: \[\w+\])?|error|ERROR|FATAL): +\S.*/;
+
+/** The error that a line tells of, without the time and the request before it, so that equal errors are equal texts. */
+export function errorIn(whole: string): string | undefined {
+  if (!/error|exception|fatal|"level": ?[56]0/i.test(whole)) return undefined;
+  const line = stripVTControlCharacters(whole);
+  const text = JSON_ERROR.test(line)
+    ? /"(?:message|msg|event)": ?"((?:\\.|[^"\\])+)"/.exec(line)?.[1]?.replaceAll('\\"', '"')
+    : LOGGED_ERROR.exec(line)?.[0];
+  return text?.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_LENGTH);
 }

@@ -15,7 +15,7 @@ import { msToNs } from '../../core/time.ts';
 import { count, duration, printable } from '../../core/wording.ts';
 import { answerForms } from './answer-forms.ts';
 import { leavesOf } from './caused-calls.ts';
-import { Ledger } from './ledger.ts';
+import { answerIn, Ledger } from './ledger.ts';
 import { succeededIn } from './recovery.ts';
 import { checkerOfRule, type RuleResult, resultOf } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
@@ -184,10 +184,15 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
       const broken = shapes.find(({ name }) => !working.has(name));
       if (broken === undefined) return { valid: true, evidence };
       const own = history.filter(({ process, f }) => process !== 'nemesis' && f === broken.name);
+      const statuses = own.flatMap((op) => answerIn(op)?.status ?? []);
+      const advice =
+        statuses.length > 0 && statuses.every((status) => status >= 500)
+          ? 'The service itself fails: check its log, its variables and its tables.'
+          : 'Correct its path, headers and body, or its answers under ok.';
       const because =
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`
-          : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} Correct its path, headers and body, or its answers under ok.`;
+          : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} ${advice}`;
       return { valid: 'unknown', because, evidence };
     },
   };
