@@ -403,7 +403,7 @@ export interface DatabaseService {
   readonly database?: string | readonly string[] | undefined;
   /** For PostgreSQL: the superuser to create, which `{{db.url}}`, `schema` and rules use. The default is `postgres`. */
   readonly user?: string | undefined;
-  /** For PostgreSQL: files of SQL, from the folder of the target file. They run before any other service starts. */
+  /** For PostgreSQL: files of SQL or folders of migrations, from the target file. They run before any other service starts. */
   readonly schema?: string | readonly string[] | undefined;
   /** For Redis and Valkey: the number of independent servers. */
   readonly replicas?: number | undefined;

@@ -11,6 +11,7 @@ import { REDIS } from '../../targets/redis/cluster.ts';
 import type { Binary, Endpoint } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { loginOf } from '../placeholders/named-services.ts';
+import { withoutUndoing } from './schema-files.ts';
 import { textOf } from './user-code.ts';
 
 export const databaseDeployment = (service: DatabaseService): Deployment =>
@@ -153,7 +154,7 @@ const DIVIDER = new RegExp(
 
 function* partsOf(file: string, first: string): Generator<SchemaPart> {
   // pg_dump writes these commands of psql around every dump.
-  const text = readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, '');
+  const text = withoutUndoing(readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, ''));
   let [database, from] = [first, 0];
   const partUpTo = (end: number): SchemaPart => {
     const part = { file, line: text.slice(0, from).split('\n').length, database, sql: text.slice(from, end) };

@@ -375,7 +375,7 @@ const databaseService = strictFields({
   schema: z
     .union([nonEmptyText, z.array(nonEmptyText)], { error: 'expected a file of SQL, or a list of them' })
     .optional()
-    .describe('For postgres: one or more files of SQL that run first, from the target file.'),
+    .describe('For postgres: files of SQL, or folders of migrations in SQL, that run first, from the target file.'),
   replicas: replicas.describe('For redis and valkey: the number of independent servers.'),
   image: nonEmptyText.optional().describe('The image for --env docker, in place of the official one.'),
   restart,

@@ -2,6 +2,7 @@
  * Checks of the field `services` that the schema cannot express: names, dependencies, contacts, and fields that
  * contradict each other. checks.ts checks the commands and placeholders of each service.
  */
+
 import { resolve } from 'node:path';
 import { WORDS_OF_SHAPES } from '../../nemesis/named-families.ts';
 import type { AnyDefinition, DatabaseService, OwnService } from '../../targets/definition.ts';
@@ -17,6 +18,7 @@ import {
 import { NodePlaceholders } from '../placeholders/placeholders.ts';
 import { FIXED_OPTIONS } from './databases.ts';
 import type { Problem } from './problems.ts';
+import { sqlFilesAt } from './schema-files.ts';
 import { commandsOf } from './service.ts';
 import { MAX_NODES } from './services.ts';
 
@@ -211,9 +213,9 @@ export function isComposeFile(value: unknown): boolean {
 export function schemaProblem(definition: AnyDefinition, folder: string): Problem | undefined {
   for (const [name, fields] of serviceEntries(definition)) {
     if (fields.use === undefined || fields.schema === undefined) continue;
-    const missing = [fields.schema].flat().find((file) => !isFile(resolve(folder, file)));
+    const missing = [fields.schema].flat().find((path) => !sqlFilesAt(resolve(folder, path)).some(isFile));
     if (missing === undefined) continue;
-    const text = `${missing} is no file: give a path from the folder of the target file`;
+    const text = `${missing} is no file, and no folder with files of SQL: give a path from the folder of the target file`;
     return { path: ['services', name, 'schema'], text };
   }
   return undefined;

@@ -21,6 +21,7 @@ import {
 import { NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
 import { databaseDeployment, postgresCheck, setUpPostgres } from './databases.ts';
 import type { FieldPath } from './problems.ts';
+import { sqlFilesAt } from './schema-files.ts';
 import { readyCheckOf, type ServiceOptions, serviceOf } from './service.ts';
 
 /** A built-in database has no field `ready`, and on a busy machine `initdb` alone can take half a minute. */
@@ -99,7 +100,7 @@ export const schemaFiles = (definition: AnyDefinition, folder: string): readonly
   serviceEntries(definition).flatMap(([, fields]) => schemaOf(fields, folder));
 
 const schemaOf = (fields: ServiceFields, folder: string): readonly string[] =>
-  [(fields.use && fields.schema) ?? []].flat().map((file) => resolve(folder, file));
+  [(fields.use && fields.schema) ?? []].flat().flatMap((path) => sqlFilesAt(resolve(folder, path)));
 
 /** For other threads, which do not know the folder of the target file. */
 export function withSchemaPaths(definition: AnyDefinition, folder: string): AnyDefinition {

@@ -193,7 +193,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // user code.
   /^harness\/definitions\/(?:load|code-hash|user-code|questions)\.ts$/,
   // Reads the schema file of the built-in service postgres.
-  /^harness\/definitions\/databases\.ts$/,
+  /^harness\/definitions\/(?:databases|schema-files)\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
   /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
   // Checks the program of `harness maelstrom test`, and writes its target file.
@@ -207,7 +207,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Writes the example files of `harness init` and starts the test runner.
   /^harness\/cli\/commands\/init\.ts$/,
   // Looks at the folders that a Compose file mounts.
-  /^harness\/definitions\/compose\/(?:built-in|command|own-service|project|proxies)\.ts$/,
+  /^harness\/definitions\/compose\/(?:built-in|command|migrations|own-service|project|proxies)\.ts$/,
   // Reads the WebAssembly module and the fonts that draw PNGs from their packages.
   /^harness\/report\/formats\/png\.ts$/,
   // Reads the built page of the report.
