@@ -308,6 +308,60 @@ describe('databases and roles', () => {
   });
 });
 
+describe('the tables', () => {
+  const api = withApi('ports: ["80:80"]', 'environment: { DATABASE_URL: "postgres://db/shop", PORT: 80 }');
+  const scripts = (texts: Texts) => ({ 'package.json': JSON.stringify({ scripts: texts }) });
+
+  test.each<[Texts, string | undefined, string?]>([
+    [scripts({ migrate: 'knex', 'migration:run': 'knex migrate:latest' }), 'npm run migration:run'],
+    [scripts({ migrate: 'typeorm migration:generate', 'test:migrate': 'knex up' }), undefined],
+    [{ 'alembic.ini': '' }, 'alembic upgrade head'],
+    [
+      { ...scripts({ migrate: 'prisma migrate deploy' }), 'prisma/migrations/1/migration.sql': '' },
+      undefined,
+      '../prisma/migrations',
+    ],
+    [
+      {
+        ...scripts({ start: 'npm run migrate && node api', migrate: 'node m' }),
+        Dockerfile: 'FROM node\nCMD npm start',
+      },
+      undefined,
+    ],
+  ])('of %j', async (files, command, schema) => {
+    const { services } = await init({ ...api, ...files });
+    expect([services['api-migrate']?.command, services.db.schema]).toEqual([command, schema]);
+    expect(services.api.dependsOn).toEqual(command && ['api-migrate']);
+  });
+
+  test('come from the folder that the image of a tool gets', async () => {
+    const tool = '  migrate: { image: ghcr.io/amacneil/dbmate:2, volumes: ["./db:/db"] }\n';
+    const { services } = await init({
+      'compose.yaml': `${api['compose.yaml']}    depends_on: [migrate]\n${tool}`,
+      'db/migrations/1.sql': '',
+      'db/seeds/1.sql': '',
+    });
+    expect([Object.keys(services), services.db.schema]).toEqual([['db', 'redis', 'api'], '../db/migrations']);
+  });
+});
+
+test('a database outside of the file is replaced, a frontend is left out, and an old Node.js is named', async () => {
+  const { services, notes, text } = await init({
+    'compose.yaml': `services:
+  api: { build: ., ports: ["80:80"], env_file: .env }
+  web: { build: web, ports: ["81:81"], depends_on: [api] }`,
+    '.env': 'POSTGRES_HOST=db.example\nPOSTGRES_PORT=6543\nPOSTGRES_DB=shop\nCACHE=rediss://:hunter22@kv.example:6380',
+    'package.json': '{ "engines": { "node": "^998 || >=999" } }',
+    'web/Dockerfile': 'FROM node\nCMD npm start',
+    'web/package.json': '{ "scripts": { "start": "react-scripts start" } }',
+  });
+  expect(Object.keys(services)).toEqual(['postgres', 'redis', 'api']);
+  expect(services.postgres.database).toBe('shop');
+  expect(services.api.environment).toMatchObject({ POSTGRES_PORT: '{{postgres.port}}', CACHE: '{{redis.url}}' });
+  expect(text).not.toMatch(/\.example|hunter22/);
+  expect(notes.join()).toContain('asks for Node.js ^998 || >=999');
+});
+
 describe('a start script', () => {
   const started = (script: string, lines = 'CMD ["/opt/start.sh"]', files: Texts = {}) =>
     init({

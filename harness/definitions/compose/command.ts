@@ -225,10 +225,16 @@ function withoutOverride(words: readonly string[], around: Surroundings): Steps 
 /** It finds the tools of the project as a script does, and installs nothing. */
 const RUN_TOOL = ['npm', 'exec', '--no', '--'];
 
-function scriptsIn(folder: string): ReadonlyMap<string, string> {
+/** Empty if the command runs no script. */
+export const scriptNameIn = (command: string): string => /^(?:npm|pnpm|yarn) (?:run )?(\S+)/.exec(command)?.[1] ?? '';
+
+export const scriptsIn = (folder: string): ReadonlyMap<string, string> => textsIn(folder, 'scripts');
+
+/** A field of package.json. */
+export function textsIn(folder: string, field: 'scripts' | 'engines'): ReadonlyMap<string, string> {
   try {
-    const { scripts } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8').replace(/^\uFEFF/, ''));
-    return new Map(Object.entries(scripts).map(([name, text]) => [name, String(text)]));
+    const fields = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8').replace(/^\uFEFF/, ''));
+    return new Map(Object.entries(fields[field]).map(([name, text]) => [name, String(text)]));
   } catch {
     // The note about the command says what is wrong with the file.
     return new Map();

@@ -59,6 +59,26 @@ export const filesOf = ({ build, mounts }: Container): readonly Mount[] => [
 export const imageNameOf = ({ build, image = '' }: Container): string =>
   (build?.stage?.base ?? image).replace(/@.*/, '').replace(/:[^/]*$/, '');
 
+/** For a service that the Compose file lacks. */
+export const plainContainer = (name: string, place: string): Container => ({
+  name,
+  place,
+  fields: new Fields(undefined, name),
+  hosts: [],
+  image: undefined,
+  build: undefined,
+  entrypoint: undefined,
+  command: undefined,
+  environment: new Map(),
+  ownVariables: new Map(),
+  upstreams: [],
+  ports: [],
+  mounts: [],
+  replicas: 1,
+  restart: 'no',
+  dependencies: [],
+});
+
 export async function containerOf(name: string, entry: Entry, reader: Reader): Promise<Container> {
   const fields = new Fields(entry, name);
   const text = (field: string) => textIn(fields, field, reader);

@@ -8,7 +8,7 @@ import { canExecute } from '../../environments/executables.ts';
 import { lacksPackages, nodeStepsOf } from '../../environments/launch/node-steps.ts';
 import { inProject } from '../../environments/launch/project.ts';
 import { type Addresses, type Peer, portName } from './addresses.ts';
-import { localSteps, type Source, startOf } from './command.ts';
+import { localSteps, type Source, startOf, textsIn } from './command.ts';
 import type { Listener } from './ports.ts';
 import type { Project } from './project.ts';
 import type { Variable } from './variables.ts';
@@ -69,17 +69,23 @@ export function ownServiceOf(own: Own, project: Project): Translated {
     ...(isChecked && health.path !== undefined && { ready: { http: health.path } }),
     environment,
   };
-  const { workingDirectory, image } = service;
-  const shared = Object.entries(environment).filter(([, value]) => !/\{\{(?:port|address)\b/.test(value));
-  const before = earlier.map((command) => ({
+  return { service, before: earlier.map((command) => stepBefore(service, command)) };
+}
+
+/** A service that runs the command once, in the folder and with the variables of another one. */
+export function stepBefore(
+  { workingDirectory, image, environment = {} }: OwnService,
+  command: CommandLine,
+): OwnService {
+  const shared = Object.entries(environment).filter(([, value]) => !/\{\{(?:port|address)\b/.test(String(value)));
+  return {
     command,
     workingDirectory,
     ...(image && { image, docker: { entrypoint: command } }),
     once: true,
     ready: { within: STEP_SECONDS },
     environment: Object.fromEntries(shared),
-  }));
-  return { service, before };
+  };
 }
 
 function environmentOf({ container, source, addresses }: Own, { note }: Project): { [name: string]: string } {
@@ -152,6 +158,14 @@ function commandsOf(
     return { ...(docker && { docker }) };
   }
   if (lacksPackages(folder)) note('its packages are not installed: run npm install in its folder', 'missing');
+  const wanted = textsIn(folder, 'engines').get('node') ?? '';
+  const lowest = Math.min(...wanted.split('||').map((range) => Number(/^[\s>=^~v]*(\d+)/.exec(range)?.[1] ?? 0)));
+  if (Number.parseInt(process.versions.node, 10) < lowest) {
+    note(
+      `its package.json asks for Node.js ${wanted}, and this is ${process.version}: run the test with that`,
+      'missing',
+    );
+  }
   for (const [program = '', ...words] of steps) {
     const found = nodeStepsOf(
       inProject({ command: [program, ...words], environment, workingDirectory: folder }, folder),

@@ -1,14 +1,26 @@
-/** Finds the addresses to which a proxy passes requests, in its configuration. Often the ports are written only there. */
+/** Finds the addresses to which a proxy passes requests, in its configuration. Often the ports are written only there. It also knows the servers of frontends. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFile } from '../../environments/executables.ts';
 import { addressesIn } from './addresses.ts';
-import { isFolder } from './command.ts';
+import { isFolder, scriptNameIn, scriptsIn, startOf } from './command.ts';
 import { type Container, filesOf, imageNameOf } from './container.ts';
 import type { Reader } from './project.ts';
 
 export const isProxy = (container: Container): boolean =>
   /(?:^|\/)(?:nginx[\w-]*|openresty|traefik|caddy|haproxy|envoy[\w-]*|httpd)$/.test(imageNameOf(container));
+
+const PAGE_SERVER =
+  /^(?:npx )?(?:serve|http-server|react-scripts|ng|vue-cli-service|webpack(?:-dev-server)?|vite)(?: |$)/;
+
+/** Whether it only serves the files of a frontend. Vite also runs backends, which depend on nothing or on one of the `databases`. */
+export function servesPages(container: Container, folder: string, databases: readonly string[]): boolean {
+  if (container.dependencies.some(({ name }) => databases.includes(name))) return false;
+  const command = startOf(container)
+    .words.join(' ')
+    .replace(/^\S*sh -c /, '');
+  return container.dependencies.length > 0 && PAGE_SERVER.test(scriptsIn(folder).get(scriptNameIn(command)) ?? command);
+}
 
 const CONFIGURATION = /^\/(?:etc|usr\/local\/(?:etc|openresty|apache2\/conf)|opt\/bitnami|config)(?:\/|$)/;
 const NAME = /\.(?:conf|cfg|template|ya?ml|toml)$|Caddyfile|^default$/;

@@ -15,12 +15,14 @@ import { namedServiceProblems } from '../service-checks.ts';
 import { Addresses, type Peer } from './addresses.ts';
 import { builtInOf, catchesMail, databaseIn } from './built-in.ts';
 import { sourceOf } from './command.ts';
-import { type Container, containerOf, imageNameOf } from './container.ts';
-import { Fields, type Note, refusal } from './entry.ts';
+import { type Container, containerOf, imageNameOf, plainContainer } from './container.ts';
+import { type Note, refusal } from './entry.ts';
+import { hostedDatabases } from './hosted.ts';
+import { addMigration, MIGRATES, tablesOf, withoutSqlTools } from './migrations.ts';
 import { type Own, ownServiceOf, type Translated } from './own-service.ts';
 import { healthOf, portsOf, WORKER } from './ports.ts';
 import { envExamplesIn, type Project, type ProjectOptions, readProject } from './project.ts';
-import { isProxy, upstreamsOf } from './proxies.ts';
+import { isProxy, servesPages, upstreamsOf } from './proxies.ts';
 
 export interface Translation {
   readonly name: string;
@@ -38,7 +40,8 @@ export async function translate(options: ProjectOptions, folder: string): Promis
   const note: Note = ({ place }, text, kind) =>
     notes.set(`${place}: ${text}`, { place, text, isMissing: kind === 'missing' });
   const project = await readProject(options, note);
-  const containers = await containersOf(project);
+  const written = await containersOf(project);
+  const containers = [...hostedDatabases(written, project), ...written];
   const taken = new Set<string>();
   const services = new Map<string, DatabaseService | OwnService>();
   const peers = new Map<Container, Peer>();
@@ -56,10 +59,10 @@ export async function translate(options: ProjectOptions, folder: string): Promis
     services.set(name, { ...service, ...(schema && { schema: more.length > 0 ? [schema, ...more] : schema }) });
     container.fields.noteRest(note);
   }
-  const kept = ownServices(
-    containers.filter((container) => !peers.has(container)),
-    { project, peers, taken },
-  );
+  const tables = tablesOf([...peers.values()], services, located);
+  const others = containers.filter((container) => !peers.has(container));
+  const kept = ownServices(tables ? withoutSqlTools(others, tables, note) : others, { project, peers, taken });
+  if (tables?.files().length === 0) addMigration(kept, tables, note);
   for (const [name, { workingDirectory, dependsOn = [], ...service }] of connected(kept, taken)) {
     const directory = workingDirectory === undefined ? '.' : located(workingDirectory);
     services.set(name, {
@@ -106,7 +109,7 @@ function* connected(kept: ReadonlyMap<Own, Translated>, taken: Set<string>): Gen
     let dependsOn = [...new Set(names)];
     for (const step of before) {
       const words = String(step.command);
-      const label = /seed/i.test(words) ? 'seed' : /migrat/i.test(words) ? 'migrate' : 'prepare';
+      const label = /seed/i.test(words) ? 'seed' : MIGRATES.test(words) ? 'migrate' : 'prepare';
       const name = nameOf({ ...container, name: `${peer.name}-${label}` }, taken, () => {});
       yield [name, { ...step, dependsOn }];
       dependsOn = [name];
@@ -183,7 +186,7 @@ interface Naming {
 /** A guess for a service whose port is written nowhere. It gets the variable PORT. */
 const USUAL_PORT = 3000;
 
-function ownServices(given: readonly Container[], { project, peers, taken }: Naming): ReadonlyMap<Own, Translated> {
+function ownServices(given: readonly Container[], { project, peers, taken }: Naming): Map<Own, Translated> {
   // What is noted about a service counts only if the service stays.
   const pending = new Map<Container, Parameters<Note>[]>();
   const readerOf = (container: Container): Project => {
@@ -201,8 +204,9 @@ function ownServices(given: readonly Container[], { project, peers, taken }: Nam
   });
   const listeners = given.map(listenerOf);
   const ports = new Map(listeners.map((own) => [own, portsOf(own, listeners, readerOf(own.container))]));
+  const databases = [...peers.keys()].map(({ name }) => name);
   const isProgram = ({ source, container }: (typeof listeners)[number]) =>
-    source.folder !== undefined && !isProxy(container);
+    source.folder !== undefined && !isProxy(container) && !servesPages(container, source.folder, databases);
   const hasCode = listeners.some(isProgram);
   if (!listeners.some((own) => (isProgram(own) || (!hasCode && !isTool(own.container))) && ports.get(own)?.length)) {
     const guessed =
@@ -288,22 +292,10 @@ function projectContainer({ root, dotEnv, note }: Project, databases: readonly P
       : (['REDIS_URL', { place, value: `redis://${hosts[0]}` }] as const),
   );
   return {
-    name: 'app',
-    place,
-    fields: new Fields(undefined, 'app'),
-    hosts: [],
-    image: undefined,
-    build: undefined,
-    entrypoint: undefined,
+    ...plainContainer('app', place),
     command: { place, words: ['npm', 'start'] },
     environment: new Map([...urls.reverse(), ...dotEnv]),
-    ownVariables: new Map(),
-    upstreams: [],
-    ports: [],
     mounts: [{ place, from: folder, to: '/' }],
-    replicas: 1,
-    restart: 'no',
-    dependencies: [],
   };
 }
 
