@@ -119,7 +119,7 @@ export const checkers = {
 
   set: entry((_, finalEvents) => setElementsWith(finalEvents), { vocabulary: 'g-set' }),
   counter: entry(finalCount, { vocabulary: 'counter' }),
-  'total-queue': entry(({ redelivers }) => totalQueue({ redelivers: redelivers === true }), {
+  'total-queue': entry(({ redelivers }, finalEvents) => totalQueue({ redelivers: redelivers === true, finalEvents }), {
     vocabulary: 'fifo-queue',
     options: { redelivers: { describe: 'The queue delivers at least once, so a value may come several times' } },
   }),

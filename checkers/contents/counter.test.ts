@@ -14,6 +14,9 @@ judges('counter', finalCount, [
   ['the final read failed', 'unknown', 'No client ended', [add, read(10, 1, 0), [20, 1, 'read', {}, 'fail']]],
   ['a failed add is counted', false, 'sum to 2', [add, [5, 0, 'add', { delta: 1 }, 'fail'], read(10, 1, 3)]],
   ['an add that began after the read', false, 'sum to 2', [add, read(10, 1, 3), [20, 0, 'add', { delta: 1 }, 'info']]],
+  ['a read above all adds', false, 'from 0 to 2', [add, read(10, 1, 90), read(20, 1, 2)]],
+  ['a read between two sums', false, 'found 1', [add, read(10, 1, 1), read(20, 1, 2)]],
+  ['a read of a later add', false, 'found 4', [add, read(10, 1, 4), [20, 0, 'add', { delta: 2 }, {}], read(30, 1, 4)]],
   ['no add', 'unknown', 'No add', [read(10, 1, 0)]],
 ]);
 

@@ -1,7 +1,8 @@
 /**
- * Checks that a counter ends with the right value, as Maelstrom's g-counter and pn-counter do. Only final reads count:
+ * Checks that a counter ends with the right value, as Maelstrom's g-counter and pn-counter do. Final reads are
  * the last operation of a process, if it is a read that began after the last acknowledged add. Each must be the sum of
- * the acknowledged adds and of some adds of unknown outcome. If every read must be up to date, use the model `counter`.
+ * the acknowledged adds and of some adds of unknown outcome. Other reads may be stale, but must be the sum of some adds
+ * that had begun. If every read must be up to date, use the model `counter`.
  */
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
@@ -55,21 +56,73 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
     const verdict = violation('wrong-count', because, counter.describe, acknowledged.at(-1), read);
     return { verdict: affecting(verdict, 'wrong', idsOf(wrong)), counts };
   }
+  const invented = inventedReads(operations, adds);
+  const [first] = invented;
+  if (first !== undefined) {
+    const begun = adds.filter((add) => !precedes(first, add));
+    const { low, high } = begun.reduce(withAdd, NO_ADDS);
+    const because = `Client ${first.process}'s read${of} found ${first.output.value} at ${returned(first)}, but no choice among the adds that had begun has that sum: their sums range from ${low} to ${high}.`;
+    const verdict = violation('wrong-count', because, counter.describe, begun.at(-1), first);
+    return { verdict: affecting(verdict, 'wrong', idsOf(invented)), counts };
+  }
   if (acknowledged.length === 0) undecided = `No add${of} was acknowledged, so none can be lost.`;
   return { verdict: undecided === undefined ? undefined : unknown(undecided), counts };
 }
 
+type Ranges = readonly (readonly [low: number, high: number])[];
+
+/** What some of a set of adds can sum to. Beyond a number of ranges, only the bounds and a common divisor are kept. */
+interface Sums {
+  readonly low: bigint;
+  readonly high: bigint;
+  readonly divisor: bigint;
+  readonly ranges: Ranges | undefined;
+}
+
+const NO_ADDS: Sums = { low: 0n, high: 0n, divisor: 0n, ranges: [[0, 0]] };
+const MOST_RANGES = 1_000;
+const gcd = (a: bigint, b: bigint): bigint => (b === 0n ? a : gcd(b, a % b));
+
+function withAdd(sums: Sums, { input }: Add): Sums {
+  const delta = BigInt(input.delta);
+  const [low, high] = delta < 0n ? [sums.low + delta, sums.high] : [sums.low, sums.high + delta];
+  const known = high - low <= Number.MAX_SAFE_INTEGER ? sums.ranges : undefined;
+  const ranges = known && known.length <= MOST_RANGES ? widened(known, input.delta) : undefined;
+  return { low, high, divisor: gcd(delta, sums.divisor), ranges };
+}
+
+/** The reads that no choice among the adds explains, in the order of their returns. */
+function inventedReads(operations: readonly Operation<CounterOps>[], adds: readonly Add[]): readonly Read[] {
+  const reads = operations.filter((read): read is Read => read.f === 'read' && read.outcome === 'ok');
+  let sums = NO_ADDS;
+  let next = 0;
+  return reads
+    .sort((a, b) => a.return - b.return)
+    .filter((read) => {
+      const isBefore = (add: Add): boolean => add.id < (read.completion ?? 0);
+      for (let add = adds[next]; add !== undefined && isBefore(add); add = adds[++next]) sums = withAdd(sums, add);
+      // Adds of other clients that began at the instant of the return count, too.
+      let seen = sums;
+      for (let at = next, add = adds[at]; add !== undefined && add.call < read.return; add = adds[++at])
+        if (!precedes(read, add)) seen = withAdd(seen, add);
+      const { low, high, divisor, ranges } = seen;
+      const value = BigInt(read.output.value);
+      if (value < low || value > high || (divisor !== 0n && value % divisor !== 0n)) return true;
+      return ranges?.some(([from, to]) => from <= value && value <= to) === false;
+    });
+}
+
 /** The values that `sum` and some of the deltas can make, as ascending ranges with both ends included. */
-export function possibleSums(sum: number, deltas: readonly number[]): readonly (readonly [number, number])[] {
-  let ranges: [low: number, high: number][] = [[sum, sum]];
-  for (const delta of deltas) {
-    const all = [...ranges, ...ranges.map(([low, high]) => [low + delta, high + delta] as const)];
-    ranges = [];
-    for (const [low, high] of all.sort(([a], [b]) => a - b)) {
-      const last = ranges.at(-1);
-      if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
-      else ranges.push([low, high]);
-    }
+export const possibleSums = (sum: number, deltas: readonly number[]): Ranges =>
+  deltas.reduce<Ranges>(widened, [[sum, sum]]);
+
+function widened(known: Ranges, delta: number): Ranges {
+  const all = [...known, ...known.map(([low, high]) => [low + delta, high + delta] as const)];
+  const ranges: [low: number, high: number][] = [];
+  for (const [low, high] of all.sort(([a], [b]) => a - b)) {
+    const last = ranges.at(-1);
+    if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
+    else ranges.push([low, high]);
   }
   return ranges;
 }

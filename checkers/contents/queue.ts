@@ -34,13 +34,15 @@ import {
 interface TotalQueueOptions {
   /** Whether the queue delivers at least once, so that a value may be dequeued several times. Default: false. */
   readonly redelivers?: boolean;
+  /** The indices of the events of drains, as in `facts.finalEvents` of a decoded file. */
+  readonly finalEvents?: ReadonlySet<number> | undefined;
 }
 
 type Enqueue = Extract<Operation<QueueOps>, { f: 'enqueue' }>;
 type Dequeue = Extract<Operation<QueueOps>, { f: 'dequeue'; outcome: 'ok' }>;
 
 /** Creates the checker `total-queue`, for lost and repeated values of a queue. */
-export const totalQueue = ({ redelivers = false }: TotalQueueOptions = {}): Checker<QueueOps> => ({
+export const totalQueue = ({ redelivers = false, finalEvents }: TotalQueueOptions = {}): Checker<QueueOps> => ({
   name: 'total-queue',
   summary: redelivers
     ? 'Every acknowledged value is dequeued, and no value that was never enqueued.'
@@ -50,7 +52,7 @@ export const totalQueue = ({ redelivers = false }: TotalQueueOptions = {}): Chec
     const inFinalPhase = finalPhaseOf(history);
     return judgeKeys<QueueOps>(history, (operations, key) => {
       const queue = queueOf(operations, key, (value) => hasFailed(key, value));
-      return judge(queue, redelivers, inFinalPhase);
+      return judge(queue, redelivers, { inFinalPhase, finalEvents });
     });
   },
 });
@@ -99,7 +101,12 @@ function queueOf(
   return { of: ofKey('queue', key), enqueues, acknowledged, ambiguous, deliveries, empties, open, hasFailed };
 }
 
-function judge(queue: Queue, redelivers: boolean, inFinalPhase: InFinalPhase): Judgement {
+interface End {
+  readonly inFinalPhase: InFinalPhase;
+  readonly finalEvents: TotalQueueOptions['finalEvents'];
+}
+
+function judge(queue: Queue, redelivers: boolean, end: End): Judgement {
   const { acknowledged, deliveries, ambiguous, open } = queue;
   const delivered = new Map<Element, Dequeue>();
   const repeated: Element[] = [];
@@ -118,7 +125,7 @@ function judge(queue: Queue, redelivers: boolean, inFinalPhase: InFinalPhase): J
     wrong = affecting(wrong, 'repeated', idsOf(enqueues));
   }
   const missing = acknowledged.filter(({ input }) => !delivered.has(input.value) && !ambiguous.has(input.value));
-  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, inFinalPhase);
+  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, end);
   const verdict = found?.valid === false ? found : (enqueuedTwice(queue) ?? found);
   const counts = {
     acknowledged: acknowledged.length,
@@ -191,7 +198,7 @@ function deliveredTwice(queue: Queue, value: Element, first: Dequeue, second: De
 function lossOf(
   queue: Queue,
   missing: readonly Enqueue[],
-  inFinalPhase: InFinalPhase,
+  { inFinalPhase, finalEvents }: End,
 ): Violation | Undecided | undefined {
   const { of, acknowledged, deliveries, empties, open } = queue;
   if (acknowledged.length === 0) {
@@ -200,7 +207,12 @@ function lossOf(
   const [first] = missing;
   if (first === undefined) return undefined;
   const isAtTheEnd = afterAll<QueueOps>([...acknowledged, ...deliveries.map(([, by]) => by)]);
-  const drained = empties.findLast((empty) => isAtTheEnd(empty) && inFinalPhase(empty));
+  // A drain overlaps its own deliveries, and those of other drains. It found the queue empty when it returned.
+  const isAfterEnqueues = afterAll<QueueOps>(acknowledged);
+  const lastDelivery = deliveries.reduce((last, [, by]) => Math.max(last, by.return), -1);
+  const isLastDrain = (empty: Dequeue): boolean =>
+    finalEvents?.has(empty.id) === true && empty.return > lastDelivery && isAfterEnqueues(empty);
+  const drained = empties.findLast((empty) => isLastDrain(empty) || (isAtTheEnd(empty) && inFinalPhase(empty)));
   if (drained === undefined) {
     const because =
       `The queue${of} was not emptied at the end: ${missing.length} acknowledged values were not dequeued, and no dequeue ` +

@@ -80,11 +80,12 @@ const finalReads = (calls: Calls<CounterOps>) =>
 const counterDefinition: Definition<CounterOps> = {
   objectOf: byKey,
   violates: (shown, all) =>
-    finalReads(all).some((read) => {
+    answered(all, 'read').some((read) => {
+      const isFinal = finalReads(all).includes(read);
       let sums = [0];
       for (const add of tried(all, 'add')) {
         const added = sums.map((sum) => sum + add.input.delta);
-        if (!before(read, add)) sums = add.outcome === 'ok' ? added : [...sums, ...added];
+        if (!before(read, add)) sums = isFinal && add.outcome === 'ok' ? added : [...new Set([...sums, ...added])];
       }
       return shown.includes(read) && !sums.includes(read.output.value);
     }),
