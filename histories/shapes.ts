@@ -187,6 +187,8 @@ const fencedLock: shape.ShapesOf<FencedLockOps> = {
   },
 };
 
+const fencedMutex: shape.ShapesOf<LockOps> = { acquire: fencedLock.acquire, release: lock.release };
+
 const uniqueIds: shape.ShapesOf<UniqueIdsOps> = {
   generate: { input: keyObject, output: shape.object({ key, id: shape.datum }) },
 };
@@ -225,6 +227,8 @@ export const shapes: { readonly [model: string]: { readonly [f: string]: shape.S
   'reentrant-mutex': lock,
   semaphore,
   'fenced-lock': fencedLock,
+  'fenced-mutex': fencedMutex,
+  'reentrant-fenced-mutex': fencedMutex,
   'unique-ids': uniqueIds,
   consensus,
 };
@@ -242,6 +246,8 @@ const lockShapes: { readonly [model: string]: typeof anyLock | undefined } = Obj
   mutex: anyLock,
   'owner-aware-mutex': anyLock,
   'reentrant-mutex': anyLock,
+  'fenced-mutex': anyLock,
+  'reentrant-fenced-mutex': anyLock,
   semaphore: anyLock,
 });
 

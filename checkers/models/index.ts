@@ -7,7 +7,16 @@ import { initialStates, valueNamed, withInitialState } from './beginnings.ts';
 import { consensus } from './consensus.ts';
 import { counter } from './counter.ts';
 import { kv } from './kv.ts';
-import { DEFAULT_CAPACITY, fencedLock, mutex, ownerAwareMutex, reentrantMutex, semaphore } from './locks.ts';
+import {
+  DEFAULT_CAPACITY,
+  fencedLock,
+  fencedMutex,
+  mutex,
+  ownerAwareMutex,
+  reentrantFencedMutex,
+  reentrantMutex,
+  semaphore,
+} from './locks.ts';
 import type { Model } from './model.ts';
 import { fifoQueue, priorityQueue, stack, unorderedQueue } from './queues.ts';
 import { casRegister, register } from './registers.ts';
@@ -38,6 +47,8 @@ export const models = {
   'reentrant-mutex': reentrantMutex,
   semaphore: semaphore(DEFAULT_CAPACITY),
   'fenced-lock': fencedLock,
+  'fenced-mutex': fencedMutex,
+  'reentrant-fenced-mutex': reentrantFencedMutex,
   'unique-ids': uniqueIds,
   consensus,
 } as const;

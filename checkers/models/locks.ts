@@ -231,6 +231,61 @@ function afterRelease(
   return unseen ? [{ ...state, not: [...state.not, token].sort((a, b) => a - b) }] : [];
 }
 
+/** The holder with its count, and the greatest token so far. `isOwn`: the holder has got that token. */
+export interface FencedHolding {
+  readonly holding: Holding;
+  readonly last: number;
+  readonly isOwn: boolean;
+}
+
+/**
+ * The fenced locks of Jepsen's Hazelcast test. Unlike with `fencedLock`, a release needs only the owner, so a client can
+ * release a lock whose token it never saw. A holder that acquires again gets the same token.
+ */
+function fencedMutexOf(name: string, summary: string, isReentrant: boolean): Model<LockOps, FencedHolding> {
+  const tokenOf = (operation: Operation<LockOps>): number | undefined =>
+    (operation.f === 'acquire' && operation.outcome === 'ok' ? operation.output.token : undefined) ?? undefined;
+  return {
+    name,
+    summary,
+    fs: ['acquire', 'release'],
+    init: () => ({ holding: null, last: -Infinity, isOwn: false }),
+    step(state, operation) {
+      const { holding, last, isOwn } = state;
+      if (!isReentrant && holding !== null && operation.f === 'acquire') return wasRefused(operation) ? [state] : [];
+      const token = tokenOf(operation);
+      if (token !== undefined && (isOwn ? token !== last : token <= last)) return [];
+      return reentrantMutex.step(holding, operation).map((next) => {
+        return { holding: next, last: token ?? last, isOwn: next !== null && (isOwn || token !== undefined) };
+      });
+    },
+    key: ({ holding, last, isOwn }) => `${last}${isOwn ? '!' : ''} ${reentrantMutex.key(holding)}`,
+    partition: partitionByKey,
+    operationClass: (operation) => `${tokenOf(operation)} ${lockClass(operation)}`,
+    readonly: wasRefused,
+    describe(operation) {
+      const token = tokenOf(operation);
+      if (token === undefined) return describeLockOperation(operation);
+      return describeOperation(operation, byOwner(operation.input.owner), `token ${token}`);
+    },
+    describeState({ holding, last, isOwn }) {
+      const token = last === -Infinity ? '' : `, ${isOwn ? 'with' : 'last'} token ${last}`;
+      return `${holding === null ? 'free' : `held ${byOwner(holding.owner)}`}${token}`;
+    },
+  };
+}
+
+export const fencedMutex = fencedMutexOf(
+  'fenced-mutex',
+  'A lock whose acquires return increasing tokens; a release needs only the owner.',
+  false,
+);
+export const reentrantFencedMutex = fencedMutexOf(
+  'reentrant-fenced-mutex',
+  'A fenced mutex that its owner may acquire again, with the same token.',
+  true,
+);
+
 /** Whether the operation was refused. If its outcome is unknown, a refusal had no effect and need not be placed. */
 function wasRefused(operation: Operation<LockOps>): boolean {
   if (operation.outcome === 'info') return false;

@@ -32,6 +32,8 @@ const OF_MODELS: { readonly [model: string]: Classifier } = {
   mutex,
   'owner-aware-mutex': mutex,
   'reentrant-mutex': mutex,
+  'fenced-mutex': (suspect) => mutex(suspect) ?? tokens(suspect),
+  'reentrant-fenced-mutex': (suspect) => mutex(suspect) ?? tokens(suspect),
   'fenced-lock': (suspect) => mutex(suspect) ?? tokens(suspect),
   'unique-ids': uniqueIds,
   consensus: decision,

@@ -8,7 +8,15 @@ import { consensus } from '../../models/consensus.ts';
 import { counter } from '../../models/counter.ts';
 import type { AnyModel } from '../../models/index.ts';
 import { kv } from '../../models/kv.ts';
-import { fencedLock, mutex, ownerAwareMutex, reentrantMutex, semaphore } from '../../models/locks.ts';
+import {
+  fencedLock,
+  fencedMutex,
+  mutex,
+  ownerAwareMutex,
+  reentrantFencedMutex,
+  reentrantMutex,
+  semaphore,
+} from '../../models/locks.ts';
 import type { Model } from '../../models/model.ts';
 import { fifoQueue, priorityQueue, stack, unorderedQueue } from '../../models/queues.ts';
 import { casRegister, register } from '../../models/registers.ts';
@@ -79,6 +87,8 @@ export const allDrawnModels: readonly DrawnModel[] = [
   drawn(semaphore(2), locks.drawSemaphore),
   drawn(semaphore(3), locks.drawSemaphore),
   drawn(fencedLock, locks.drawFencedLock),
+  drawn(fencedMutex, locks.drawFencedMutex),
+  drawn(reentrantFencedMutex, locks.drawFencedMutex),
   drawn(uniqueIds, containers.drawUniqueIds),
   drawn(consensus, containers.drawConsensus),
   drawn(coin, drawCoin),

@@ -29,6 +29,8 @@ export const drawFencedLock: Draw<FencedLockOps> = {
   },
 };
 
+export const drawFencedMutex: Draw<LockOps> = { ...drawLock, outputs: drawFencedLock.outputs };
+
 export function answered(f: string, input: unknown): readonly unknown[] {
   const field = f === 'acquire' ? 'acquired' : 'released';
   return [true, false].map((answer) => ({ ...(input as object), [field]: answer }));
