@@ -15,8 +15,8 @@ import { stats } from './stats.ts';
 
 /**
  * Judges a history against a model: `await check(history, models['cas-register'])`. The history consists of events or
- * paired operations. The result names the algorithm that decided, and explains a violation. Throws only if the events
- * cannot be paired.
+ * paired operations. The result names the algorithm that decided, and explains a violation. Throws if the events
+ * cannot be paired, or if a built-in model does not understand a value.
  */
 export async function check<V extends Vocabulary, S>(
   history: CheckableHistory<V>,

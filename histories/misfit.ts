@@ -2,7 +2,7 @@
  * Finds the first event of a file that a model or checker does not understand, and says which field is wrong. Checkers
  * trust the types of their histories, so this must come before them.
  */
-import { excerptOf } from '../harness/core/errors.ts';
+import { excerptOf, UserError } from '../harness/core/errors.ts';
 import { isObject, type Json } from '../harness/core/json.ts';
 import type { Op } from './op.ts';
 import { serviceShapes } from './service-shapes.ts';
@@ -22,6 +22,12 @@ type Shapes = { readonly [f: string]: ShapePair };
 export function misfitOf(history: readonly Op[], vocabulary: string, user: string): Misfit | undefined {
   const known = Object.hasOwn(serviceShapes, vocabulary) ? serviceShapes[vocabulary] : shapesOfModel(vocabulary);
   return known === undefined ? undefined : firstMisfit(history, known, user);
+}
+
+/** Throws a UserError for the first event that a built-in model would misread. Accepts everything for other models. */
+export function assertUnderstood(history: readonly Op[], model: string): void {
+  const misfit = misfitOf(history, model, `model ${model}`) ?? changedArgument(history);
+  if (misfit !== undefined) throw new UserError(`op ${misfit.index}: ${misfit.problem}`);
 }
 
 function firstMisfit(history: readonly Op[], known: Shapes, user: string): Misfit | undefined {

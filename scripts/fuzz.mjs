@@ -14,6 +14,7 @@ const fuzzers = {
   revisions: 'dist/checkers/testing/mvcc/fuzz/main.js',
   oracles: 'dist/checkers/testing/oracles/main.js',
   input: 'dist/harness/testing/fuzz/input/main.js',
+  readers: 'dist/harness/testing/fuzz/readers/main.js',
   alarms: 'dist/harness/testing/fuzz/alarms/main.js',
 };
 

@@ -7,6 +7,7 @@ import { decodeHistory } from '../../histories/index.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
 import { judgeFile } from '../actions/check/judge-history.ts';
 import type { Judgement } from '../actions/check/judgement.ts';
+import { trial } from '../testing/fuzz/readers/property.ts';
 
 const { signal } = new AbortController();
 
@@ -23,8 +24,7 @@ function ednOf(lines: string): string {
 }
 
 function judge(lines: string, model?: string, nil?: NilReading): Promise<Judgement> {
-  const { history, isNilSeen } = decodeHistory(ednOf(lines), 'x.edn');
-  return judgeFile({ name: 'x.edn', history, model, nil, isNilSeen, judging: { signal } });
+  return judgeFile({ ...decodeHistory(ednOf(lines), 'x.edn'), name: 'x.edn', model, nil, judging: { signal } });
 }
 
 const wrote1 = '0 invoke write 1 | 0 ok write 1';
@@ -35,13 +35,18 @@ const registers: readonly (readonly [what: string, lines: string, valid: Judgeme
   ['a read of nil after a write, if the meaning of nil is unclear', `${wrote1} | ${readNil}`, 'unknown', '--nil seen'],
   ['the same, if an unset register was read as nil before', `${readNil} | ${wrote1} | ${readNil}`, false, 'Stale read'],
   ['a history that is invalid for both meanings of nil', `${wrote1} | ${readNil} | 0 invoke read | 0 ok read 2`, false],
-  ['a failed cas without an error', `${wrote1} | 1 invoke cas [1 2] | 1 fail cas [1 2]`, false],
+  [
+    'a failed cas without an error',
+    `${wrote1} | 1 invoke cas [1 2] | 1 fail cas [1 2]`,
+    'unknown',
+    'failed-cas=compared',
+  ],
   [
     'the same, if reads also fail without an error',
     `1 invoke read | 1 fail read | ${wrote1} | 1 invoke cas [1 2] | 1 fail cas [1 2]`,
     true,
   ],
-  ...['precondition-failed', 'value-mismatch', 'did-not-succeed', 'cas-failed', 'precondition'].map(
+  ...['precondition-failed', 'value-mismatch', 'did-not-succeed', 'cas-failed'].map(
     (error) =>
       [
         `a cas that failed by :${error}`,
@@ -111,7 +116,37 @@ const registers: readonly (readonly [what: string, lines: string, valid: Judgeme
   ],
 ];
 
+/** As in Jepsen's Hazelcast test: each request has a number, and only a success names the client. */
+const hazelcast = (process: number, f: string, uid: number, client: string, fence = 0): string =>
+  `${process} invoke ${f} ${uid} | ${process} ok ${f} {:client "${client}" :fence ${fence} :uid ${uid}}`;
+const heldOnce = `${hazelcast(0, 'acquire', 1, 'a', 5)} | ${hazelcast(0, 'release', 2, 'a')}`;
+const heldTwice = `${hazelcast(0, 'acquire', 1, 'a', 5)} | ${hazelcast(0, 'acquire', 2, 'a', 5)}`;
+const releasedBlindly = `${heldOnce} | 1 invoke acquire 3 | 1 info acquire 3 | ${hazelcast(3, 'release', 4, 'b')}`;
+const twoPermits = `${hazelcast(0, 'acquire', 1, 'a')} | ${hazelcast(1, 'acquire', 2, 'b')}`;
+
 const others: readonly (readonly [what: string, lines: string, valid: Judgement['valid'], model?: string])[] = [
+  ['fences of Hazelcast', `${heldOnce} | ${hazelcast(1, 'acquire', 3, 'b', 6)}`, true],
+  ['a fence of Hazelcast that falls', `${heldOnce} | ${hazelcast(1, 'acquire', 3, 'b', 4)}`, false],
+  ['a release of a fence that nobody saw', releasedBlindly, true],
+  ['the same as a fenced-lock', releasedBlindly, true, 'fenced-lock'],
+  ['a holder that gets its fence again', heldTwice, 'unknown'],
+  ['the same if that is allowed', heldTwice, true, 'reentrant-fenced-mutex'],
+  ['the same if it is not', heldTwice, false, 'fenced-mutex'],
+  ['a second holder of a reentrant lock', `${heldTwice} | ${hazelcast(1, 'acquire', 3, 'b', 6)}`, false],
+  ['two holders without fences', twoPermits, 'unknown'],
+  ['the same as a semaphore', twoPermits, true, 'semaphore'],
+  [
+    'locks with names',
+    '0 invoke acquire {:lock 1} | 0 ok acquire | 1 invoke acquire {:lock 2} | 1 ok acquire',
+    'unknown',
+  ],
+  ['a drain of nil', '0 invoke enqueue 1 | 0 ok enqueue 1 | 1 invoke drain | 1 ok drain nil', 'unknown'],
+  ['a list that becomes nil', '0 invoke append 1 | 0 ok append 1 | 0 invoke read | 0 ok read nil', 'unknown'],
+  [
+    'an empty set as nil',
+    '0 invoke read | 0 ok read nil | 0 invoke add 1 | 0 ok add 1 | 0 invoke read | 0 ok read [1]',
+    true,
+  ],
   [
     'a drain that returned all elements',
     '0 invoke enqueue 1 | 0 ok enqueue 1 | 0 invoke enqueue 2 | 0 ok enqueue 2 | 1 invoke drain | 1 ok drain [1 2]',
@@ -247,6 +282,18 @@ describe('registers', () => {
   });
 });
 
+// Each choice of a form has a chance of 1 in 30 or more, so 400 files try each several times.
+test('no form of a history gets the opposite of its true verdict', async () => {
+  const counts = { valid: 0, invalid: 0, unknown: 0, refused: 0 };
+  for (let seed = 1; seed <= 400; seed++) {
+    const { verdict, problem } = await trial(seed);
+    expect(problem).toBeUndefined();
+    counts[verdict]++;
+  }
+  expect(counts.valid).toBeGreaterThan(150);
+  expect(counts.invalid).toBeGreaterThan(40);
+});
+
 describe('other objects', () => {
   for (const [what, lines, valid, model] of others) {
     test(what, async () => {
@@ -261,7 +308,7 @@ describe('other objects', () => {
     const judged = await judge(swapped);
     expect(judged).toMatchObject({ valid: false, model: 'fifo-queue' });
     expect(judged.notes?.join()).toContain('As unordered-queue the history is linearizable');
-    expect((await judge(swapped, 'fifo-queue')).notes).toBeUndefined();
+    expect((await judge(swapped, 'fifo-queue')).notes?.join()).not.toContain('unordered-queue');
   });
 });
 

@@ -6,6 +6,7 @@
 import { compileForRuns } from '../core/compiler.ts';
 import { UserError } from '../core/errors.ts';
 import { PACKAGE_VERSION } from '../core/versions.ts';
+import { printable } from '../core/wording.ts';
 import { followOuterProcess } from '../environments/real/inside.ts';
 import type { Command } from './command.ts';
 import { interruptedExitCode } from './command.ts';
@@ -83,7 +84,7 @@ export async function main(words: readonly string[], io: Io): Promise<number> {
     const isBug = !(error instanceof UserError);
     const text = isBug ? crashReport(error) : error.message;
     if (isJson) io.stdout.write(`${JSON.stringify({ error: text })}\n`);
-    io.stderr.write(`${text}\n`);
+    io.stderr.write(`${isBug ? text : printable(text)}\n`);
     return isBug ? EXIT.crash : EXIT.badArguments;
   }
 }

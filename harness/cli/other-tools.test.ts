@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import * as library from '../../checkers/index.ts';
-import { decodeHistory } from '../../histories/index.ts';
+import { decodeHistory, operationsOf } from '../../histories/index.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 
 const sandbox = new Sandbox();
@@ -422,6 +422,22 @@ test('the library compares vectors by their contents', async () => {
 });
 
 test.each([
+  ['cas', { from: null, to: 1 }, { from: null, to: 1 }, 'the field applied is missing'],
+  ['read', {}, 4, 'it is no object'],
+  ['read', { key: 'a' }, { key: 'b', value: null }, 'as in the invocation'],
+])('the library refuses a malformed %s: %#', async (f, input, output, says) => {
+  const history = [
+    { index: 0, time: 0, process: 0, type: 'invoke', f, value: input },
+    { index: 1, time: 1, process: 0, type: 'ok', f, value: output },
+  ] as const;
+  const model = library.modelFor('cas-register');
+  await expect(library.check(history, model)).rejects.toThrow(says);
+  await expect(library.check(operationsOf(history), model)).rejects.toThrow(says);
+});
+
+test.each([
+  ['{"a": [{"process": 0, "type": "invoke"}], "b": [{"process": 1, "type": "invoke"}]}', 'one list of events'],
+  ['{"process": 0, "type": "\u202e"}', '\\u202e'],
   [all(op(0, 'broadcast', '1', '7'), finalRead(1, '[1]')), 'as in the invocation, got 7'],
   [all(op(0, 'enqueue', '1', '7'), op(1, 'dequeue', '', '1')), 'as in the invocation, got 7'],
   [all(op(0, 'transfer', '{:from 0 :to 1 :amont 3}')), 'a whole number as :amount'],

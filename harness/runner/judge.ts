@@ -15,7 +15,9 @@ import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import { withAdvice } from '../../checkers/violation.ts';
 import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
+import { assertUnderstood } from '../../histories/misfit.ts';
 import type { Op } from '../../histories/op.ts';
+import { withSharedValues } from '../../histories/values.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { needsLeader } from '../../nemesis/victims.ts';
 import type { Json } from '../core/json.ts';
@@ -260,8 +262,14 @@ export interface JudgedHistory {
   readonly witness?: Json;
 }
 
-/** Judges a history for linearizability. The model is given by name. */
+/** Judges a history for linearizability. The model is given by name. Throws if it does not understand a value. */
 export async function judgeHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
+  assertUnderstood(history, options.model);
+  return judgeFittingHistory(withSharedValues(history), options);
+}
+
+/** For a history that is known to fit the model, and whose equal values are shared. */
+export async function judgeFittingHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
   const { model, ...bounds } = options;
   const result = await checkHistory(history, modelFor(model), bounds);
   const { valid, algorithm, operations, elapsedMs } = result;

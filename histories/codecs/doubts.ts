@@ -4,7 +4,6 @@
  * if all readings agree (harness/actions/check/judge-readings.ts).
  */
 import { UserError } from '../../harness/core/errors.ts';
-import type { Decoded } from './decoded.ts';
 
 /** A part of a file that has several meanings, or that was not understood. */
 export interface Doubt<Meaning extends string = string> {
@@ -56,18 +55,23 @@ export class Guesses {
  * Reads with the default meanings. `read` is called again for other meanings, so it must not use up its input. That
  * input stays in memory only if there is a doubt.
  */
-export function readWithGuesses(read: (guesses: Guesses) => Decoded, assumed: Assumptions = {}): Decoded {
+export function readWithGuesses<Read extends object>(
+  read: (guesses: Guesses) => Read,
+  assumed: Assumptions = {},
+): Read {
   const guesses = new Guesses(assumed);
   const decoded = read(guesses);
   const { doubts } = guesses;
-  return doubts.length === 0 ? decoded : { ...decoded, doubts, reread: (others) => readWithGuesses(read, others) };
+  return doubts.length === 0
+    ? decoded
+    : { ...decoded, doubts, reread: (others: Assumptions) => readWithGuesses(read, others) };
 }
 
 /** A field or column that the reader does not know. `others` are the meanings that it can give to it on request. */
 export function unreadField<Meaning extends string = never>(
   field: string,
   line: number,
-  others?: Doubt<Meaning>['meanings'],
+  others?: Partial<Doubt<Meaning>['meanings']>,
 ): Doubt<'ignored' | Meaning> {
   return {
     // The flag separates its parts with commas and equals signs.

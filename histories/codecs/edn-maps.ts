@@ -5,7 +5,7 @@
  */
 import { excerptOf, type UserError } from '../../harness/core/errors.ts';
 import { malformed } from './decoded.ts';
-import { EventFields, type Form, type RawEvent, rawEvent, toRawEvent } from './edn.ts';
+import { type Edn, EventFields, type Form, fieldsOf, type RawEvent, toRawEvent } from './edn.ts';
 import { EdnReader, endOfLine, isInWord } from './edn-reader.ts';
 import { HeldText, MAX_DEPTH, tooDeep } from './pieces.ts';
 
@@ -17,7 +17,7 @@ interface MapOptions {
   readonly line?: number;
   onMap(form: Form): void;
   /** If set, gets the maps that the fast parser can read, and `onMap` gets only the others. */
-  readonly onEvent?: (event: RawEvent) => void;
+  readonly onFields?: (fields: EventFields, line: number) => void;
 }
 
 interface Bracket {
@@ -36,8 +36,12 @@ const IS_STRUCTURE = Uint8Array.from({ length: 128 }, (_, code) =>
   Number('"\n;\\()[]{}'.includes(String.fromCharCode(code))),
 );
 
-export function ednEvents(file: string, onEvent: (event: RawEvent) => void): MapFinder {
-  return new MapFinder({ file, onEvent, onMap: (form) => onEvent(rawEvent(form, file)) });
+export function ednEvents(
+  file: string,
+  onEvent: (event: RawEvent, others: ReadonlyMap<string, Edn> | undefined) => void,
+): MapFinder {
+  const onFields = (fields: EventFields, line: number): void => onEvent(toRawEvent(fields, file, line), fields.others);
+  return new MapFinder({ file, onFields, onMap: (form) => onFields(fieldsOf(form, file), form.line) });
 }
 
 export class MapFinder {
@@ -120,12 +124,12 @@ export class MapFinder {
   }
 
   #map(text: string, from: number, isLast: boolean): number {
-    const { file, onEvent, onMap } = this.#options;
+    const { onFields, onMap } = this.#options;
     const line = this.#line;
-    if (onEvent !== undefined && !this.#isNextDiscarded) {
+    if (onFields !== undefined && !this.#isNextDiscarded) {
       const fields = new EventFields();
       if (this.#reader.mapAt(text, from, fields)) {
-        onEvent(toRawEvent(fields, file, line));
+        onFields(fields, line);
         this.#hasMaps = true;
         this.#line += this.#reader.newlines;
         return this.#reader.at;

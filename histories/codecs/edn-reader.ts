@@ -89,7 +89,7 @@ export class EdnReader {
     if (first === OPEN_MAP) return this.#entries(new Map());
     if (first !== HASH) return this.#literal(first);
     if (this.#text.charCodeAt(++this.at) !== OPEN_MAP) throw UNSUPPORTED;
-    return this.#vector(CLOSE_MAP);
+    return sortSet(this.#vector(CLOSE_MAP));
   }
 
   /** Skips white space and comments. Returns the code of the next character, or -1 at the end. */
@@ -231,6 +231,20 @@ export class EdnReader {
     this.at = at + 1;
     return this.#microDepth > 0 && isEdnText(value) ? JSON.stringify(value) : value;
   }
+}
+
+/** Gives equal sets the same order, because they become vectors. */
+export function sortSet(elements: unknown[]): unknown[] {
+  if (elements.every((element) => typeof element === 'number')) return elements.sort((a, b) => a - b);
+  const named = elements.map((element) => ({ element, text: sortText(element) }));
+  return named.sort((a, b) => Number(a.text > b.text) - Number(a.text < b.text)).map(({ element }) => element);
+}
+
+function sortText(value: unknown): string {
+  if (typeof value !== 'object' || value === null)
+    return typeof value === 'string' ? JSON.stringify(value) : `${value}`;
+  if (value instanceof Map) return `{${[...value].map(sortText).sort()}}`;
+  return value instanceof Date ? `${value.getTime()}` : `[${Object.values(value).map(sortText)}]`;
 }
 
 /** Copies a part of a text. In V8, a part of 13 or more characters keeps the whole text in memory. */

@@ -18,7 +18,7 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
     scalar,
     fc.array(tie('value'), { maxLength: 4 }).map((all) => `[${all.join(' ')}]`),
     fc.array(tie('value'), { maxLength: 4 }).map((all) => `( ${all.join(', ')}) ; a comment\n`),
-    fc.array(tie('value'), { maxLength: 4 }).map((all) => `#{${all.join(' ')}}`),
+    tie('value').map((only) => `#{${only}}`),
     fc.array(fc.tuple(scalar, tie('value')), { maxLength: 3 }).map((all) => `{${all.flat().join(' ')}}`),
   ),
 }));
@@ -42,6 +42,8 @@ test.each([
     ],
   ],
   ['[[:w 1 9007199254740993]]', [['w', 1, 9007199254740993n]]],
+  ['#{10 9}', [9, 10]],
+  ['#{#{:b :a} "1" 1}', ['1', 1, ['a', 'b']]],
   // These are not micro-operations but the value of a register with a key.
   ['[:k [:a :b]]', ['k', ['a', 'b']]],
 ])('parses %s', (text, expected) => expect(parseSimpleEdn(text)).toEqual(expected));

@@ -1,7 +1,7 @@
 /**
  * Reads EDN text for the decoders of Jepsen and Knossos histories: parses values, and
- * checks the fields that every event has. The dialects interpret `:value`. `:index` is ignored: events are numbered in
- * the order of the file.
+ * checks the fields that every event has. The dialects interpret `:value`, and other-fields.ts the other
+ * fields.
  */
 
 import { parseEDNString } from 'edn-data';
@@ -9,12 +9,13 @@ import { excerptOf } from '../../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { OpType, Process } from '../op.ts';
 import { malformed } from './decoded.ts';
-import { EdnReader } from './edn-reader.ts';
+import { EdnReader, sortSet } from './edn-reader.ts';
 import { isNatural } from './jsonl.ts';
-import { isTooDeep, tooDeep } from './pieces.ts';
+import { isTooDeep, MAX_DEPTH, tooDeep } from './pieces.ts';
+import { type Instant, parseTime } from './times.ts';
 
 /**
- * A parsed EDN value: a scalar, an array (for vectors, lists and sets), a Map, or `{ tag, val }` for a tagged value.
+ * A parsed EDN value: a scalar, an array (for vectors, lists and sorted sets), a Map, or `{ tag, val }` for a tagged value.
  * Keywords and strings both become strings.
  */
 export type Edn = unknown;
@@ -29,8 +30,7 @@ export interface RawEvent {
   readonly value: Edn;
   /** The key of the operation, in formats that have a separate field for it. */
   readonly key?: Edn;
-  /** Nanoseconds. Times since 1970 are bigints, because they are too large for a number. */
-  readonly time?: number | bigint;
+  readonly time?: Instant;
   readonly error?: string;
   /**
    * The field `:observed` that this harness adds: `true` if the read found an unset register or the cas found another
@@ -57,13 +57,24 @@ export function parseEdn(text: string, reader = new EdnReader()): Edn {
 function parseByLibrary(text: string): Edn {
   const value = parseEDNString(fixNumbers(text), {
     mapAs: 'map',
-    setAs: 'array',
+    setAs: 'set',
     listAs: 'array',
     keywordAs: 'string',
     charAs: 'string',
   });
-  if (isTooDeep(value)) throw new TooDeep();
-  return value;
+  const plain = text.includes('#{') ? withSortedSets(value, MAX_DEPTH) : value;
+  if (isTooDeep(plain)) throw new TooDeep();
+  return plain;
+}
+
+function withSortedSets(value: Edn, levels: number): Edn {
+  if (typeof value !== 'object' || value === null) return value;
+  if (levels < 0) throw new TooDeep();
+  const inner = (one: Edn): Edn => withSortedSets(one, levels - 1);
+  if (value instanceof Set) return sortSet([...value].map(inner));
+  if (value instanceof Map) return new Map([...value].map(([key, of]) => [inner(key), inner(of)]));
+  if (Array.isArray(value)) return value.map(inner);
+  return 'val' in value ? { ...value, val: inner(value.val) } : value;
 }
 
 /**
@@ -77,7 +88,7 @@ function fixNumbers(text: string): string {
   );
 }
 
-/** The fields of an event that have a meaning. Their names have no colon. Faster than a Map, and drops the others. */
+/** The fields of an event that have a meaning. Their names have no colon. Faster than a Map. */
 export class EventFields {
   process: Edn = undefined;
   type: Edn = undefined;
@@ -87,6 +98,8 @@ export class EventFields {
   key: Edn = undefined;
   error: Edn = undefined;
   observed: Edn = undefined;
+  index: Edn = undefined;
+  #others: Map<string, Edn> | undefined;
   isFinal = false;
   seeksToBeginning = false;
 
@@ -96,19 +109,32 @@ export class EventFields {
     else if (name === 'f') this.f = value;
     else if (name === 'value') this.value = value;
     else if (name === 'time') this.time = value;
+    else if (name === 'index') this.index = value;
     else if (name === 'key') this.key = value;
     else if (name === 'error') this.error = value;
     else if (name === 'observed') this.observed = value;
-    else if (name === 'final?') this.isFinal = value === true;
+    else if (name === 'final?' || name === 'final') this.isFinal = value === true;
     else if (name === 'seek-to-beginning?') this.seeksToBeginning = value === true;
+    else {
+      this.#others ??= new Map();
+      this.#others.set(errorText(name), value);
+    }
+  }
+
+  /** All other fields. The index matters only if there is no time. */
+  get others(): ReadonlyMap<string, Edn> | undefined {
+    if (this.index === undefined || (this.time !== undefined && this.time !== NO_CLOCK)) return this.#others;
+    return (this.#others ?? new Map()).set('index', this.index);
   }
 }
 
+const NO_CLOCK = -1;
+
 /** Reads a map that the fast parser has given up on. */
-export function rawEvent(form: Form, file: string): RawEvent {
+export function fieldsOf(form: Form, file: string): EventFields {
   const fields = new EventFields();
   for (const [name, value] of parseMap(form, file)) fields.set(name, value);
-  return toRawEvent(fields, file, form.line);
+  return fields;
 }
 
 /** Checks the fields that every event has. `mark` is the prefix of field names in messages. */
@@ -116,7 +142,8 @@ export function toRawEvent(fields: EventFields, file: string, line: number, mark
   const { type, value, key, error, observed } = fields;
   const given = toNumber(fields.process);
   const f = fields.f ?? defaultFunction(given, value);
-  const time = toNumber(fields.time);
+  const hasTime = fields.time !== undefined && fields.time !== null && fields.time !== NO_CLOCK;
+  const time = hasTime ? parseTime(fields.time) : undefined;
   const process = isNatural(given) || given === 'nemesis' ? given : UNNUMBERED;
   const isLeftOut = given === undefined || given === null;
   const wrong = (field: 'process' | 'type' | 'f' | 'time', expected: string): Error => {
@@ -127,19 +154,15 @@ export function toRawEvent(fields: EventFields, file: string, line: number, mark
     throw wrong('process', `a whole number from 0, a name, or ${mark}nemesis`);
   if (!isType(type)) throw wrong('type', `one of ${mark}invoke, ${mark}ok, ${mark}fail, ${mark}info`);
   if (typeof f !== 'string' || f === '') throw wrong('f', 'the name of a function');
-  if (time !== undefined && time !== null && typeof time !== 'number' && typeof time !== 'bigint')
-    throw wrong('time', 'a number of nanoseconds');
-  // A time of -1 means no clock, and a fraction has an unknown unit. Without times, the order of the file is used.
+  if (hasTime && time === undefined) throw wrong('time', 'a number, or a date like 2026-03-01T10:00:00.5Z');
   const event: { -readonly [Field in keyof RawEvent]: RawEvent[Field] } =
-    isNatural(time) || (typeof time === 'bigint' && time > 0n)
-      ? { line, process, type, f, value, time }
-      : { line, process, type, f, value };
+    time === undefined ? { line, process, type, f, value } : { line, process, type, f, value, time };
   if (key !== undefined) event.key = key;
   if (typeof observed === 'boolean') event.isObserved = observed;
   if (process === UNNUMBERED && typeof given === 'string') event.processName = given;
   if (fields.isFinal) event.isFinal = true;
   if (fields.seeksToBeginning && f === 'assign') event.seeksToBeginning = true;
-  if (error !== undefined && error !== null) event.error = errorText(error);
+  if (error !== undefined && error !== null && error !== false) event.error = errorText(error);
   return event;
 }
 

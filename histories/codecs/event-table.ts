@@ -31,6 +31,7 @@ export class EventTable {
   /** The values and events that have no form as numbers, in their order. */
   readonly #objects: unknown[] = [];
   #objectAt = 0;
+  #isComplete = false;
   readonly #functions = new Map<string, number>();
   /** Lines and times are written as their distance from those of the last event. */
   #line = 0;
@@ -46,7 +47,7 @@ export class EventTable {
     const lines = line - this.#line;
     const elapsed = typeof time === 'number' ? time - this.#time : (time ?? 0);
     this.#follow(event);
-    if (otherFields > 0 || !isSmall(process) || !isSmall(elapsed) || !isSmall(lines)) {
+    if (otherFields > 0 || !isSmall(process) || !isSmall(elapsed) || !Number.isInteger(time ?? 0) || !isSmall(lines)) {
       this.#put(IS_OBJECT);
       this.#objects.push(event);
       return;
@@ -94,12 +95,13 @@ export class EventTable {
     this.#block[this.#at++] = rest;
   }
 
-  /** Passes all events in their order, and forgets them. */
-  drain(onEvent: (event: RawEvent) => void): void {
+  /** Passes all events in their order. No event can be added afterwards. */
+  replay(onEvent: (event: RawEvent) => void): void {
     const functions = [...this.#functions.keys()];
-    this.#beginBlock(0);
-    this.#line = this.#time = 0;
-    for (let block = this.#blocks.shift(); block !== undefined; block = this.#blocks.shift()) {
+    if (!this.#isComplete) this.#beginBlock(0);
+    this.#isComplete = true;
+    this.#line = this.#time = this.#objectAt = 0;
+    for (const block of this.#blocks) {
       this.#block = block;
       for (this.#at = 0; this.#at < block.length; ) {
         const event = this.#event(functions);
@@ -141,8 +143,6 @@ export class EventTable {
   }
 
   #object(): unknown {
-    const object = this.#objects[this.#objectAt];
-    this.#objects[this.#objectAt++] = undefined;
-    return object;
+    return this.#objects[this.#objectAt++];
   }
 }

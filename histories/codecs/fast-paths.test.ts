@@ -103,7 +103,7 @@ const histories = fc
 
 function resultOf(read: () => Decoded) {
   try {
-    const { lineOf: _, ...decoded } = read();
+    const { lineOf: _, reread: _reread, ...decoded } = read();
     return decoded;
   } catch (error) {
     return String(error);
@@ -120,7 +120,7 @@ test('a table returns its events, and its sample gives the history that all even
         importer.add(event);
       }
       const drained: RawEvent[] = [];
-      table.drain((event) => drained.push(event));
+      table.replay((event) => drained.push(event));
       expect(drained).toEqual(events);
       const result = resultOf(() => importer.end());
       expect(result).toEqual(resultOf(() => importEvents(events, 'h')));

@@ -24,8 +24,8 @@ describe('fixtures', () => {
   });
 
   it.each(Object.entries(good))('decode: %s', (file, { format, model, operations, warnings = [] }) => {
-    const { isNilSeen: _, lineOf: _lines, facts: _facts, ...decoded } = decodeHistory(read('good', file), file);
-    expect({ ...decoded, history: operationsOf(decoded.history).map(write) }).toEqual({
+    const decoded = decodeHistory(read('good', file), file);
+    expect({ ...decoded, history: operationsOf(decoded.history).map(write) }).toMatchObject({
       format,
       model,
       history: operations,

@@ -1,90 +1,127 @@
 /**
  * Converts the events of an imported history to the harness's own format: numbers them, gives each completion the input
- * of its invocation, and translates the values with a dialect. Accepts two deviations: a process that continues after
- * an unknown outcome gets a new number, and if times go backwards (Jepsen sets them before it orders the events), the
- * order of the file is used, unless it lists whole operations one after the other. Refuses histories that contradict themselves.
+ * of its invocation, and translates the values with a dialect. A process that continues after an unknown outcome gets a
+ * new number. Refuses histories that contradict themselves.
  */
 
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Op, Process } from '../op.ts';
 import { type Decoded, type Facts, HistoryReader, malformed } from './decoded.ts';
-import { type Completion, type Dialect, DialectMismatch } from './dialects/dialect.ts';
-import { recognise, recogniseBySample } from './dialects/index.ts';
+import { type Completion, type Dialect, DialectMismatch, splitKey } from './dialects/dialect.ts';
+import { isFailureInValue, reportOtherFields } from './dialects/dropped-values.ts';
+import { type Recogniser, recognise, recogniseBySample } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
 import { kvDialect } from './dialects/registers.ts';
-import { errorText, type RawEvent, toJson } from './edn.ts';
+import { type Guesses, readWithGuesses } from './doubts.ts';
+import { type Edn, errorText, type RawEvent, toJson } from './edn.ts';
 import { ednEvents } from './edn-maps.ts';
+import { Extent, extentOf, sortedByTime } from './event-order.ts';
 import { EventTable } from './event-table.ts';
+import { type OtherClock, OtherFields } from './other-fields.ts';
 import type { PieceDecoder } from './pieces.ts';
 import { RepeatedValues } from './repeated-values.ts';
+import type { Instant } from './times.ts';
 
 /** The last step of all decoders for Jepsen's formats, so that a run gives the same history in every format. */
 export class EventImporter {
   readonly #file: string;
   readonly #model: string | undefined;
+  readonly #recognise: Recogniser;
   readonly #table = new EventTable();
   readonly #extent = new Extent();
+  readonly #fields: OtherFields;
 
-  constructor(file: string, model: string | undefined) {
+  constructor(file: string, model: string | undefined, recogniser: Recogniser = recognise) {
     this.#file = file;
     this.#model = model;
+    this.#recognise = recogniser;
+    this.#fields = new OtherFields(file);
   }
 
-  readonly add = (event: RawEvent): void => {
+  /** `others` are the fields that a RawEvent does not have. */
+  readonly add = (event: RawEvent, others?: ReadonlyMap<string, Edn>): void => {
     this.#extent.add(event);
+    this.#fields.add(event, others);
     this.#table.add(event);
   };
 
   end(): Decoded {
-    const sample = this.#extent.needsSorting ? undefined : this.#table.sample.events();
-    const recognised = sample && recogniseBySample(sample, this.#file, this.#model);
+    return readWithGuesses((guesses) => this.#read(guesses));
+  }
+
+  #read(guesses: Guesses): Decoded {
+    const [file, model] = [this.#file, this.#model];
+    const { clock, complete } = this.#fields.meanings(guesses);
+    const isPlain = this.#recognise === recognise && !complete && this.#extent.whyToSort(guesses) === undefined;
+    const sample = isPlain ? this.#table.sample.events() : undefined;
+    const recognised = sample && recogniseBySample(sample, file, model);
     if (recognised === undefined) {
       const events: RawEvent[] = [];
-      this.#table.drain((event) => events.push(event));
-      return importEvents(events, this.#file, this.#model);
+      this.#table.replay((event) => events.push(complete?.(event) ?? event));
+      return importInOrder(events, { file, model, guesses, clock, recogniser: this.#recognise });
     }
     const { prepare, dialects, facts } = recognised;
-    const translator = new Translator(this.#file, dialects, this.#extent);
-    this.#table.drain((event) => translator.add(prepare(event)));
+    const translator = new Translator(file, dialects, this.#extent, guesses);
+    this.#table.replay((event) => translator.add(prepare(event)));
     return withFacts(translator.end(), facts);
   }
 }
 
-export function importEvents(given: readonly RawEvent[], file: string, model?: string): Decoded {
-  const { events, dialects, facts } = recognise(given, file, model);
-  return withFacts(importHistory(events, file, dialects), facts);
+export const importEvents = (events: readonly RawEvent[], file: string, model?: string): Decoded =>
+  readWithGuesses((guesses) => importInOrder(events, { file, model, guesses, recogniser: recognise }));
+
+/** For a reader that knows the dialects of its events. */
+export const importHistory = (events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded =>
+  readWithGuesses((guesses) =>
+    importInOrder(events, { file, guesses, recogniser: (sorted) => ({ events: sorted, dialects, facts: {} }) }),
+  );
+
+interface ImportOptions {
+  readonly file: string;
+  readonly model?: string | undefined;
+  readonly guesses: Guesses;
+  readonly clock?: OtherClock | undefined;
+  readonly recogniser: Recogniser;
+}
+
+function importInOrder(
+  given: readonly RawEvent[],
+  { file, model, guesses, clock, recogniser }: ImportOptions,
+): Decoded {
+  const asGiven = extentOf(given, clock);
+  const why = asGiven.whyToSort(guesses);
+  // Without processes, only the lines show which completion belongs to which invocation.
+  const numbered = why === undefined ? undefined : numberProcesses(given, file);
+  const ordered = numbered === undefined ? given : sortedByTime(numbered.events);
+  const { events, dialects, facts } = recogniser(ordered, file, model, guesses);
+  const translator = new Translator(file, dialects, events === given ? asGiven : extentOf(events, clock), guesses);
+  for (const event of events) translator.add(event);
+  const decoded = withFacts(translator.end(), { ...numbered?.facts, ...facts });
+  if (why === undefined) return decoded;
+  const warning = `${file}:${asGiven.backwardsLine}: times go backwards from this line; sorted the events by time, because ${why}`;
+  return { ...decoded, warnings: [warning, ...decoded.warnings] };
 }
 
 const withFacts = (decoded: Decoded, facts: Facts): Decoded => ({ ...decoded, facts: { ...decoded.facts, ...facts } });
-
-export function importHistory(events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded {
-  const extent = new Extent();
-  for (const event of events) extent.add(event);
-  if (extent.needsSorting) {
-    const sorted = events.toSorted(({ time: a = 0 }, { time: b = 0 }) => Number(a > b) - Number(a < b));
-    const warning = `${file}:${extent.backwardsLine}: times go backwards from this line; sorted the events by time, because the file lists one whole operation after the other`;
-    const decoded = importHistory(sorted, file, dialects);
-    return { ...decoded, warnings: [warning, ...decoded.warnings] };
-  }
-  const translator = new Translator(file, dialects, extent);
-  for (const event of events) translator.add(event);
-  return translator.end();
-}
 
 class Translator {
   readonly #file: string;
   readonly #dialects = new Map<string, Dialect>();
   readonly #extent: Extent;
   readonly #processes: ProcessNumbers;
-  readonly #open = new Map<Process, Op | undefined>();
+  readonly #open = new Map<Process, { call: RawEvent | undefined; input: Json }>();
+  readonly #guesses: Guesses;
+  readonly #toNanoseconds: (time: Instant) => number;
   readonly #values = new RepeatedValues();
   readonly #reader: HistoryReader;
   readonly #names = new Map<number, string>();
   readonly #finalEvents = new Set<number>();
   #time = -1;
 
-  constructor(file: string, dialects: readonly Dialect[], extent: Extent) {
+  constructor(file: string, dialects: readonly Dialect[], extent: Extent, guesses: Guesses) {
     this.#file = file;
+    this.#guesses = guesses;
+    this.#toNanoseconds = extent.clock.converter();
     for (const dialect of dialects)
       for (const f of dialect.fs) if (!this.#dialects.has(f)) this.#dialects.set(f, dialect);
     this.#extent = extent;
@@ -128,17 +165,18 @@ class Translator {
       const known = [...this.#dialects.keys()].join(', ');
       throw malformed(this.#file, event.line, `expected :f to be one of ${known}, got ${f}`);
     }
+    if (dialect.fields !== undefined) reportOtherFields(event, dialect.fields, this.#guesses);
     if (type === 'invoke') {
       const op = { index, time, process, type, f, value: this.#values.share(dialect.input(event)) };
-      this.#open.set(process, op);
+      this.#open.set(process, { call: event, input: op.value });
       return op;
     }
     const invoked = this.#open.get(process);
-    this.#open.set(process, undefined);
     // The reader refuses this completion. A dialect could not read it without the invocation.
-    if (invoked?.f !== f) return { index, time, process, type, f, value: null };
-    const { value } = invoked;
-    const completion = complete(event, value, dialect);
+    if (invoked?.call?.f !== f) return { index, time, process, type, f, value: null };
+    const { call, input: value } = invoked;
+    invoked.call = undefined;
+    const completion = complete(call, event, value, dialect, this.#guesses);
     if (completion.type === 'ok')
       return { index, time, process, type: 'ok', f, value: this.#values.share(completion.value, value) };
     const { type: outcome, error } = completion;
@@ -148,61 +186,27 @@ class Translator {
 
   /** Uses the position in the file if times are missing, and adjusts times that go backwards. */
   #timeOf({ time: given }: RawEvent, index: number): number {
-    const { hasTimes, hasLargeTimes, firstTime, backwardsLine } = this.#extent;
-    if (!hasTimes || given === undefined) return index;
-    // Nanoseconds since 1970 do not fit into a number, but those since the first event do.
-    const time = Number(hasLargeTimes ? BigInt(given) - BigInt(firstTime ?? 0) : given);
-    if (backwardsLine === undefined) return time;
+    const { hasTimes, backwardsLine } = this.#extent;
+    if (!hasTimes) return index;
+    // Only an event of the nemesis can lack its time here.
+    const time = given === undefined ? Math.max(0, this.#time) : this.#toNanoseconds(given);
     // Make the times strictly increasing. With equal times, calls would rank before returns and not in the order of the
     // file.
-    this.#time = Math.max(time, this.#time + 1);
+    this.#time = backwardsLine === undefined ? time : Math.max(time, this.#time + 1);
     return this.#time;
   }
 }
 
-/** What must be known about all events before the first one gets its time and its process. */
-class Extent {
-  hasTimes = true;
-  hasLargeTimes = false;
-  firstTime: number | bigint | undefined;
-  /** The first line whose time is before that of the event above it. */
-  backwardsLine: number | undefined;
-  firstFreeProcess = 0;
-  #time: number | bigint = 0;
-  /** No operations overlap in the file, and no process has times that go backwards. */
-  #isByOperation = true;
-  #lastClient: Process | undefined;
-  readonly #timeOf = new Map<Process, number | bigint>();
-
-  /**
-   * Such a file is grouped by client, or got both lines of an operation at its end. Its order would make concurrent
-   * operations follow each other, and a correct system invalid.
-   */
-  get needsSorting(): boolean {
-    return this.hasTimes && this.backwardsLine !== undefined && this.#isByOperation;
+function complete(call: RawEvent, given: RawEvent, input: Json, dialect: Dialect, guesses: Guesses): Completion {
+  const isRead = given.type !== 'ok' || dialect.isVerbatim === true;
+  // Some clients answer a cas with whether it was applied.
+  const isRefusal = !isRead && given.f === 'cas' && splitKey(given.value).value === false;
+  const event: RawEvent = isRefusal ? { ...given, type: 'fail', isObserved: true } : given;
+  if (event.type === 'ok') {
+    const completion = dialect.ok(event, input, guesses);
+    return isRead || !isFailureInValue(call, event, guesses) ? completion : { type: 'fail' };
   }
-
-  add({ time, process, type, line }: RawEvent): void {
-    if (process !== 'nemesis' && process >= this.firstFreeProcess) this.firstFreeProcess = process + 1;
-    if (time === undefined) {
-      this.hasTimes = false;
-      return;
-    }
-    this.firstTime ??= time;
-    this.hasLargeTimes ||= typeof time === 'bigint';
-    if (time < this.#time) this.backwardsLine ??= line;
-    this.#time = time;
-    if (!this.#isByOperation || process === 'nemesis') return;
-    this.#isByOperation =
-      (type === 'invoke' || process === this.#lastClient) && time >= (this.#timeOf.get(process) ?? time);
-    this.#lastClient = process;
-    this.#timeOf.set(process, time);
-  }
-}
-
-function complete(event: RawEvent, input: Json, dialect: Dialect): Completion {
-  if (event.type === 'ok') return dialect.ok(event, input);
-  const completion = event.type === 'fail' ? dialect.fail?.(event, input) : undefined;
+  const completion = event.type === 'fail' ? dialect.fail?.(event, input, guesses) : undefined;
   if (completion !== undefined) return completion;
   const error = event.error ?? errorInValue(event, input, dialect);
   return { type: event.type === 'info' ? 'info' : 'fail', ...errorField(error) };
@@ -241,15 +245,7 @@ class ProcessNumbers {
 }
 
 export function ednDecoder(file: string, model?: string): PieceDecoder {
-  const importer = new EventImporter(file, model);
-  const maps = ednEvents(file, importer.add);
-  return {
-    push: (piece) => maps.push(piece),
-    end() {
-      maps.end();
-      return importer.end();
-    },
-  };
+  return mapsDecoder(file, new EventImporter(file, model));
 }
 
 /**
@@ -257,13 +253,21 @@ export function ednDecoder(file: string, model?: string): PieceDecoder {
  * `{:process 0, :type :invoke, :f :get, :key "7", :value nil}`. Only accepts operations on maps.
  */
 export function porcupineKvDecoder(file: string): PieceDecoder {
-  const events: RawEvent[] = [];
-  const maps = ednEvents(file, (event) => events.push(event));
+  const asMap: Recogniser = (events) => ({
+    events: numberProcesses(events, file).events,
+    dialects: [kvDialect],
+    facts: {},
+  });
+  return mapsDecoder(file, new EventImporter(file, undefined, asMap));
+}
+
+function mapsDecoder(file: string, importer: EventImporter): PieceDecoder {
+  const maps = ednEvents(file, importer.add);
   return {
     push: (piece) => maps.push(piece),
     end() {
       maps.end();
-      return importHistory(numberProcesses(events, file).events, file, [kvDialect]);
+      return importer.end();
     },
   };
 }

@@ -189,11 +189,13 @@ function isResult(text: string): boolean {
   }
 }
 
+const OTHER_THAN_KV = /:f\s+:(?!(?:get|put|append|delete|cas)[\s,}])/;
+
 function detectFormat(text: string, file: string): HistoryFormat | undefined {
   refuseOtherFiles(text, file);
   if (/^\s*\{\s*"/.test(text)) return hasOwnLines(text) ? 'jsonl' : 'jepsen-json';
   if (/^\s*\[\s*\{\s*"/.test(text)) return 'jepsen-json';
-  if (/^\s*\{[^{}]*:key\b/.test(text)) return 'porcupine-kv';
+  if (/^\s*\{[^{}]*:key\b/.test(text) && !OTHER_THAN_KV.test(text.slice(0, START_LENGTH))) return 'porcupine-kv';
   if (looksLikePolySi(text)) return 'polysi';
   if (looksLikeJepsenLog(text)) return 'jepsen-log';
   if (/^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/.test(text)) return 'edn';

@@ -1,14 +1,14 @@
 /**
  * Reads events in JSON that tools in other languages write: Jepsen's events or Porcupine's operations, as an array, one
  * object per line, pretty-printed, or inside an object such as {"history": [...]}. Names and types may have the colon
- * of a keyword, the process may be called `client`, and unknown fields are ignored. The dialects interpret the values.
+ * of a keyword, the process may be called `client`, and other-fields.ts reads unknown fields. The dialects interpret the values.
  */
 
 import { excerptOf } from '../../harness/core/errors.ts';
 import { isObject, type Json, type JsonObject } from '../../harness/core/json.ts';
 import { type Decoded, malformed } from './decoded.ts';
 import { jsonDialect } from './dialects/plain.ts';
-import { type Edn, EventFields, endOfValue, type Form, type RawEvent, toRawEvent } from './edn.ts';
+import { type Edn, EventFields, endOfValue, type Form, toRawEvent } from './edn.ts';
 import { MapFinder } from './edn-maps.ts';
 import { EventImporter, importHistory } from './importer.ts';
 import { eventsOf, type OperationValues } from './intervals.ts';
@@ -82,7 +82,7 @@ class JsonEvents {
   /** Replaces an object such as {"history": [...]} by the events in it. */
   #unwrap(): void {
     const [only] = this.#first;
-    const list = only && eventsField(only.object);
+    const list = only && eventsField(only, this.#file);
     if (only === undefined || list === undefined) return;
     const { text } = only;
     const at = text.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
@@ -112,17 +112,27 @@ class JsonEvents {
       return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
     }
     const importer = new EventImporter(file, this.#model);
-    return { add: (form) => importer.add(jsonEvent(form, file)), end: () => importer.end() };
+    return { add: (form) => addEvent(importer, form, file), end: () => importer.end() };
   }
 }
 
 /** Returns the name of the field that contains the events. Undefined if the object is an event itself. */
-function eventsField(object: JsonObject): string | undefined {
+function eventsField({ object, line }: JsonForm, file: string): string | undefined {
   if ('type' in object || 'process' in object) return undefined;
-  return Object.keys(object).find((name) => {
-    const value = object[name];
-    return Array.isArray(value) && value.length > 0 && value.every(isObject);
-  });
+  const lists = Object.entries(object).flatMap(([name, list]) =>
+    Array.isArray(list) && list.length > 0 && list.every(isObject)
+      ? [{ name, fields: Object.keys(list[0] ?? {}) }]
+      : [],
+  );
+  const [first, second] = lists.filter(({ fields }) =>
+    fields.some((field) => /^:?(?:process|f|op|input)$/i.test(field)),
+  );
+  if (second === undefined) return (first ?? lists[0])?.name;
+  throw malformed(
+    file,
+    line,
+    `expected one list of events, got ${excerptOf(first?.name)} and ${excerptOf(second.name)}: join them`,
+  );
 }
 
 function parseForm({ text, line }: Form, file: string): JsonForm {
@@ -143,7 +153,7 @@ function isJson(text: string): boolean {
   }
 }
 
-function jsonEvent({ line, object }: JsonForm, file: string): RawEvent {
+function addEvent(importer: EventImporter, { line, object }: JsonForm, file: string): void {
   const fields = new EventFields();
   for (const name in object) fields.set(withoutColon(name), toEdn(object[name] ?? null));
   const { type, f, error } = fields;
@@ -151,7 +161,7 @@ function jsonEvent({ line, object }: JsonForm, file: string): RawEvent {
   if (typeof type === 'string') fields.type = withoutColon(type).toLowerCase();
   if (typeof f === 'string') fields.f = withoutColon(f);
   if (typeof error === 'string') fields.error = withoutColon(error);
-  return toRawEvent(fields, file, line, '');
+  importer.add(toRawEvent(fields, file, line, ''), fields.others);
 }
 
 function processOf(process: Edn): Edn {

@@ -39,14 +39,12 @@ test('the order of the file stays if the clock of one process was set back', () 
 const CAS = '"process":0,"f":"cas","value":{"key":"x","from":null,"to":1}';
 
 test.each([
-  [`{"time":1,"type":"invoke",${CAS}}`, ':1: expected index to be a whole number'],
-  [`{"type":"invoke",${CAS},"index":0}`, ':1: expected time to be a whole number'],
-  [
-    `{"index":0,"time":1798261190001375384,"type":"invoke",${CAS}}`,
-    ':1: time 1798261190001375384 is too large; subtract',
-  ],
-])('names the field that is wrong in %s', (line, message) => {
-  expect(() => decodeHistory(`${line}\n`, 'h.jsonl')).toThrow(message);
+  `{"time":1,"type":"invoke",${CAS}}`,
+  `{"type":"invoke",${CAS},"index":0}`,
+  `{"index":0,"time":1798261190001375384,"type":"invoke",${CAS}}`,
+  `{"index":0,"time":"2026-03-01T10:00:00Z","type":"invoke",${CAS}}`,
+])('our own values need no index, and no time in nanoseconds: %s', (line) => {
+  expect(decodeHistory(`${line}\n`, 'h.jsonl').history).toMatchObject([{ value: { key: 'x', from: null, to: 1 } }]);
 });
 
 test('a completion without its value does not turn a file of ours into one of Jepsen', () => {

@@ -29,6 +29,7 @@ test.each<readonly [string, readonly Instant[], readonly number[]]>([
   ['time', [1_772_359_200, 1_772_359_201], [0, 1e9]],
   ['time', [1_772_359_200_000, 1_772_359_200_000.5], [0, 5e5]],
   ['time', [TEN + 1n, TEN], [1, 0]],
+  ['time_ns', [0.5, 0.75], [0, 25e7]],
   ['Start (ms)', [5, 7], [0, 2e6]],
 ])('the field %s with %s has the nanoseconds %s', (field, instants, nanoseconds) => {
   const clock = new Clock();

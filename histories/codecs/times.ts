@@ -72,7 +72,9 @@ export class Clock {
     const [earliest, latest] = [this.#earliest, this.#latest];
     if (earliest > latest) return Number;
     const isLarge = latest > Number.MAX_SAFE_INTEGER || earliest < Number.MIN_SAFE_INTEGER;
-    let scale = isLarge ? 1 : (this.unitNs ?? this.#likelyUnit());
+    // Rounding fractions of nanoseconds would make different times equal.
+    const named = this.unitNs === 1 && this.#hasFractions ? undefined : this.unitNs;
+    let scale = isLarge ? 1 : (named ?? this.#likelyUnit());
     if (scale === 1 && !isLarge && !this.#hasFractions && earliest >= 0) return Number;
     // A history holds 104 days of nanoseconds. A longer one is shown as if it were shorter.
     while ((Number(latest) - Number(earliest)) * scale > Number.MAX_SAFE_INTEGER / 2) scale /= 1_000;

@@ -12,7 +12,7 @@ async function* inPieces(bytes: Buffer, size: number): AsyncGenerator<Uint8Array
 
 async function resultOf(read: () => DecodedHistory | Promise<DecodedHistory>) {
   try {
-    const { lineOf, ...decoded } = await read();
+    const { lineOf, reread: _, ...decoded } = await read();
     return { ...decoded, lines: decoded.history.map(({ index }) => lineOf?.(index)) };
   } catch (error) {
     return String(error);

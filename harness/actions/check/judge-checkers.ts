@@ -11,6 +11,7 @@ import {
   checkers,
 } from '../../../checkers/table.ts';
 import { unrecordedPollError } from '../../../histories/codecs/dialects/kafka.ts';
+import { threadsOf } from '../../../histories/codecs/dialects/processes.ts';
 import { outcomesIn } from '../../../histories/faults.ts';
 import { type Misfit, misfitOf } from '../../../histories/misfit.ts';
 import { UserError } from '../../core/errors.ts';
@@ -74,7 +75,7 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
   }));
   const context = {
     model: modelFor('register'),
-    concurrency: threadsOf(file),
+    concurrency: threadsOf(history),
     nemeses,
     linearizable: judging,
     finalEvents: file.facts?.finalEvents,
@@ -123,21 +124,3 @@ function signalOf({ signal, timeLimitMs }: FileToJudge['judging']): AbortSignal 
 }
 
 const NO_FAULTS: Verdict = { valid: 'unknown', because: 'The history does not record what any fault did.' };
-
-/**
- * The number of client threads. After an unknown outcome a thread continues as a new process, whose number is greater by
- * the number of threads. So it is the least number at which no two processes of one thread overlap.
- */
-function threadsOf({ history }: FileToJudge): number {
-  const retired = new Set<number>();
-  let threads = 1;
-  for (const { process, type } of history) {
-    if (process === 'nemesis') continue;
-    if (type === 'info') retired.add(process);
-    while (process >= threads && !retired.has(process - threads)) threads++;
-    if (threads > MOST_THREADS) break;
-  }
-  return threads;
-}
-
-const MOST_THREADS = 100_000;

@@ -66,6 +66,8 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   // `set` is also the name of Jepsen's checker, whose histories do not fit our model of that name.
   if (model === 'set' && misfitOf(file.history, model, model) !== undefined && fittingCheckers(file).includes('set'))
     return judgeByCheckers(file, ['set']);
+  if (model === 'fenced-lock' && model !== file.fitting && suggestModel(file.history) === 'fenced-mutex')
+    return withNotes(await judgeAsModel(file, 'fenced-mutex'), [RELEASE_WITHOUT_TOKEN]);
   const weaker = WEAKER[model.split(':', 1).join()];
   const why = file.facts?.eventual;
   if (!isByModel && why !== undefined && (weaker === 'set' || weaker === 'counter')) {
@@ -79,6 +81,8 @@ async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
 
 const EVERY_FINAL_READ =
   'All reads at the end must have the element. Jepsen and Maelstrom look only at the one that began last, so they may pass this run.';
+
+const RELEASE_WITHOUT_TOKEN = 'Judged as fenced-mutex, because the file does not show the token of each release.';
 
 const shared = (file: FileToJudge): FileToJudge => ({ ...file, history: withSharedValues(file.history) });
 

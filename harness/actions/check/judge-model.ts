@@ -10,28 +10,43 @@ import type { Op } from '../../../histories/op.ts';
 import { canonical } from '../../../histories/values.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { shellWord } from '../../core/wording.ts';
-import { type JudgedHistory, judgeHistory } from '../../runner/judge.ts';
+import { type JudgedHistory, judgeFittingHistory } from '../../runner/judge.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 /** Other models that have the same operations as the inferred one. The verdict can differ between them. */
 const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
   'fifo-queue': ['unordered-queue'],
-  mutex: ['owner-aware-mutex', 'reentrant-mutex'],
+  mutex: ['owner-aware-mutex'],
+};
+
+/** A holder that acquires again is a bug of one kind of lock, and the purpose of the other. */
+const REENTRANT: { readonly [model: string]: string } = {
+  mutex: 'reentrant-mutex',
+  'fenced-lock': 'reentrant-fenced-mutex',
+  'fenced-mutex': 'reentrant-fenced-mutex',
 };
 
 /** Expects that the history fits the model, and that its equal values are shared. */
 export async function judgeByModel(file: FileToJudge, model: string): Promise<Judgement> {
   const { name, history, judging } = file;
   const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
-    judgeHistory(read, { ...judging, model: by });
+    judgeFittingHistory(read, { ...judging, model: by });
 
   let judged = await judge(history);
   const notes: string[] = [];
   if (judged.valid === false && file.model === undefined && readsOnlyEmpty(history))
     return { ...withoutVerdict(judged, ONLY_EMPTY), source: name, notes };
-  if (judged.valid === false && !model.includes(':') && file.facts?.beginsEmpty !== true) {
+  const reentrant = judged.valid === false && file.model === undefined ? REENTRANT[model] : undefined;
+  if (reentrant !== undefined) {
+    const other = await judge(history, reentrant);
+    const because = `The history is not linearizable if a holder must not acquire the lock again (--model ${model}). It ${other.valid === true ? 'is' : 'may be'} linearizable if it may (--model ${reentrant}).`;
+    if (other.valid !== false) return { ...withoutVerdict(judged, because), source: name, notes };
+    // A violation that comes later does not blame a holder for acquiring again.
+    if (blockedOf(other) > blockedOf(judged)) judged = other;
+  }
+  if (judged.valid === false && judged.model === model && !model.includes(':') && file.facts?.beginsEmpty !== true) {
     const attempts = operationsOf(history.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
-    const blocked = (judged.witness as { readonly blocked?: number } | undefined)?.blocked;
+    const blocked = blockedOf(judged);
     const fits = await stateThatFits(
       { operations: operationsOf(history), attempts, blocked, model },
       (operations, by) => checkLinearizable(operations, by, judging),
@@ -47,6 +62,8 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
   if (file.model === undefined) notes.push(...(await otherModels(judged, history, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
 }
+
+const blockedOf = ({ witness }: JudgedHistory): number => Number(objectOf(witness).blocked ?? -1);
 
 /** An empty set, list or counter is no unset register, but nothing else shows which object it is. */
 function readsOnlyEmpty(history: readonly Op[]): boolean {

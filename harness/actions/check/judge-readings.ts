@@ -4,6 +4,7 @@
  * they disagree, the verdict is unknown, and names the flag that decides.
  */
 import type { Validity } from '../../../checkers/checker.ts';
+import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import type { Assumptions, Doubt } from '../../../histories/codecs/doubts.ts';
 import { withNilDoubt } from '../../../histories/nil-reads.ts';
 import { UserError } from '../../core/errors.ts';
@@ -23,7 +24,11 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const read = async (assumed: Assumptions): Promise<Reading> => {
     const reading = readingOf(file, assumed);
     const open = (reading.doubts ?? []).filter(({ name }) => assumed[name] === undefined);
-    return { assumed, open, judged: await judge(reading) };
+    const unused = Object.keys(file.assumed ?? {}).filter((name) => !reading.doubts?.some((one) => one.name === name));
+    const judged = await judge(reading);
+    if (unused.length === 0) return { assumed, open, judged };
+    const note = printable(`--assume ${unused.join(', ')} had no effect, because the file raises no such question.`);
+    return { assumed, open, judged: { ...judged, notes: [...(judged.notes ?? []), note] } };
   };
   const first = await read({ ...file.assumed, ...(file.nil && { nil: file.nil }) });
   const unread = first.open.filter(({ isUnread }) => isUnread);
@@ -77,10 +82,19 @@ async function agreed(
       if (judged.valid !== valid) return judged;
       // A violation that needs no strict meaning holds for the strict ones too.
       if (doubt.isStrictestFirst && shown === first.judged) shown = judged;
+      else shown = withCommonLevels(shown, judged);
     }
     assumed = { ...assumed, [doubt.name]: defaultOf(doubt) };
   }
   return shown;
+}
+
+/** Two readings with the same verdict may differ at other isolation levels. */
+function withCommonLevels(one: Judgement, { isolation: other }: Judgement): Judgement {
+  if (one.isolation === undefined || other === undefined) return one;
+  const { levels } = one.isolation;
+  const common = levelNames.map((name) => [name, levels[name] === other.levels[name] ? levels[name] : 'unknown']);
+  return { ...one, isolation: { ...one.isolation, levels: Object.fromEntries(common) as Levels } };
 }
 
 function withDisagreement(first: Judgement, other: Judgement, doubt: Doubt, meaning: string): Judgement {

@@ -15,8 +15,6 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
   const entries = [...clients, ...lines];
   return [
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),
-    ...(facts.lacksTimes || facts.lacksRealTime
-      ? ['The file has no times in whole numbers, so those above show only an order.']
-      : []),
+    ...(facts.lacksTimes || facts.lacksRealTime ? ['The file has no times, so those above show only an order.'] : []),
   ];
 }

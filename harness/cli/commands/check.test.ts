@@ -77,7 +77,7 @@ describe('harness check', () => {
     const { code, result } = await sandbox.json(`check ${file}`);
     expect(code).toBe(1);
     expect(result).toEqual({
-      notes: ['The file has no times in whole numbers, so those above show only an order.'],
+      notes: ['The file has no times, so those above show only an order.'],
       ...judged,
       valid: false,
       operations: 2,

@@ -6,15 +6,18 @@
  */
 
 import type { Json } from '../../../harness/core/json.ts';
-import { unknownReadError } from '../../nil-reads.ts';
+import { nilDoubt } from '../../nil-reads.ts';
+import type { Guesses } from '../doubts.ts';
 import { type Edn, type RawEvent, toNumber } from '../edn.ts';
 import {
   type Completion,
   type Dialect,
   DialectMismatch,
   element,
+  elementsIn,
   excerptOfEdn,
   keyOnly,
+  readOfNil,
   splitKey,
   wholeNumber,
 } from './dialect.ts';
@@ -53,10 +56,13 @@ export const containerDialects: readonly Dialect[] = [
  * Replaces each drain with dequeues. `:drain` dequeues until the queue is empty and completes with all elements. For
  * example, a drain that returned `[1 2]` becomes three concurrent dequeues, which return 1, 2 and nil. A drain with an
  * unknown outcome may have removed every element that was not seen later, so it becomes that many dequeues with an
- * unknown outcome.
+ * unknown outcome. The dequeues are marked as final, because the empty one came last although they overlap.
  */
-export function expandDrains(events: readonly RawEvent[]): readonly RawEvent[] {
-  if (!events.some(({ f }) => f === 'drain')) return events;
+export function expandDrains(given: readonly RawEvent[], guesses: Guesses): readonly RawEvent[] {
+  if (!given.some(({ f }) => f === 'drain')) return given;
+  const events = given.map((event) =>
+    event.f === 'drain' && event.type === 'ok' ? withElements(event, guesses) : event,
+  );
   const completions = completionsOf(events);
   let nextProcess =
     events.reduce((last, { process }) => (process === 'nemesis' ? last : Math.max(last, process)), 0) + 1;
@@ -65,10 +71,10 @@ export function expandDrains(events: readonly RawEvent[]): readonly RawEvent[] {
   return events.flatMap((event): RawEvent[] => {
     if (event.f !== 'drain' || event.process === 'nemesis') return [event];
     const { error: _, ...plain } = event;
-    const dequeue = { ...plain, f: 'dequeue' };
+    const dequeue = { ...plain, f: 'dequeue', isFinal: true as const };
     if (event.type === 'invoke') {
       const completion = completions.get(event);
-      const taken = completion === undefined ? 0 : (elementsOf(completion)?.length ?? unseen);
+      const taken = (completion && elementsOf(completion)?.length) ?? unseen;
       const processes = Array.from({ length: completion?.type === 'fail' ? 0 : taken }, () => nextProcess++);
       if (completion !== undefined) processesOf.set(completion, processes);
       return [event.process, ...processes].map((process) => ({ ...dequeue, process }));
@@ -89,6 +95,19 @@ export function expandDrains(events: readonly RawEvent[]): readonly RawEvent[] {
   });
 }
 
+/** A drain that keeps another value than a list has an unknown outcome. */
+function withElements(ok: RawEvent, guesses: Guesses): RawEvent {
+  const { keyed, value } = splitKey(ok.value ?? null);
+  if (Array.isArray(value)) return ok;
+  if (value !== null) {
+    const subject = `the answer ${excerptOfEdn(value)} to the drain on line ${ok.line}, which is not understood`;
+    guesses.choose({ name: 'drain', subject, meanings: { unknown: 'it may have taken any values' }, isUnread: true });
+    return ok;
+  }
+  if (guesses.choose(nilDoubt(`the drain of nil on line ${ok.line}`, 'nothing was there')) === 'unknown') return ok;
+  return { ...ok, value: keyed.key === undefined ? [] : new Tuple(keyed.key, []) };
+}
+
 /** Returns the elements in an `ok` completion, or undefined if it has none. */
 function elementsOf({ type, value: rawValue }: RawEvent): readonly unknown[] | undefined {
   if (type !== 'ok') return undefined;
@@ -101,12 +120,15 @@ function elementsOf({ type, value: rawValue }: RawEvent): readonly unknown[] | u
  */
 function countUnseen(events: readonly RawEvent[]): number {
   let count = 0;
+  // A value that came twice has left the queue only once.
+  const seen = new Set<Edn>();
   for (const event of events) {
     if (event.f === 'enqueue' && event.type === 'invoke') count++;
-    else if (event.f === 'dequeue' && event.type === 'ok') count--;
-    else if (event.f === 'drain') count -= elementsOf(event)?.length ?? 0;
+    else if (event.f === 'dequeue' && event.type === 'ok') seen.add(splitKey(event.value ?? null).value);
+    else if (event.f === 'drain') for (const value of elementsOf(event) ?? []) seen.add(value);
   }
-  return Math.max(0, count);
+  seen.delete(null);
+  return Math.max(0, count - seen.size);
 }
 
 function completionsOf(events: readonly RawEvent[]): ReadonlyMap<RawEvent, RawEvent> {
@@ -121,8 +143,7 @@ function completionsOf(events: readonly RawEvent[]): ReadonlyMap<RawEvent, RawEv
 }
 
 // Jepsen writes counters and sets with the same functions, `:add` and `:read`. A counter reads as a number. A set reads
-// as a collection of all elements, and may have `:remove` and `:contains`. A completed read of nil has an unknown
-// result, as in Knossos. It becomes a `fail`, so checkers ignore it.
+// as a collection of all elements, and may have `:remove` and `:contains`.
 
 const fs = ['add', 'read'];
 
@@ -132,10 +153,12 @@ const jepsenCounter: Dialect = {
     const { keyed, value } = splitKey(rawValue ?? null);
     return f === 'read' ? keyed : { ...keyed, delta: wholeNumber(value) };
   },
-  ok({ f, value: rawValue }, input): Completion {
+  ok(event, input, guesses): Completion {
+    const { f, value: rawValue } = event;
     if (f === 'add') return { type: 'ok', value: input };
     const { keyed, value } = splitKey(rawValue ?? null);
-    return value === null ? unknown : { type: 'ok', value: { ...keyed, value: wholeNumber(value) } };
+    if (value === null) return readOfNil(event, { ...keyed, value: 0 }, guesses);
+    return { type: 'ok', value: { ...keyed, value: wholeNumber(value) } };
   },
 };
 
@@ -145,10 +168,16 @@ const jepsenSet: Dialect = {
     const { keyed, value } = splitKey(rawValue ?? null);
     return f === 'read' ? keyed : { ...keyed, element: element(value) };
   },
-  ok({ f, value: rawValue }, input): Completion {
+  ok(event, input, guesses): Completion {
+    const { f, value: rawValue } = event;
     if (f === 'add' || f === 'remove') return echoed(input, 'element', rawValue);
     const { keyed, value } = splitKey(rawValue ?? null);
-    if (value === null) return unknown;
+    if (value === null)
+      return readOfNil(
+        event,
+        { ...(input as object), ...(f === 'read' ? { elements: [] } : { found: false }) },
+        guesses,
+      );
     if (f === 'contains') {
       // The value is either the answer alone, or a vector of the element and the answer.
       const found = Array.isArray(value) ? value.at(-1) : value;
@@ -157,11 +186,9 @@ const jepsenSet: Dialect = {
     }
     if (!Array.isArray(value))
       throw new DialectMismatch(`a set, vector or list of elements, got ${excerptOfEdn(value)}`);
-    return { type: 'ok', value: { ...keyed, elements: value.map(element) } };
+    return { type: 'ok', value: { ...keyed, elements: elementsIn(value) } };
   },
 };
-
-const unknown: Completion = { type: 'fail', error: unknownReadError };
 
 /**
  * Chooses between the dialects of sets and counters. A history belongs to a set if it removes or looks up elements,

@@ -6,8 +6,10 @@
 
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../../../harness/core/json.ts';
+import { nilDoubt, unknownReadError } from '../../nil-reads.ts';
 import type { Element, Key } from '../../vocabularies.ts';
 import { malformed } from '../decoded.ts';
+import type { Guesses } from '../doubts.ts';
 import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
 import { Tuple, untagged } from './independent-keys.ts';
 
@@ -18,12 +20,16 @@ export type Completion =
 export interface Dialect {
   /** The functions of the dialect. */
   readonly fs: readonly string[];
+  /** It reads all values whole. The others get the checks of dropped-values.ts. */
+  readonly isVerbatim?: true;
+  /** The fields that it reads if a value is a map. */
+  readonly fields?: ReadonlySet<Edn>;
   /** Translates the value of an invocation. */
   input(event: RawEvent): Json;
   /** Translates an `ok` completion. `input` is the translated input of its invocation. */
-  ok(event: RawEvent, input: Json): Completion;
+  ok(event: RawEvent, input: Json, guesses: Guesses): Completion;
   /** Translates a `fail` completion. Undefined means that the operation did not happen. */
-  fail?(event: RawEvent, input: Json): Completion | undefined;
+  fail?(event: RawEvent, input: Json, guesses: Guesses): Completion | undefined;
 }
 
 /** Thrown for a value that the dialect cannot translate. The importer adds file and line to the message. */
@@ -52,7 +58,7 @@ export class Translated {
 
 export function translatedDialect(...fs: readonly string[]): Dialect {
   const jsonOf = ({ value }: RawEvent): Json => (value as Translated).json;
-  return { fs, input: jsonOf, ok: (event) => ({ type: 'ok', value: jsonOf(event) }) };
+  return { fs, isVerbatim: true, input: jsonOf, ok: (event) => ({ type: 'ok', value: jsonOf(event) }) };
 }
 
 // Readers for parts of values that several dialects share.
@@ -82,6 +88,16 @@ export function element(value: Edn): Element {
     throw new DialectMismatch(`a value other than nil, got ${excerptOfEdn(value)}`);
   // Vectors and maps are allowed too, because models can compare them; see histories/values.ts.
   return datum(value) as Element;
+}
+
+/** Does not copy a list of scalars, because the events of the file may stay in memory too. */
+export const elementsIn = (list: readonly Edn[]): readonly Element[] =>
+  list.every((one) => typeof one === 'string' || Number.isSafeInteger(one)) ? (list as Element[]) : list.map(element);
+
+/** A completion with nil in place of the contents. Go writes an empty list so, and Knossos an unknown value. */
+export function readOfNil({ f, line }: RawEvent, empty: Json, guesses: Guesses): Completion {
+  const meaning = guesses.choose(nilDoubt(`the ${f} of nil on line ${line}`, 'nothing was there'));
+  return meaning === 'seen' ? { type: 'ok', value: empty } : { type: 'fail', error: unknownReadError };
 }
 
 export function wholeNumber(value: Edn, field?: string): number {

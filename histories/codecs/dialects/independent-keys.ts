@@ -76,6 +76,34 @@ export function keyMarker(events: readonly RawEvent[]): ((event: RawEvent) => Ra
   };
 }
 
+/**
+ * Rewrites two other spellings of keys as `[key value]`: a read that is called with its key alone, and a cas of
+ * `[key from to]`. Only if all writes are pairs, because the argument of a read can also be the value that it got.
+ */
+export function withKeysInPairs(events: readonly RawEvent[]): readonly RawEvent[] {
+  const isKeyAlone = ({ f, value }: RawEvent): boolean =>
+    f === 'read' && (typeof value === 'string' || typeof value === 'number');
+  const isTriple = ({ f, value }: RawEvent): boolean => f === 'cas' && Array.isArray(value) && value.length === 3;
+  const isCall = ({ process, type }: RawEvent): boolean => process !== 'nemesis' && type === 'invoke';
+  if (!events.some((event) => isCall(event) && (isKeyAlone(event) || isTriple(event)))) return events;
+  const calls = events.filter(isCall);
+  if (calls.every(isKeyAlone) || !calls.every((call) => isKeyAlone(call) || isTriple(call) || looksKeyed(call)))
+    return events;
+  const keys = new Map<RawEvent['process'], Edn>();
+  let isOtherPair = false;
+  const paired = events.map((event) => {
+    const { process, type, value = null } = event;
+    if (process === 'nemesis') return event;
+    if (type === 'invoke') keys.set(process, isKeyAlone(event) ? value : undefined);
+    if (isTriple(event) && Array.isArray(value)) return { ...event, value: [value[0], value.slice(1)] };
+    const key = keys.get(process);
+    if (key === undefined || (isPair(value) && value[0] === key)) return event;
+    isOtherPair ||= type === 'ok' && isPair(value);
+    return { ...event, value: [key, type === 'ok' ? value : null] };
+  });
+  return isOtherPair ? events : paired;
+}
+
 function looksKeyed({ f, value }: RawEvent): boolean {
   const pair = untagged(value);
   return isPair(pair) && (f !== 'cas' || Array.isArray(untagged(pair[1])));

@@ -4,17 +4,18 @@
  */
 
 import type { Facts } from '../decoded.ts';
-import type { RawEvent } from '../edn.ts';
+import { Guesses } from '../doubts.ts';
+import type { Edn, RawEvent } from '../edn.ts';
 import { additionDialect, containerDialects, expandDrains } from './containers.ts';
 import { type Dialect, translatedDialect } from './dialect.ts';
-import { keyMarker, markKeyTuples } from './independent-keys.ts';
+import { keyMarker, markKeyTuples, withKeysInPairs } from './independent-keys.ts';
 import { isKafka, translateKafka } from './kafka.ts';
 import { lockDialect } from './locks.ts';
-import { echoDialect, idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
+import { echoDialect, hasOwnCalls, idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
 import { addInvocations, numberProcesses, type Prepared } from './processes.ts';
 import { appendListDialect, isAppendList, isKv, kvDialect, registerDialect } from './registers.ts';
 import { translateRows } from './rows.ts';
-import { renameBroadcast, renameGetAndPut, renameLongFork, renameWritesToSet } from './synonyms.ts';
+import { renameBroadcast, renameFinalReads, renameGetAndPut, renameLongFork, renameWritesToSet } from './synonyms.ts';
 import { bankDialect, isBank, transactionDialect } from './transactions.ts';
 
 interface Recognised {
@@ -23,17 +24,26 @@ interface Recognised {
   readonly facts: Facts;
 }
 
+export type Recogniser = typeof recognise;
+
 const SUBSCRIBED =
   'After :subscribe the broker may move keys between consumers, so records that are skipped between two polls were not checked.';
 
 /** `model` is the name of the model or checker that the user chose. It decides where the events allow two readings. */
-export function recognise(given: readonly RawEvent[], file: string, model?: string): Recognised {
+export function recognise(
+  all: readonly RawEvent[],
+  file: string,
+  model: string | undefined,
+  guesses: Guesses,
+): Recognised {
+  const given = renameFinalReads(all);
   let facts: Facts = given.some(({ isFinal }) => isFinal) ? { eventual: 'it marks its final reads' } : {};
   const learn = (prepared: Prepared): readonly RawEvent[] => {
     facts = { ...facts, ...prepared.facts };
     return prepared.events;
   };
   let events = learn(addInvocations(renameLongFork(learn(numberProcesses(given, file)), model)));
+  if (hasOwnCalls(events)) return { events, dialects: [jsonDialect(events)], facts: { ...facts, isNilSeen: true } };
   const rows = translateRows(events, file);
   if (rows !== undefined) return { events: rows, dialects: [translatedDialect('txn')], facts };
   if (isKafka(events)) {
@@ -42,9 +52,9 @@ export function recognise(given: readonly RawEvent[], file: string, model?: stri
   }
   const isBroadcast = events.some(({ f }) => f === 'broadcast');
   events = learn(renameGetAndPut(learn(renameBroadcast(events)), model));
-  if (hasKeyInValue(events)) events = events.map(moveKeyIntoValue);
-  events = learn(renameWritesToSet(expandDrains(markKeyTuples(events)), model));
-  return { events, dialects: dialectsFor(events, isBroadcast ? 'g-set' : model), facts };
+  if (hasKeyInValue(events)) events = events.map(keyMover());
+  events = learn(renameWritesToSet(expandDrains(markKeyTuples(withKeysInPairs(events)), guesses), model));
+  return { events, dialects: dialectsFor(events, isBroadcast ? 'g-set' : model, guesses), facts };
 }
 
 interface RecognisedBySample extends Omit<Recognised, 'events'> {
@@ -72,11 +82,22 @@ export function recogniseBySample(
   const functions = sample.filter(({ process }) => process !== 'nemesis').map(({ f }) => f);
   // If there are only reads, the numbers in their values show whether they are those of a bank.
   if (!functions.every((f) => DECIDED_BY_TYPES.has(f)) || functions.every((f) => f === 'read')) return undefined;
-  const { events, dialects, facts } = recognise(sample, file, model);
+  // These spellings show only in the contents of values.
+  const hasOtherKeys = sample.some(
+    ({ process, type, f, value }) =>
+      process !== 'nemesis' &&
+      type === 'invoke' &&
+      (f === 'cas'
+        ? !Array.isArray(value) || value.length !== 2
+        : f === 'read' && value != null && !Array.isArray(value)),
+  );
+  if (hasOtherKeys || hasOwnCalls(sample)) return undefined;
+  const { events, dialects, facts } = recognise(sample, file, model, new Guesses());
   const isRenamed = events.length !== sample.length || events.some(({ f }, at) => f !== sample[at]?.f);
   const lacksKeys = sample.some(({ f, key }) => (f === 'get' || f === 'put') && key === undefined);
   if (isRenamed || lacksKeys) return undefined;
-  const move = hasKeyInValue(sample) ? moveKeyIntoValue : (event: RawEvent) => event;
+  const move =
+    hasKeyInValue(sample) && sample.some(({ key }) => key !== undefined) ? keyMover() : (event: RawEvent) => event;
   const mark = keyMarker(sample.map(move));
   return { dialects, facts, prepare: mark === undefined ? move : (event) => mark(move(event)) };
 }
@@ -84,19 +105,25 @@ export function recogniseBySample(
 const hasKeyInValue = (events: readonly RawEvent[]): boolean => !isKv(events) || isAppendList(events);
 
 /** Moves a separate key into the value, as Jepsen writes operations on independent keys: `[key value]`. */
-function moveKeyIntoValue(event: RawEvent): RawEvent {
-  if (event.key === undefined || event.key === null) return event;
-  const { key, ...rest } = event;
-  return { ...rest, value: [key, event.value ?? null] };
+function keyMover(): (event: RawEvent) => RawEvent {
+  // Some programs leave the key out of the completion.
+  const keys = new Map<RawEvent['process'], Edn>();
+  return (event) => {
+    if (event.type === 'invoke' && (event.key !== undefined || keys.size > 0)) keys.set(event.process, event.key);
+    const key = event.key ?? keys.get(event.process);
+    if (key === undefined || key === null) return event;
+    const { key: _, ...rest } = event;
+    return { ...rest, value: [key, event.value ?? null] };
+  };
 }
 
-function dialectsFor(events: readonly RawEvent[], model: string | undefined): readonly Dialect[] {
+function dialectsFor(events: readonly RawEvent[], model: string | undefined, guesses: Guesses): readonly Dialect[] {
   const dialects = [
     ...sharedFunctions(events, model),
     transactionDialect(events),
     ...containerDialects,
     idDialect,
-    lockDialect(events),
+    lockDialect(events, guesses),
     echoDialect,
   ];
   const known = dialects.flatMap(({ fs }) => fs);

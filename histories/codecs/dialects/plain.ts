@@ -4,6 +4,8 @@
  */
 
 import { unknownReadError } from '../../nil-reads.ts';
+import type { Op } from '../../op.ts';
+import { suggestModel } from '../../shapes.ts';
 import { type RawEvent, toJson } from '../edn.ts';
 import { type Dialect, datum, element, keyOnly, splitKey } from './dialect.ts';
 
@@ -13,10 +15,26 @@ export function isOwnVocabulary(events: readonly RawEvent[], known: readonly str
   return ofClients.some(({ f }) => !known.includes(f)) && ofClients.every(({ value }) => value instanceof Map);
 }
 
+/** Whether the calls are those of a model of this harness. Jepsen calls a read with nil, and a cas with a vector. */
+export function hasOwnCalls(events: readonly RawEvent[]): boolean {
+  const isCall = ({ process, type }: RawEvent): boolean => process !== 'nemesis' && type === 'invoke';
+  const isOwn = (event: RawEvent): boolean => isCall(event) && event.value instanceof Map;
+  if (!events.some((event) => isOwn(event) && ['read', 'cas', 'dequeue', 'pop', 'get', 'generate'].includes(event.f)))
+    return false;
+  // Some programs call a read with an empty map, and answer it with a plain value.
+  if (events.some(({ process, type, value }) => process !== 'nemesis' && type === 'ok' && !(value instanceof Map)))
+    return false;
+  const calls = events.filter(isCall).map(({ f, value }, index): Op => {
+    return { index, time: 0, process: 0, type: 'invoke', f, value: toJson(value) };
+  });
+  return suggestModel(calls) !== undefined;
+}
+
 /** Converts all values from EDN to JSON without other changes. */
 export function jsonDialect(events: readonly RawEvent[]): Dialect {
   return {
     fs: [...new Set(events.map(({ f }) => f))],
+    isVerbatim: true,
     input: ({ value }) => toJson(value),
     ok: ({ value }) => ({ type: 'ok', value: toJson(value) }),
   };
@@ -26,10 +44,12 @@ export function jsonDialect(events: readonly RawEvent[]): Dialect {
 export const idDialect: Dialect = {
   fs: ['generate'],
   input: ({ value }) => keyOnly(value),
-  ok({ value: rawValue }) {
+  ok({ value: rawValue, line }, _input, guesses) {
     const { keyed, value } = splitKey(rawValue ?? null);
-    if (value === null) return { type: 'fail', error: unknownReadError };
-    return { type: 'ok', value: { ...keyed, id: element(value) } };
+    if (value !== null) return { type: 'ok', value: { ...keyed, id: element(value) } };
+    const meanings = { unknown: 'nil means that the identifier is not known' };
+    guesses.choose({ name: 'nil', subject: `the identifier nil on line ${line}`, meanings, isUnread: true });
+    return { type: 'fail', error: unknownReadError };
   },
 };
 

@@ -87,3 +87,21 @@ function withoutResults(value: Edn): Edn {
   if (!Array.isArray(value)) return value;
   return value.map((op: Edn) => (Array.isArray(op) && READS.has(op[0]) ? [op[0], op[1], null] : op));
 }
+
+/**
+ * The number of client threads. After an unknown outcome a thread continues as a new process, whose number is greater by
+ * the number of threads. So it is the least number at which no two processes of one thread overlap.
+ */
+export function threadsOf(events: readonly Pick<RawEvent, 'process' | 'type'>[]): number {
+  const retired = new Set<number>();
+  let threads = 1;
+  for (const { process, type } of events) {
+    if (process === 'nemesis') continue;
+    if (type === 'info') retired.add(process);
+    while (process >= threads && !retired.has(process - threads)) threads++;
+    if (threads > MOST_THREADS) break;
+  }
+  return threads;
+}
+
+const MOST_THREADS = 100_000;

@@ -1,15 +1,25 @@
 /**
  * Dialects for registers, maps of strings and append-only lists. Registers have read, write and cas with `[from to]`,
  * each with an optional independent key. A completed read of nil stays a read of null; histories/nil-reads.ts decides
- * what it means. A failed cas found another value if its error says so, or if it has no error and all other failures in
- * the history have one. Any other failed cas did not happen.
+ * what it means. A failed cas found another value if its error has an exact name for that. If the error may mean
+ * it, or if the cas has no error while all other failures have one, that is a doubt. Any other failed cas did not happen.
  */
 
 import { excerptOf } from '../../../harness/core/errors.ts';
 import type { Json } from '../../../harness/core/json.ts';
-import { unknownReadError } from '../../nil-reads.ts';
+import type { Guesses } from '../doubts.ts';
 import { type Edn, type RawEvent, toJson } from '../edn.ts';
-import { casOutput, type Dialect, DialectMismatch, datum, element, excerptOfEdn, splitKey } from './dialect.ts';
+import {
+  casOutput,
+  type Dialect,
+  DialectMismatch,
+  datum,
+  element,
+  elementsIn,
+  excerptOfEdn,
+  readOfNil,
+  splitKey,
+} from './dialect.ts';
 
 export function registerDialect(events: readonly RawEvent[]): Dialect {
   // If reads and writes fail without an error, then a missing error of a cas says nothing about its reason.
@@ -24,22 +34,33 @@ export function registerDialect(events: readonly RawEvent[]): Dialect {
       if (f === 'read') return { type: 'ok', value: keyed(value ?? null) };
       return { type: 'ok', value: f === 'cas' ? casOutput(input, true) : input };
     },
-    fail: (event, input) =>
-      event.f === 'cas' && foundOtherValue(event, hasReasons)
+    fail: (event, input, guesses) =>
+      event.f === 'cas' && foundOtherValue(event, hasReasons, guesses)
         ? { type: 'ok', value: casOutput(input, false) }
         : undefined,
   };
 }
 
-/** Errors in Jepsen's tests that mean that a cas found another value. */
+/** Errors that mean that a cas found another value, alone or at the start of a vector. */
 const MISMATCH =
+  /^(?:\[")?(?:precondition.failed|(?:value|cas).mismatch|did.not.succeed|(?:cas|compare).failed|(?:wrong|unexpected).value|value.(?:differs|changed)|not.equal)(?:$|")/i;
+/** Clients also use these words for a transaction that was rolled back, or for the term of a leader. */
+const MAYBE_MISMATCH =
   /precondition|mismatch|did-?not-?succeed|not-?equal|cas-?fail|compare-?fail|wrong-?value|unexpected-?value|value-?(?:differs|changed)|\bconflict\b/i;
 
-function foundOtherValue({ error, isObserved, value }: RawEvent, hasReasons: boolean): boolean {
+function foundOtherValue({ error, isObserved, value, line }: RawEvent, hasReasons: boolean, guesses: Guesses): boolean {
   if (isObserved !== undefined) return isObserved;
   if (error !== undefined && MISMATCH.test(error)) return true;
   // Old versions of Jepsen write the error in place of the value.
-  return error === undefined && hasReasons && Array.isArray(splitKey(value).value);
+  const isOpen = error ? MAYBE_MISMATCH.test(error) : hasReasons && Array.isArray(splitKey(value).value);
+  if (!isOpen) return false;
+  const meaning = guesses.choose({
+    name: 'failed-cas',
+    subject: `why a cas failed, as on line ${line}${error ? ` with ${excerptOf(error)}` : ''}`,
+    meanings: { compared: 'such a cas found another value', aborted: 'such a cas may have failed for another reason' },
+    isStrictestFirst: true,
+  });
+  return meaning === 'compared';
 }
 
 function input(f: string, value: Edn): Json {
@@ -113,11 +134,12 @@ export const appendListDialect: Dialect = {
     const { keyed, value } = splitKey(rawValue ?? null);
     return f === 'read' ? keyed : { ...keyed, element: element(value) };
   },
-  ok({ f, value: rawValue }, input) {
+  ok(event, input, guesses) {
+    const { f, value: rawValue } = event;
     if (f === 'append') return { type: 'ok', value: input };
     const { keyed, value } = splitKey(rawValue ?? null);
-    if (value === null) return { type: 'fail', error: unknownReadError };
+    if (value === null) return readOfNil(event, { ...keyed, elements: [] }, guesses);
     if (!Array.isArray(value)) throw new DialectMismatch(`a list of elements, got ${excerptOfEdn(value)}`);
-    return { type: 'ok', value: { ...keyed, elements: value.map(element) } };
+    return { type: 'ok', value: { ...keyed, elements: elementsIn(value) } };
   },
 };

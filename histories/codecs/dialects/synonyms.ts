@@ -11,6 +11,14 @@ const isClient = ({ process }: RawEvent): boolean => process !== 'nemesis';
 const isRegister = (model: string | undefined): boolean => model === 'register' || model === 'cas-register';
 const isReadOrWrite = (event: RawEvent): boolean => !isClient(event) || event.f === 'read' || event.f === 'write';
 
+/** Some tests, such as those of ClickHouse Keeper, give the reads at the end a function of their own. */
+export function renameFinalReads(events: readonly RawEvent[]): readonly RawEvent[] {
+  const isFinalRead = (event: RawEvent): boolean =>
+    isClient(event) && /^(?:final[-_]read|read[-_]final)$/.test(event.f);
+  if (!events.some(isFinalRead)) return events;
+  return events.map((event) => (isFinalRead(event) ? { ...event, f: 'read', isFinal: true } : event));
+}
+
 /** Jepsen's long-fork workload has micro-operations under `:read` and `:write`. */
 export function renameLongFork(events: readonly RawEvent[], model: string | undefined): readonly RawEvent[] {
   const isLongFork = (event: RawEvent): boolean =>

@@ -8,7 +8,7 @@
 import { stringifyJson } from '../../../harness/core/json.ts';
 import { isEdnText, type Key, type TxnValue } from '../../vocabularies.ts';
 import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
-import { type Dialect, DialectMismatch, excerptOfEdn, key, wholeNumber } from './dialect.ts';
+import { type Dialect, DialectMismatch, excerptOfEdn, key, readOfNil, wholeNumber } from './dialect.ts';
 
 interface TransactionNames {
   /** Maps the function name in the file to the name in the vocabulary. */
@@ -147,6 +147,7 @@ export function isBank(events: readonly RawEvent[]): boolean {
  */
 export const bankDialect: Dialect = {
   fs: ['transfer', 'read'],
+  fields: new Set(['from', 'to', 'amount']),
   input({ f, value }) {
     if (f === 'read') return {};
     if (!(value instanceof Map))
@@ -157,9 +158,10 @@ export const bankDialect: Dialect = {
       amount: wholeNumber(value.get('amount'), ':amount'),
     };
   },
-  ok({ f, value }, input) {
+  ok(event, input, guesses) {
+    const { f, value } = event;
     if (f === 'transfer') return { type: 'ok', value: input };
-    if (value === null || value === undefined) return { type: 'fail', error: 'read of nil: balances unknown' };
+    if (value === null || value === undefined) return readOfNil(event, { balances: [] }, guesses);
     return { type: 'ok', value: { balances: balances(value) } };
   },
 };

@@ -1,0 +1,111 @@
+/**
+ * Decides the order of imported events. A file has two: that of its lines, and that of its times. Jepsen sets times
+ * before it orders the events, so its lines are right. The logs of two machines, one after the other, are right only
+ * by their times. Where the two orders let other operations overlap, that is a doubt.
+ */
+import type { Process } from '../op.ts';
+import type { Doubt, Guesses } from './doubts.ts';
+import type { RawEvent } from './edn.ts';
+import type { OtherClock } from './other-fields.ts';
+import { Clock, type Instant } from './times.ts';
+
+interface Client {
+  time: Instant;
+  isOpen: boolean;
+}
+
+/** What must be known about all events before the first one gets its time and its process. */
+export class Extent {
+  hasTimes = false;
+  /** The first line whose time is before that of the event above it. */
+  backwardsLine: number | undefined;
+  firstFreeProcess = 0;
+  readonly clock = new Clock();
+  readonly #field: OtherClock | undefined;
+  #untimedLine: number | undefined;
+  #time: Instant = Number.NEGATIVE_INFINITY;
+  #latestCall: Instant = Number.NEGATIVE_INFINITY;
+  #latestReturn: Instant = Number.NEGATIVE_INFINITY;
+  /** A call and a return are in one order by their lines, and may be in the other by their times. */
+  #isCrossed = false;
+  /** No operations overlap in the file, and no process has times that go backwards. */
+  #isByOperation = true;
+  /** In the order of the lines, each completion follows its invocation. */
+  #isPaired = true;
+  #lastClient: Client | undefined;
+  readonly #clients = new Map<Process | string, Client>();
+
+  constructor(field?: OtherClock) {
+    this.#field = field;
+    this.clock.unitNs = field?.unitNs;
+  }
+
+  add({ time, process, processName, type, line }: RawEvent): void {
+    const isClient = process !== 'nemesis';
+    if (isClient && process >= this.firstFreeProcess) this.firstFreeProcess = process + 1;
+    if (time === undefined) {
+      if (isClient) this.#untimedLine ??= line;
+      if (isClient) this.hasTimes = false;
+      return;
+    }
+    this.hasTimes = this.#untimedLine === undefined;
+    this.clock.add(time);
+    if (time < this.#time) this.backwardsLine ??= line;
+    this.#time = time;
+    if (!isClient) return;
+    const isCall = type === 'invoke';
+    this.#isCrossed ||= isCall ? time <= this.#latestReturn : time < this.#latestCall;
+    if (isCall && time > this.#latestCall) this.#latestCall = time;
+    if (!isCall && time > this.#latestReturn) this.#latestReturn = time;
+    let client = this.#clients.get(processName ?? process);
+    if (client === undefined) {
+      client = { time, isOpen: false };
+      this.#clients.set(processName ?? process, client);
+    }
+    this.#isPaired &&= client.isOpen !== isCall;
+    this.#isByOperation &&= (isCall || client === this.#lastClient) && time >= client.time;
+    client.time = time;
+    client.isOpen = isCall;
+    this.#lastClient = client;
+  }
+
+  /** The reason for sorting the events by time. Undefined if the order of the lines counts. */
+  whyToSort(guesses: Guesses): string | undefined {
+    const line = this.backwardsLine;
+    if (line === undefined) return undefined;
+    const name = 'order';
+    const times = this.#field === undefined ? 'times' : `values of ${JSON.stringify(this.#field.name)}`;
+    const subject = `the order of the events, because the ${times} go backwards on line ${line}`;
+    const [byLines, byTimes] = ['the order of the lines counts', `the ${times} count`];
+    if (this.#untimedLine !== undefined) {
+      const partly = `${subject}, and line ${this.#untimedLine} has no time`;
+      guesses.choose({ name, subject: partly, meanings: { lines: byLines }, isUnread: true });
+      return undefined;
+    }
+    if (!this.#isPaired) return 'completions do not follow their invocations in the file';
+    // Such a file is grouped by client, or got both lines of an operation at its end.
+    const isGrouped = this.#isByOperation && this.#field?.isCertain !== false;
+    if (!isGrouped && !this.#isCrossed) return undefined;
+    const why = isGrouped ? 'the file lists one whole operation after the other' : 'that was assumed';
+    const doubt: Doubt = isGrouped
+      ? { name, subject, meanings: { times: byTimes, lines: byLines }, evidence: `The times counted, because ${why}.` }
+      : { name, subject, meanings: { lines: byLines, times: byTimes } };
+    return guesses.choose(doubt) === 'times' ? why : undefined;
+  }
+}
+
+export function extentOf(events: readonly RawEvent[], field?: OtherClock): Extent {
+  const extent = new Extent(field);
+  for (const event of events) extent.add(event);
+  return extent;
+}
+
+/** Events with equal times keep their order. An event of the nemesis without a time stays behind the one above it. */
+export function sortedByTime(events: readonly RawEvent[]): readonly RawEvent[] {
+  let last: Instant = Number.NEGATIVE_INFINITY;
+  const timed = events.map((event) => {
+    last = event.time ?? last;
+    return { event, time: last };
+  });
+  return timed.sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time)).map(({ event }) => event);
+}

@@ -1,0 +1,153 @@
+/**
+ * The fields of imported events beyond Jepsen's own. Some are harmless, such as `node`, and one may be the time under
+ * another name. Each other field is a doubt, because it may be a key, a version or an outcome.
+ */
+import { malformed } from './decoded.ts';
+import { type Guesses, isHarmlessField, unreadField, wordsOf } from './doubts.ts';
+import type { Edn, RawEvent } from './edn.ts';
+import { parseTime, unitOfField } from './times.ts';
+
+/** `counter`: it may number the events. `id`: harmless unless two operations have the same. */
+type Role = 'harmless' | 'clock' | 'counter' | 'id' | 'reason' | 'outcome' | 'other';
+
+const CLOCK =
+  /^(?:(?:wall|mono|monotonic|unix|epoch|rel|relative|event|log|real|local) )*(?:t|ts|time|timestamp|time stamp|clock|at|when|date|datetime|walltime|nanos|nanotime|micros|millis)(?: (?:clock|time|utc|unix|epoch|iso|[nuµm]?s|secs?|seconds|nanos?|micros?|millis?))*$/;
+const ROLES: readonly (readonly [name: RegExp, role: Role])[] = [
+  [CLOCK, 'clock'],
+  [/^(?:index|idx|seq|seqno|sequence|elapsed(?: \w+)?)$/, 'counter'],
+  [/^u?id$/, 'id'],
+  [/^(?:exception|reason|cause|message|msg|details?|err|errors?|ex)(?: |$)/, 'reason'],
+  [/^(?:ok|success|succeeded|applied|outcome|result|(?:http )?(?:status|code|status code))$/, 'outcome'],
+];
+const SUCCESS = /^(?:true|ok|success|20[014])$/i;
+/** Clients give this reason for a read that found nothing. */
+const NOT_FOUND = /not.?found|no.?node|not.?exist/i;
+const MOST_FIELDS = 1_000;
+/** Stands for a vector or a map, which can be neither a key nor a time. */
+const COLLECTION = Symbol('collection');
+
+interface Column {
+  readonly name: string;
+  readonly role: Role;
+  /** By the position of the event among those of clients. */
+  readonly values: Edn[];
+  events: number;
+  calls: number;
+  /** The first line on which the field may change the meaning of its event. */
+  line?: number;
+  ids?: Set<Edn>;
+}
+
+/** The field that has the times, if it is not `time`. */
+export interface OtherClock {
+  readonly name: string;
+  readonly unitNs: number | undefined;
+  /** Its name leaves no doubt that it is a time: `time_ns`, but not `t` or `seq`. */
+  readonly isCertain: boolean;
+}
+
+interface Meanings {
+  readonly clock?: OtherClock;
+  /** Gives one event after the other its key and its time. Missing if there is nothing to change. */
+  readonly complete?: (event: RawEvent) => RawEvent;
+}
+
+export class OtherFields {
+  readonly #file: string;
+  readonly #columns = new Map<string, Column>();
+  #events = 0;
+  #calls = 0;
+  #hasTimes = false;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  add(event: RawEvent, others: ReadonlyMap<string, Edn> | undefined): void {
+    const { process, type, time, error } = event;
+    if (process === 'nemesis') return;
+    this.#hasTimes ||= time !== undefined;
+    if (others !== undefined) for (const [name, value] of others) this.#add(event, name, value);
+    if (type === 'ok' && error !== undefined && !NOT_FOUND.test(error)) this.#add(event, 'error', error);
+    this.#events++;
+    if (type === 'invoke') this.#calls++;
+  }
+
+  #add({ type, line, value: own }: RawEvent, name: string, value: Edn): void {
+    if (value === null || value === '') return;
+    const column = this.#columns.get(name) ?? this.#newColumn(name, line);
+    const { role } = column;
+    if (role === 'harmless' || (role === 'counter' && this.#hasTimes)) return;
+    column.values[this.#events] = typeof value === 'object' && !(value instanceof Date) ? COLLECTION : value;
+    column.events++;
+    if (type === 'invoke') column.calls++;
+    // An unknown outcome allows everything already.
+    if (column.line !== undefined || type === 'info' || role === 'counter') return;
+    if (role === 'id') {
+      column.ids ??= new Set();
+      if (type !== 'invoke' && column.calls > 0) return;
+      if (column.ids.size < column.ids.add(value).size) return;
+    }
+    if (type === 'fail' && (role === 'reason' || role === 'outcome')) return;
+    if (type === 'ok' && role !== 'other' && (own !== undefined || name !== 'result') && SUCCESS.test(String(value)))
+      return;
+    column.line = line;
+  }
+
+  #newColumn(name: string, line: number): Column {
+    if (this.#columns.size === MOST_FIELDS)
+      throw malformed(this.#file, line, `expected at most ${MOST_FIELDS} names of fields, got more`);
+    const words = wordsOf(name).join(' ');
+    const role = ROLES.find(([pattern]) => pattern.test(words))?.[1] ?? (isHarmlessField(name) ? 'harmless' : 'other');
+    const column = { name, role, values: [], events: 0, calls: 0 };
+    this.#columns.set(name, column);
+    return column;
+  }
+
+  meanings(guesses: Guesses): Meanings {
+    const columns = [...this.#columns.values()];
+    const isTime = ({ events, values }: Column): boolean =>
+      events === this.#events && values.every((value) => parseTime(value) !== undefined);
+    const clocks = columns.filter((column) => column.role === 'clock' && isTime(column));
+    let time = this.#hasTimes ? undefined : (clocks[0] ?? columns.find((one) => isOtherOrder(one) && isTime(one)));
+    let isCertain = time?.role === 'clock' && /time|date|[nuµm]s$/i.test(time.name);
+    let key: Column | undefined;
+    for (const column of columns) {
+      const { name, line, values, calls, events } = column;
+      if (line === undefined || clocks.includes(column) || (events === this.#events && isLabel(values))) continue;
+      const meaning = guesses.choose<string>(
+        unreadField(name, line, {
+          ...(calls === this.#calls && !values.includes(COLLECTION) && { key: `${JSON.stringify(name)} is the key` }),
+          ...(!this.#hasTimes && isTime(column) && { time: `${JSON.stringify(name)} is the time` }),
+        }),
+      );
+      if (meaning === 'key') key = column;
+      if (meaning === 'time') [time, isCertain] = [column, true];
+    }
+    if (time === undefined && key === undefined) return {};
+    const clock = time && { name: time.name, unitNs: unitOfField(time.name), isCertain };
+    return { complete: completer(time?.values, key?.values), ...(clock && { clock }) };
+  }
+}
+
+/** The same text on every event, such as the name of the test, tells no operation from another. */
+const isLabel = (values: readonly Edn[]): boolean =>
+  typeof values[0] === 'string' && parseTime(values[0]) === undefined && values.every((value) => value === values[0]);
+
+/** Whether a field numbers all events, in another order than the lines. */
+const isOtherOrder = ({ role, values }: Column): boolean =>
+  role === 'counter' &&
+  values.some((value, at) => Number(value) < Number(values[at - 1])) &&
+  new Set(values).size === values.length;
+
+function completer(times: readonly Edn[] | undefined, keys: readonly Edn[] | undefined): (event: RawEvent) => RawEvent {
+  let at = 0;
+  return (event) => {
+    if (event.process === 'nemesis') return event;
+    const [time, key] = [parseTime(times?.[at]), keys?.[at]];
+    at++;
+    // A key beside another key names the table or the bucket of that key.
+    const whole = event.key === undefined || key === undefined ? key : JSON.stringify([key, event.key].map(String));
+    return { ...event, ...(time !== undefined && { time }), ...(whole !== undefined && { key: whole }) };
+  };
+}
