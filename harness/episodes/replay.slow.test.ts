@@ -12,9 +12,10 @@ const sandbox = new Sandbox();
 const pathOf = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 
 /** Copies an example, and makes it fail. */
-async function failureOf(example: string, target: string, flags = '--seed 1 --episodes 100 --nemesis kill') {
+async function failureOf(example: string, target: string, flags = '--seed 1 --episodes 100 --nemesis kill', more = '') {
   const folder = sandbox.path(example);
   cpSync(pathOf(`examples/${example}`), folder, { recursive: true });
+  writeFileSync(join(folder, target), readFileSync(join(folder, target), 'utf8').replace('\nrequests:\n', `$&${more}`));
   symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
   const { code, result } = await sandbox.json<Omit<StoredResult, 'steps'> & Pick<Cause, 'interleaving' | 'steps'>>(
     `test --target ${join(folder, target)} ${flags}`,
@@ -70,14 +71,25 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
   });
 
   // With this seed, the witness also has a refund of one of the two payments.
-  test('of a random run is stored as an order of statements', async () => {
-    const { folder, file, reproduction } = await failureOf('payments', 'target.yaml', '--seed 2 --time-limit 1');
-    expect([reproduction.operations.map(({ f }) => f), reproduction.episodes?.length]).toEqual([['pay', 'pay'], 1]);
-    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
-    cpSync(join(folder, 'repaired'), folder, { recursive: true });
-    const { code, result } = await sandbox.json(`replay ${file}`);
-    expect([code, result.nearby]).toMatchObject([0, { schedules: 0, episodes: { groups: [{ left: 0 }] } }]);
-  });
+  test.each([0, 3])(
+    'of a random run is stored as an order of statements, after %i requests with once',
+    async (length) => {
+      const once = (at: number) =>
+        `  first${at}: { request: POST /payments, headers: { idempotency-key: s${at} }, body: { amount: 1 }, once: true }\n`;
+      const more = Array.from({ length }, (_, at) => once(at)).join('');
+      const { folder, file, reproduction } = await failureOf(
+        'payments',
+        'target.yaml',
+        '--seed 2 --time-limit 1',
+        more,
+      );
+      expect([reproduction.operations.map(({ f }) => f), reproduction.episodes?.length]).toEqual([['pay', 'pay'], 1]);
+      expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
+      cpSync(join(folder, 'repaired'), folder, { recursive: true });
+      const { code, result } = await sandbox.json(`replay ${file}`);
+      expect([code, result.nearby]).toMatchObject([0, { schedules: 0, episodes: { groups: [{ left: 0 }] } }]);
+    },
+  );
 
   test('is not ruled out if no statement reaches the gate', async () => {
     const folder = sandbox.path('unseen');

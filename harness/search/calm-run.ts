@@ -7,7 +7,12 @@ import type { JsonObject } from '../../histories/index.ts';
 import type { Op } from '../../histories/op.ts';
 import { nsToMs } from '../core/time.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import { type Reproduction, type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
+import {
+  isScripted,
+  type Reproduction,
+  type ScriptedOperation,
+  threadCount,
+} from '../plan/reproduction/reproduction.ts';
 
 /** Time for the first election. */
 const START_MS = 1_000;
@@ -39,9 +44,8 @@ export function endingsIn(history: readonly Op[], reproduction: Reproduction): r
   const threads = threadCount(reproduction);
   const ofThreads = Array.from({ length: threads }, (): Omit<Ending, 'operation'>[] => []);
   const invoked = new Map<number, number>();
-  for (const op of history) {
+  for (const op of history.filter(isScripted)) {
     const { process, type, time } = op;
-    if (process === 'nemesis') continue;
     if (type === 'invoke') invoked.set(process, time);
     else {
       const tookMs = nsToMs(time - (invoked.get(process) ?? time));

@@ -10,6 +10,7 @@ import { targetIn } from '../plan/test.ts';
 import { runTest } from '../runner/run.ts';
 import { operation, scriptedPlan } from '../testing/reproduction.ts';
 import { fixture, outdated } from '../testing/search/nearby.ts';
+import { endingsIn } from './calm-run.ts';
 import { type NearbyOptions, searchNearby } from './nearby.ts';
 import { variationOf } from './variations.ts';
 
@@ -25,6 +26,21 @@ async function search(plan: ReproductionPlan, options: Partial<NearbyOptions> = 
   expect(result.valid).not.toBe(false);
   return searchNearby(plan, { result, history }, { ...options, target: targetIn(plan) });
 }
+
+test('requests that each run sends once do not count as the operations of a reproduction', () => {
+  const events = [
+    ['invoke', 'login', true],
+    ['ok', 'login', true],
+    ['invoke', 'pay'],
+    ['info', 'pay'],
+  ] as const;
+  const history = events.map(([type, f, once], index) => {
+    return { index, time: index, process: 0, type, f, value: { request: once ? 1 : 2, inputs: {}, once } } as Op;
+  });
+  const operations = [{ atMs: 0, client: 0, contact: 'n1', f: 'pay', value: { request: 2, inputs: {} } }];
+  const { reproduction } = scriptedPlan({ operations });
+  expect(endingsIn(history, reproduction).map(({ type }) => type)).toEqual(['info']);
+});
 
 test.each(outdated)('%s does not pass with its planted bug', async (name) => {
   const { found, doubt } = await search(stored(name));

@@ -5,7 +5,6 @@
  */
 
 import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
-import { isSentOnce } from '../../histories/api-requests.ts';
 import { decisionsIn, type FaultEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
@@ -16,6 +15,7 @@ import { type FailedEpisodes, failedEpisodesIn } from '../episodes/reproduction.
 import { DEFAULTS, nodeNames, type ReproductionPlan } from '../plan/plan.ts';
 import {
   type Failure,
+  isScripted,
   msOf,
   nsOf,
   originalOf,
@@ -284,11 +284,9 @@ function ofEpisodes(
   return { ...plan, nemesis, failFast: false, reproduction };
 }
 
-function toOperation(
-  { process, type, f, value, time }: Op,
-  contactOf: (client: number) => string,
-): ScriptedOperation[] {
-  if (process === 'nemesis' || type !== 'invoke' || isSentOnce(value)) return [];
+function toOperation(op: Op, contactOf: (client: number) => string): ScriptedOperation[] {
+  if (!isScripted(op) || op.type !== 'invoke') return [];
+  const { process, f, value, time } = op;
   return [{ atMs: msOf(time), client: process, contact: contactOf(process), f, value: hideReversibly(value) }];
 }
 

@@ -7,7 +7,7 @@ import type { Op } from '../../histories/op.ts';
 import { isService } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
-import { type Failure, msOf, type ScriptedOperation } from '../plan/reproduction/reproduction.ts';
+import { type Failure, isScripted, msOf, type ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { tryAllOrders } from './all-orders.ts';
 import { repeated } from './search.ts';
@@ -64,7 +64,7 @@ export async function witnessEpisode(witnessed: Witnessed, trying: Trying): Prom
 function witnessPlan({ plan, history, failure, witness }: Witnessed, { target }: Trying): ReproductionPlan | undefined {
   if (!isService(target) || plan.reproduction !== undefined || plan.bug !== null) return undefined;
   const { reproduction, ...whole } = toReproductionPlan({ plan, target }, history, failure);
-  const invocations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke');
+  const invocations = history.filter((op) => isScripted(op) && op.type === 'invoke');
   const operations = reproduction.operations.filter((_, at) => witness.some(({ id }) => id === invocations[at]?.index));
   const untilMs = msOf(Math.max(0, ...witness.map(({ fromNs, toNs = fromNs }) => toNs)));
   const faults = reproduction.faults.filter(({ atMs }) => atMs <= untilMs);

@@ -3,6 +3,7 @@
  * to the reproduction that prevents it, and is told at the time at which it happened in the run.
  */
 
+import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { EpisodeKill } from '../../../histories/episodes.ts';
 import { faultKey, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
 import { isKind } from '../../../nemesis/parameters.ts';
@@ -46,8 +47,9 @@ function scripted(operations: readonly Operation[], { plan: { reproduction } }: 
   const threads = threadCount(reproduction);
   const left = reproduction.operations.toSorted((a, b) => a.atMs - b.atMs);
   return operations.flatMap((operation): readonly Event[] => {
-    // An episode sends its own retries.
-    if (reproduction.episodes !== undefined && operation.attempt.input.retry !== undefined)
+    // An episode sends its own retries, and each run the requests with `once`.
+    const { input } = operation.attempt;
+    if (isSentOnce(input) || (reproduction.episodes !== undefined && input.retry !== undefined))
       return [{ kind: 'operation', moment: operation.whole, operation }];
     // A client that replaces another one has the next number of the same thread.
     const at = left.findIndex(({ client }) => client === operation.attempt.process % threads);

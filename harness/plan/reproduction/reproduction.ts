@@ -4,8 +4,10 @@
  * values, such as election timeouts, from the seed of the plan. A reproduction is part of a plan, and runs only in the
  * simulation.
  */
+import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { Episode } from '../../../histories/episodes.ts';
 import { type FaultPhase, stepOf } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 
@@ -152,6 +154,10 @@ export interface Size {
   readonly keys: number;
   readonly seconds: number;
 }
+
+/** Whether a reproduction has the operation of this event. Each run sends the requests with `once` by itself. */
+export const isScripted = (op: Op): op is Op & { readonly process: number } =>
+  op.process !== 'nemesis' && !isSentOnce(op.value);
 
 /** A fault that changes counts again, because it hits other nodes then. */
 const ENDS: ReadonlySet<FaultPhase> = new Set(['stop', 'heal']);
