@@ -85,8 +85,15 @@ test('an addon that aborts ends its process, and not the harness', async () => {
   expect(checkers.nodes).toMatchObject({ valid: false, because: expect.stringMatching(/SIGABRT.*TooShort/) });
 });
 
-test('a process that ends for want of another addon makes the verdict unknown', async () => {
-  const { valid, checkers } = await run(file, { ...brief, settings: { hash: 'other-addon' } });
-  expect(valid).toBe('unknown');
-  expect(checkers.simulation).toMatchObject({ because: expect.stringMatching(/images\.node.*--env local/) });
+test('a service that has started without an addon is judged', async () => {
+  expect((await run(file, { ...brief, settings: { hash: 'optional-addon', reserve: 'yes' } })).valid).toBe(true);
 });
+
+test.each(['other-addon', 'caught-addon'])(
+  'a request that needs an addon makes the verdict unknown: %s',
+  async (hash) => {
+    const { valid, checkers } = await run(file, { ...brief, settings: { hash } });
+    expect(valid).toBe('unknown');
+    expect(checkers.simulation).toMatchObject({ because: expect.stringMatching(/images\.node.*--env local/) });
+  },
+);

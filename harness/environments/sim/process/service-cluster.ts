@@ -33,6 +33,7 @@ import { type Migrated, migratedFor } from './migrations.ts';
 import { NetworkCard } from './network-card.ts';
 import { serveStandIns } from './outside-hosts.ts';
 import type { RealFiles } from './real-files.ts';
+import { RefusedAddons } from './refused-addons.ts';
 import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
 import type { ProcessHost } from './simulated-process.ts';
 import { TcpStack } from './tcp.ts';
@@ -63,6 +64,7 @@ interface ClusterParts {
 interface Beginning {
   readonly realFiles?: RealFiles;
   readonly migrated?: Migrated | undefined;
+  readonly addons?: RefusedAddons;
 }
 
 const errorOfStart = (error: unknown): unknown =>
@@ -92,12 +94,14 @@ export class ServiceCluster extends SimCluster {
     const migrated = await migratedFor(request, (own, services, realFiles) =>
       ServiceCluster.#create(own, { realFiles }).#migrate(services),
     );
-    const cluster = ServiceCluster.#create(request, { migrated });
+    const addons = new RefusedAddons();
+    const cluster = ServiceCluster.#create(request, { migrated, addons });
     try {
       // The clocks must not be behind the times in the data.
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
       for (const host of cluster.hosts.values()) if (host.hasFinished) host.reportState();
       await cluster.drive(cluster.#supervisor.start(cluster.#startControl()));
+      addons.isStarting = false;
       cluster.#spareServers();
       return cluster;
     } catch (error) {
@@ -106,7 +110,7 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  static #create(request: DeployRequest, { migrated, realFiles }: Beginning): ServiceCluster {
+  static #create(request: DeployRequest, { migrated, realFiles, addons }: Beginning): ServiceCluster {
     const { program, nodes } = request;
     if (program.kind !== 'service') throw new Error('the target is a program, which SimCluster runs');
     const undecided = [...(migrated?.undecided ?? [])];
@@ -139,6 +143,8 @@ export class ServiceCluster extends SimCluster {
     );
     const log = (node: NodeId, line: string): void => {
       request.log(node, line);
+      const addon = addons?.neededIn(line);
+      if (addon !== undefined) undecided.push(`${node} needed ${addon}, which cannot be simulated`);
       // Each line begins with its time.
       supervisor.read(node, line.slice(line.indexOf(' ') + 1));
     };

@@ -5,7 +5,6 @@
 import crypto from 'node:crypto';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
-import { inspect } from 'node:util';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import { type AddonAnswer, type AddonCall, type AddonError, callAddon, sendable } from '../addon-calls.ts';
 import { askForAddonPort } from '../compiler-channel.ts';
@@ -49,10 +48,6 @@ function refuseAddon(kernel: ProcessKernel, file: string): never {
   kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated: ${advice}`);
   throw Object.assign(new NotSimulated(`the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
 }
-
-/** The refused addon that has led to an error. Packages wrap the refusal, often with the advice to install them again. */
-export const refusedAddonIn = (error: unknown): string | undefined =>
-  /(the native addon [^\n]+?\.node) cannot be simulated/.exec(inspect(error, { depth: 8 }))?.[1];
 
 function call(kernel: ProcessKernel, request: AddonCall): Exclude<AddonAnswer, { form: 'end' }> {
   port ??= askForAddonPort(compiler, () => Atomics.notify(turns, FINISHED));

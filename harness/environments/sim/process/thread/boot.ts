@@ -11,8 +11,9 @@ import { NS_PER_MS } from '../../../../core/time.ts';
 import { THREAD_ID, type ThreadData } from '../process-thread.ts';
 import type { StartOptions } from '../protocol.ts';
 import { watched } from '../real-files.ts';
+import { refusedAddonIn } from '../refused-addons.ts';
 import { ownThreadId } from '../thread-time.ts';
-import { installAddons, refusedAddonIn } from './addons.ts';
+import { installAddons } from './addons.ts';
 import { installClocks } from './clocks.ts';
 import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
@@ -145,7 +146,7 @@ function endWithProcess(kernel: ProcessKernel): void {
     if (kernel.isEnded) return;
     if (capture !== null) capture(error);
     else if (!emit('uncaughtException', error, origin)) {
-      const addon = refusedAddonIn(error);
+      const addon = refusedAddonIn(inspect(error, { depth: 8 }));
       if (addon !== undefined) kernel.emit('unsupported', addon);
       kernel.exit(1, error instanceof Error ? (error.stack ?? error.message) : inspect(error));
     }

@@ -26,9 +26,12 @@ const hashers = {
       throw new Error('Cannot find native binding', { cause });
     }
   },
+  'caught-addon': () => Promise.resolve().then(hashers['other-addon']).catch(console.error),
+  'optional-addon': () => hashers['caught-addon'](),
 };
 const { HASH, RESERVE, PORT } = process.env;
 if (HASH === 'observe') console.log(`seen ${JSON.stringify(await observe())}`);
+if (HASH === 'optional-addon') await hashers[HASH]();
 const all = ['bcrypt', 'bcrypt-sync', 'bcryptjs', 'argon2', 'rust-argon2', 'rust-bcrypt'];
 let count = 0;
 const hash = hashers[HASH] ?? (() => hashers[all[count++ % all.length]]());

@@ -7,6 +7,8 @@ export default {
       'observe',
       'panic',
       'other-addon',
+      'caught-addon',
+      'optional-addon',
       'bcrypt',
       'bcrypt-sync',
       'bcryptjs',
