@@ -177,6 +177,20 @@ describe('the client as a browser', () => {
   });
 
   test.each([
+    ...['/login.php', '/session/new', '/cart?error_code=7', '/pay?status=failed', '/access-denied'].map((to) => [
+      to,
+      0,
+    ]),
+    ...['/orders/7', '/login/done', '/errands', '/pay?error=false', '/start?from=login'].map((to) => [to, 200]),
+  ])('the page %s counts as %i', async (location, status) => {
+    const { outcome } = await browse(
+      { request: 'POST /' },
+      { '/': [302, { location: `${location}` }], [`${location}`]: [200] },
+    );
+    expect(outcome).toEqual(status === 0 ? expect.stringContaining('may be a refusal') : { status, body: '' });
+  });
+
+  test.each([
     ['GET {{x.headers.location}}/mail', '/users/7', ['GET /users/7/mail old=1']],
     ['GET /{{x.headers.location}}', '/users/7?a=b%20c', ['GET /users/7?a=b%20c old=1']],
     ['GET /{{x.headers.location}}', 'a b', ['GET /a%20b old=1']],

@@ -47,7 +47,8 @@ export function meaningOfAnswer<M extends string>(
 }
 
 /** Many servers refuse with a redirect to such a page, which has the status 200. */
-const REFUSING_PAGE = /\/(?:log|sign)[-_]?in\/?(?:\?|$)|[/?&]errors?\b/i;
+const REFUSING_PAGE =
+  /\/(?:wp-)?(?:log|sign)[-_]?[io]n(?:\.\w+|\/)?(?:\?|$)|\/sessions?\/new\b|[/?&=_-](?:err(?:ors?)?|fail(?:ed|ure)?|denied|forbidden|unauthori[sz]ed|invalid|expired)(?![a-z\d]|=(?:0|false)(?:&|$))/i;
 
 /** A server that fails may send the same body as one that refuses, so such a status has to be named. */
 function passes(answer: ExchangeAnswer, { status, ...places }: BodyTest, meaning: string): boolean {
