@@ -32,7 +32,7 @@ export type OutsideCall = {
   readonly path?: string;
   /** The parts of the path that `request` names, such as `:id`. */
   readonly params?: Texts;
-  /** With names in lower case. Credentials are replaced by `{{token.…}}`. */
+  /** With names in lower case. */
   readonly headers?: Texts;
   /** The JSON, the fields of a form, or else the text. */
   readonly body?: Json;

@@ -5,7 +5,7 @@ import { CALL_EVENT, callsIn, type OutsideCall } from '../../histories/outside-c
 import type { Json } from '../core/json.ts';
 import { merged } from '../core/lists.ts';
 import { printable } from '../core/wording.ts';
-import { CREDENTIAL_HEADER, hideToken, tokenName } from '../workloads/api/answer-tokens.ts';
+import { CREDENTIAL_HEADER, hideToken } from '../workloads/api/answer-tokens.ts';
 
 const CREDENTIAL_FIELD = /token|secret|password|api[-_]?key/i;
 /** A shorter credential, such as `test`, would also be hidden in other texts of the run. */
@@ -17,8 +17,7 @@ export function eventOfCall(call: OutsideCall): { readonly f: string; readonly v
   const credentials = Object.entries(headers ?? {}).filter(([name]) => CREDENTIAL_HEADER.test(name));
   const all = [...credentials.map(([, text]) => withoutScheme(text)), ...credentialsIn({ token, query, body, answer })];
   for (const text of all) if (text.length >= MIN_LENGTH) hideToken(text);
-  const hidden = credentials.map(([name, text]) => [name, `{{token.${tokenName(withoutScheme(text))}}}`]);
-  return { f: CALL_EVENT, value: headers ? { ...call, headers: { ...headers, ...Object.fromEntries(hidden) } } : call };
+  return { f: CALL_EVENT, value: call };
 }
 
 const withoutScheme = (text: string): string => text.replace(/^[a-z]+ +/i, '');

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../core/json.ts';
 import { hideSecrets } from '../../core/secrets.ts';
-import { AnswerTokens, RuleTokens } from './answer-tokens.ts';
+import { AnswerTokens, noteCookie, RuleTokens } from './answer-tokens.ts';
 
 /** The text after `login` has got this answer, if another request has these headers. */
 function shown(text: string, headers: Record<string, string>, body: Json, kept: Record<string, string> = {}): string {
@@ -29,6 +29,18 @@ test('each cookie loses its value, also where a server keeps only its id', () =>
   expect(shown(`${cookies} row ${id} s:${id}.a/b`, {}, '', { 'set-cookie': cookies })).toBe(
     'csrf=*; Path=/; Expires=Wed, 21 Oct 2026 07:28:00 GMT, sid=*; HttpOnly row * *',
   );
+});
+
+test.each([
+  ['role', 'customer', false],
+  ['authenticated', 'true', false],
+  ['PHPSESSID', 'deleted', false],
+  ['sid', 'qzwxecrv', true],
+  ['visitor', 'qzWx3crv', true],
+  ['visitor', 'mzhqkwpvbxtrlcnd', true],
+])('the cookie %s=%s is hidden: %s', (name, value, isHidden) => {
+  noteCookie(name, value, []);
+  expect(hideSecrets(value) !== value).toBe(isHidden);
 });
 
 test('a token is hidden when it is escaped or cut off, and a short one only as a word', () => {

@@ -56,13 +56,18 @@ export class AnswerTokens {
   }
 }
 
+/** Hidden as tokens, `authenticated=true` and `role=customer` would take these words out of all logs and statements. */
+const FLAG = /^(?:true|false|null|undefined|none|deleted)$/i;
+const WORD = /^[A-Z]?[a-z]{1,11}$/;
+
 /**
  * Hides the value of a cookie, unless it is a word as in `theme=dark`, or a value that the request itself has sent: a
  * reproduction needs its inputs.
  */
 export function noteCookie(name: string, value: string, sent: readonly Json[]): void {
   const plain = value.replace(/^"(.*)"$/, '$1');
-  const isCredential = plain.length >= MIN_LENGTH_OF_OTHERS || CREDENTIAL_HEADER.test(name) || /sid|sess/i.test(name);
+  const isNamed = CREDENTIAL_HEADER.test(name) || /sid|sess/i.test(name);
+  const isCredential = isNamed ? !FLAG.test(plain) : plain.length >= MIN_LENGTH_OF_OTHERS && !WORD.test(plain);
   if (isCredential && !sent.flatMap(textsIn).includes(percentDecoded(plain))) hideToken(plain);
 }
 
@@ -122,11 +127,10 @@ function pathsTo(texts: readonly string[], value: Json | undefined): readonly Pa
 export function hideToken(token: string): void {
   const decoded = percentDecoded(token);
   const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
-  tokens.add(tokenName(token), [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
+  // The name depends only on the token, so that a seed gives the same files in every process.
+  const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
+  tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
 }
-
-/** It depends only on the token, so that a seed gives the same files in every process. */
-export const tokenName = (token: string): string => createHash('sha256').update(token).digest('hex').slice(0, 8);
 
 /** The credentials without the names of cookies and schemes, which help the reader. */
 function valuesOf(text: string, isCookies: boolean): readonly string[] {
