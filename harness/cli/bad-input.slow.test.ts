@@ -114,7 +114,7 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
   // Missing and surplus arguments.
   ['check', 'harness check needs a history: name a run directory, "latest", a file, or - for standard input'],
   ['replay', 'harness replay needs a run: name a run directory, "latest", or a reproduction file'],
-  ['check one two', 'harness check: unexpected argument two; run harness check --help for its usage'],
+  ['report one two', 'harness report: unexpected argument two; run harness report --help for its usage'],
   ['replay one two', 'harness replay: unexpected argument two'],
   ['test raft', 'harness test: unexpected argument raft'],
   ['list bugs raft kv', 'harness list: unexpected argument kv'],

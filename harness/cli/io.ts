@@ -26,6 +26,18 @@ export interface Io {
   readonly interrupted: AbortSignal;
   /** Opened only by commands that read it. */
   stdin(): Readable;
+  /** Only in a thread that is started again if it runs out of memory in a step. */
+  readonly steps?: Steps;
+}
+
+/** Lets a command that does one thing after the other go on where its last thread ended. */
+export interface Steps {
+  /** The results of the steps that earlier threads finished. */
+  readonly finished: readonly unknown[];
+  /** Why the step after these has no result, if an earlier thread began it. */
+  readonly whyLost: string | undefined;
+  begin(): void;
+  finish(result: unknown): void;
 }
 
 /**

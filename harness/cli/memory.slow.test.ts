@@ -33,6 +33,20 @@ test('check is unknown beyond it', async () => {
   expect(JSON.parse((await harness('check history.txt --json')).stdout)).toEqual({ valid: 'unknown', because });
 });
 
+test('check goes on with the next file', async () => {
+  sandbox.write('long.txt', writes(700_000));
+  sandbox.write('short.txt', writes(1));
+  const { exitCode, stdout } = await harness('check short.txt long.txt short.txt');
+  expect({ exitCode, lines: stdout.split('\n').slice(0, 3) }).toEqual({
+    exitCode: 2,
+    lines: [
+      'VALID    short.txt',
+      expect.stringMatching(/^UNKNOWN {2}long.txt: .* out of memory/),
+      'VALID    short.txt',
+    ],
+  });
+});
+
 test('a run ends in time, and its history can be checked', async () => {
   const { exitCode, stdout, stderr } = await harness('test --seed 1 --time-limit 3000 --json');
   expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: '' });

@@ -7,11 +7,11 @@ import { Writable } from 'node:stream';
 import { setFlagsFromString } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
 import { moreMemoryAdvice } from '../runner/memory-watch.ts';
-import { EXIT, exitWhenWritten, type Io, type Output, processIo } from './io.ts';
+import { EXIT, exitWhenWritten, type Io, type Output, processIo, type Steps } from './io.ts';
 
 type Terminal = Pick<Output, 'isTTY' | 'columns'>;
 
-interface Setup {
+interface Setup extends Pick<Steps, 'finished' | 'whyLost'> {
   readonly words: readonly string[];
   readonly stdout: Terminal;
   readonly stderr: Terminal;
@@ -20,7 +20,8 @@ interface Setup {
 
 type Request =
   | { readonly kind: 'write'; readonly to: 'stdout' | 'stderr' | 'bar'; readonly text: string }
-  | { readonly kind: 'stdin' }
+  | { readonly kind: 'stdin' | 'begin' }
+  | { readonly kind: 'finish'; readonly result: unknown }
   | { readonly kind: 'exit'; readonly code: number };
 
 const UNCOLLECTED_MEBIBYTES = 400;
@@ -32,34 +33,54 @@ const ERASE_LINE = '\r\u001b[K';
 export async function runInOwnThread(words: readonly string[]): Promise<void> {
   const io = processIo();
   const terminalOf = ({ isTTY, columns }: Output): Terminal => ({ isTTY, columns });
-  const setup: Setup = { words, stdout: terminalOf(io.stdout), stderr: terminalOf(io.stderr), hasBar: !!io.bar };
+  const terminals = { stdout: terminalOf(io.stdout), stderr: terminalOf(io.stderr), hasBar: !!io.bar };
   // A history stays in memory until the end, so full collections while it grows would find nothing.
   setFlagsFromString(`--initial-old-space-size=${UNCOLLECTED_MEBIBYTES}`);
+  await exitWhenWritten(await runThread({ words, ...terminals, finished: [], whyLost: undefined }, io));
+}
+
+function runThread(setup: Setup, io: Io): Promise<number> {
   const thread = new Worker(new URL('../../../bin/harness.js', import.meta.url), {
     workerData: { setup },
     stdin: true,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEBIBYTES },
   });
-  io.interrupted.addEventListener('abort', () => {
+  const interrupt = (): void => {
     io.bar?.write(ERASE_LINE);
     thread.postMessage(io.interrupted.reason);
-  });
-  const code = await new Promise<number>((resolve) => {
+  };
+  if (io.interrupted.aborted) interrupt();
+  io.interrupted.addEventListener('abort', interrupt);
+  const finished = [...setup.finished];
+  let isInStep = false;
+  return new Promise<number>((resolve) => {
     thread.on('message', (request: Request) => {
       if (request.kind === 'exit') resolve(request.code);
       else if (request.kind === 'stdin') passInput(io, thread);
-      else if (request.to !== 'bar') io[request.to].write(request.text);
+      else if (request.kind !== 'write') {
+        isInStep = request.kind === 'begin';
+        if (request.kind === 'finish') finished.push(request.result);
+      } else if (request.to !== 'bar') io[request.to].write(request.text);
       else if (!io.interrupted.aborted) io.bar?.write(request.text);
     });
-    let failure: Promise<number> | undefined;
+    let failure: NodeJS.ErrnoException | undefined;
     thread.on('error', (error) => {
-      failure = reportFailure(error, words, io);
+      failure = error;
     });
-    // The code of a user may call process.exit, which ends only the thread.
-    thread.on('exit', (exitCode) => resolve(failure ?? exitCode));
+    // All messages have arrived by now. The code of a user may call process.exit, which ends only the thread.
+    thread.on('exit', (exitCode) => {
+      io.interrupted.removeEventListener('abort', interrupt);
+      if (failure === undefined) return resolve(exitCode);
+      io.bar?.write(ERASE_LINE);
+      if (isInStep && failure.code === OUT_OF_MEMORY)
+        resolve(runThread({ ...setup, finished, whyLost: outOfMemory() }, io));
+      else resolve(reportFailure(failure, setup.words, io));
+    });
   });
-  await exitWhenWritten(code);
 }
+
+const OUT_OF_MEMORY = 'ERR_WORKER_OUT_OF_MEMORY';
+const outOfMemory = (): string => `The check ran out of memory: check a shorter history, or ${moreMemoryAdvice()}.`;
 
 function passInput(io: Io, { stdin }: Worker): void {
   if (stdin === null) throw new Error('the thread has no standard input');
@@ -72,13 +93,12 @@ function passInput(io: Io, { stdin }: Worker): void {
 }
 
 async function reportFailure(error: NodeJS.ErrnoException, words: readonly string[], io: Io): Promise<number> {
-  io.bar?.write(ERASE_LINE);
-  if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY') {
+  if (error.code !== OUT_OF_MEMORY) {
     const { crashReport } = await import('./crash.ts');
     io.stderr.write(`${crashReport(error)}\n`);
     return EXIT.crash;
   }
-  const because = `The check ran out of memory: check a shorter history, or ${moreMemoryAdvice()}.`;
+  const because = outOfMemory();
   const isJson = words.includes('--json') || words.includes('--json=true');
   io.stdout.write(isJson ? `${JSON.stringify({ valid: 'unknown', because })}\n` : `UNKNOWN  ${because}\n`);
   return EXIT.unknown;
@@ -94,7 +114,7 @@ export async function runAsOwnThread(): Promise<boolean> {
   return true;
 }
 
-function threadIo(port: MessagePort, { stdout, stderr, hasBar }: Setup): Io {
+function threadIo(port: MessagePort, { stdout, stderr, hasBar, finished, whyLost }: Setup): Io {
   const send = (request: Request): void => port.postMessage(request);
   const controller = new AbortController();
   port.once('message', (signal) => controller.abort(signal));
@@ -114,6 +134,12 @@ function threadIo(port: MessagePort, { stdout, stderr, hasBar }: Setup): Io {
     stdin() {
       send({ kind: 'stdin' });
       return process.stdin;
+    },
+    steps: {
+      finished,
+      whyLost,
+      begin: () => send({ kind: 'begin' }),
+      finish: (result) => send({ kind: 'finish', result }),
     },
   };
 }

@@ -39,15 +39,17 @@ export async function parse(
   const parser = yargsFor(version, widthOf(io));
   const isCompleting = words.includes(COMPLETING);
   const drawing = { isCompleting, mayShowHelp: words.some((word) => word.includes('help')), width: widthOf(io) };
+  const hasList = commands.some(({ name, positional }) => name === words[0] && positional?.isList);
   for (const one of commands) {
     addCommand(parser, one, drawing, (command, argv) => {
-      chosen = { command, argv };
+      chosen = { command, argv: hasList ? withDashes(argv) : argv };
     });
   }
   // Added after the commands, because --help lists commands in the order in which they are added.
   parser.completion(COMPLETION, 'Print a shell completion script; install it with harness completion >> ~/.bashrc');
   let text = '';
-  const argv = await parser.parseAsync([...words], {}, (error, _argv, output) => {
+  const masked = words.map((word) => (hasList && word === '-' ? DASH : word));
+  const argv = await parser.parseAsync(masked, {}, (error, _argv, output) => {
     if (error) throw error;
     text = output;
   });
@@ -64,6 +66,15 @@ export async function parse(
   const names = [...commands.map((command) => command.name), COMPLETION];
   if (isBlank(String(name))) throw new UserError(`the command is empty; available: ${names.join(', ')}`);
   throw new UserError(`unknown command ${name}${didYouMean(String(name), names)}; available: ${names.join(', ')}`);
+}
+
+/** Stands for a lone dash, which yargs drops from a list. No real argument can have a zero byte. */
+const DASH = '\0-';
+
+function withDashes<T extends Typed>(argv: T): T {
+  const restore = (value: unknown): unknown =>
+    Array.isArray(value) ? value.map(restore) : value === DASH ? '-' : value;
+  return Object.fromEntries(Object.entries(argv).map(([name, value]) => [name, restore(value)])) as T;
 }
 
 async function inputOf(

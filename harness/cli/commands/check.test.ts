@@ -32,6 +32,41 @@ describe('harness check', () => {
     );
   });
 
+  const answer = (name: string): string => fixture(`../answers/${name}`);
+  const [good, bad, undecided] = [fixture('register.jsonl'), answer('times-whole-stale.jsonl'), answer('only-reads')];
+
+  test('gives each of several files a line, also after one that is refused', async () => {
+    const { code, out } = await sandbox.run(['check', 'missing.edn', bad, '-', undecided, good], {
+      stdin: 'enq 5 1 2',
+    });
+    expect(code).toBe(254);
+    expect(out.split('\n').slice(0, 7)).toEqual([
+      expect.stringMatching(/^REFUSED {2}missing.edn: no such file/),
+      expect.stringContaining(`INVALID  ${bad}: Stale read`),
+      'VALID    -',
+      expect.stringContaining(`UNKNOWN  ${undecided}: The history has only reads`),
+      `VALID    ${good}`,
+      '',
+      '5 histories: 2 valid, 1 unknown, 1 invalid, 1 refused',
+    ]);
+  });
+
+  test.each([
+    [0, true, [good, good]],
+    [2, 'unknown', [undecided, good]],
+    [1, false, [good, bad, undecided]],
+    [254, 'unknown', [good, 'missing.edn']],
+  ])('ends with the worst exit code of several files: %i', async (worst, valid, files) => {
+    const { code, out } = await sandbox.run(['check', ...files, '--json']);
+    const results = [];
+    for (const file of files) {
+      const alone = await sandbox.run(['check', file, '--json']);
+      const { elapsedMs: _, ...result } = JSON.parse(alone.out);
+      results.push({ ...result, exitCode: alone.code });
+    }
+    expect({ code, ...JSON.parse(out) }).toMatchObject({ code: worst, valid, results });
+  });
+
   test.each([
     ['etcd.log', 'cas-register'],
     ['kv.txt', 'kv'],

@@ -12,9 +12,10 @@ import { checkReport, judgeFile } from '../../actions/check/judge-history.ts';
 import { rejudgeRun } from '../../actions/check/judge-run.ts';
 import type { Choices, Judgement } from '../../actions/check/judgement.ts';
 import { UserError } from '../../core/errors.ts';
-import type { Json } from '../../core/json.ts';
+import type { JsonObject } from '../../core/json.ts';
 import { judgeHistory } from '../../runner/judge.ts';
 import { CHECKER_FLAGS, choicesOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
+import { type Checked, checkMany } from '../check-many.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { type HistorySource, openSource } from '../history-source.ts';
@@ -28,7 +29,8 @@ export const check: Command = {
   summary: 'Check a stored run again, or a history file such as Jepsen EDN',
   positional: {
     name: 'history',
-    describe: 'Run directory, "latest", history file, or - for standard input',
+    describe: 'Run directory, "latest", history file, or - for standard input; several get a line each',
+    isList: true,
     ifMissing: 'harness check needs a history: name a run directory, "latest", a file, or - for standard input',
   },
   flags: {
@@ -85,28 +87,38 @@ export const check: Command = {
     ['etcd.log --model cas-register:0', 'Check a Jepsen log of a register that started at 0'],
     ['queue.edn --model fifo-queue --algorithm jit', 'Choose the model and the algorithm'],
     ['queue.edn --checker total-queue --redelivers', 'Check only that no value is lost'],
+    ['logs/*.log', 'Check many files, with a line for each and the worst exit code'],
     ['- --json < history.edn', 'Read standard input and print JSON'],
   ],
-  async run({ positional = '', values }, session) {
-    const store = storeOf(values);
+  async run({ positional = '', positionals, values }, session) {
     const choices = choicesOf(values, session.warn);
     const model =
       choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
     const judging = judgingOf(values);
-    const source = await openSource({ reference: positional, store, format: formatOf(values), model }, session);
-    const progress = new Progress(session);
-    const judgement = await judgeSource(
-      source,
-      choices,
-      { ...judging, ...checkProgress(source, progress) },
-      session,
-    ).finally(() => progress.end());
+    const reading = { store: storeOf(values), format: formatOf(values), model };
+    const judge = async (reference: string): Promise<Judgement> => {
+      const source = await openSource({ reference, ...reading }, session);
+      const progress = new Progress(session);
+      const bounds = { ...judging, ...checkProgress(source, progress) };
+      return judgeSource(source, choices, bounds, session).finally(() => progress.end());
+    };
+    if (positionals.length > 1)
+      return checkMany(positionals, async (reference) => checkedOf(await judge(reference)), session);
+    const judgement = await judge(positional);
     session.print(checkReport(judgement, session));
-    const { isolation, ...rest } = judgement;
-    session.printJson({ ...rest, ...isolation } as unknown as Json);
+    session.printJson(checkedOf(judgement).json);
     return exitCodeOf(judgement.valid);
   },
 };
+
+function checkedOf({ isolation, ...rest }: Judgement): Checked {
+  const { valid, checkers = {} } = rest;
+  const deciding = [rest, ...Object.values(checkers)].flatMap((one) => {
+    if (one.valid !== valid || one.valid === true) return [];
+    return (one.valid === false ? one.finding?.headline : undefined) ?? one.because ?? [];
+  });
+  return { valid, why: deciding[0], json: { ...rest, ...isolation } as unknown as JsonObject };
+}
 
 /**
  * Shows how many operations are decided, because a search can take minutes. The number of operations is known only for

@@ -39,6 +39,8 @@ const CHECK: Fields = {
   level: 'For transactions: the isolation level that decides `valid`',
   levels: 'For transactions: the verdict of each isolation level',
   anomalies: 'For transactions: the anomalies that were found',
+  counts: 'For several histories: how many are `valid`, `unknown`, `invalid`, `refused` and `crashed`',
+  results: 'For several histories: the fields above for each, or `source` and `error`, with its `exitCode`',
 };
 
 const REPLAY: Fields = {
