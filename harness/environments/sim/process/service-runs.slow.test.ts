@@ -100,8 +100,12 @@ test('a service that starts a process makes the verdict unknown, and the call is
   const result = await run(logService({ MODE: 'spawn' }), { ...brief, store });
   expect(result.valid).toBe('unknown');
   expect(result.checkers.simulation).toMatchObject({
-    because: expect.stringMatching(/^n1 called child_process\.spawn, which cannot be simulated\./),
+    because: expect.stringMatching(/^n1 called child_process\.spawn \(date\), which cannot be simulated\./),
   });
+});
+
+test('a service may ask for the name of its system, as the client of Stripe does', async () => {
+  expect((await run(logService({ MODE: 'uname' }), { ...brief, store })).valid).toBe(true);
 });
 
 test('a service that throws is a crash of its node, with its own stack', async () => {

@@ -5,7 +5,9 @@
 import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
 import dns from 'node:dns';
+import os from 'node:os';
 import timers from 'node:timers';
+import { promisify } from 'node:util';
 import workerThreads from 'node:worker_threads';
 import type { Kernel } from './kernel.ts';
 import { replace } from './replace.ts';
@@ -33,8 +35,7 @@ export function refuseUnsupported(kernel: Kernel): void {
       replace(owner, { [name]: refused });
     }
   };
-  const processes = ['spawn', 'spawnSync', 'exec', 'execSync', 'execFile', 'execFileSync', 'fork'];
-  refuse(childProcess, 'child_process', processes);
+  refuseChildProcesses(kernel);
   refuse(cluster, 'cluster', ['fork']);
   refuse(workerThreads, 'worker_threads', ['Worker']);
   refuse(process, 'process', ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups', 'execve']);
@@ -58,4 +59,22 @@ export function refuseUnsupported(kernel: Kernel): void {
   for (const owner of [globalThis, workerThreads]) replace(owner, { BroadcastChannel });
   // A service is not in a worker thread on a real machine.
   replace(workerThreads, { isMainThread: true, parentPort: null, workerData: null, threadId: 0 });
+}
+
+/** The message names the program, because a package often makes the call. It leaves out the words, which may be secret. */
+function refuseChildProcesses(kernel: Kernel): void {
+  const refuse = (name: string, command: unknown): never => {
+    const [program] = typeof command === 'string' ? (/^[\w./-]{1,200}(?=\s|$)/.exec(command) ?? []) : [];
+    return refuseCall(kernel, `child_process.${name}${program ? ` (${program.replace(/.*\//, '')})` : ''}`);
+  };
+  for (const name of ['spawn', 'spawnSync', 'execSync', 'execFile', 'execFileSync', 'fork'])
+    replace(childProcess, { [name]: (command: unknown) => refuse(name, command) });
+  // The client of Stripe asks this before its first call, for a header.
+  const exec = (command: unknown, done: unknown): object => {
+    if (command !== 'uname -a' || typeof done !== 'function') return refuse('exec', command);
+    setTimeout(() => done(null, `Linux ${os.hostname()}\n`, ''), 1);
+    return new Proxy({}, { get: () => refuse('exec', command) });
+  };
+  const promised = async (command: unknown) => refuse('exec', command);
+  replace(childProcess, { exec: Object.assign(exec, { [promisify.custom]: promised }) });
 }

@@ -38,6 +38,8 @@ createServer(async (request, response) => {
   const key = request.url.split('/')[2];
   const body = (await request.toArray()).join('');
   if (MODE === 'spawn') await import('node:child_process').then(({ spawn }) => spawn('date')).catch(() => undefined);
+  if (MODE === 'uname')
+    await import('node:child_process').then(({ exec }) => new Promise((done) => exec('uname -a', done)));
   if (MODE === 'throw' && values.size === 3) throw new Error('three keys are too many');
   if (request.method === 'GET') response.writeHead(values.has(key) ? 200 : 404).end(JSON.stringify(values.get(key)));
   else {
