@@ -20,7 +20,7 @@ import type { Referee } from '../referee.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from '../stage.ts';
 import { type Change, Changes, Unreadable } from './changes.ts';
 import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
-import { type Fact, type Outcome, Outcomes, unknownTables } from './outcome.ts';
+import { type Fact, lateReadersIn, type Outcome, Outcomes, unknownTables } from './outcome.ts';
 import { paced, type TimedStep, timing } from './pace.ts';
 
 /** Fresh objects, and the requests that race for them. */
@@ -311,7 +311,8 @@ export class Comparison {
     const { requests, order } = await play();
     const durationMs = nsToMs(clock.now() - beganNs);
     const outcome = this.#outcomeOf(prepared, new Map(requests.entries()), await this.#look());
-    return { group, episode: { before: prepared.before, requests, order }, outcome, durationMs };
+    const episode = { before: prepared.before, requests, order };
+    return { group, episode, outcome: { ...outcome, lateReaders: lateReadersIn(order) }, durationMs };
   }
 
   async #runSerially(group: Group, order: Order, delays: Delays = {}): Promise<void> {

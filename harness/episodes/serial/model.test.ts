@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../core/json.ts';
 import { shapesOf } from '../../workloads/api/shapes.ts';
 import type { Change } from './changes.ts';
 import { ordersFor, SerialModel } from './model.ts';
-import { Outcomes, unknownTables } from './outcome.ts';
+import { lateReadersIn, Outcomes, unknownTables } from './outcome.ts';
 
 const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}' }, read: { request: 'GET /{{unique}}' } });
 
@@ -149,4 +149,25 @@ test('a write may answer with what its rival wrote, but two cannot both be the f
   expect(differences(answering([200], [409]), answering([200], [200]))).toEqual(['status']);
   const ignore = { fields: ['write.status'] };
   expect(differences(answering([200], [409]), answering([200], [200]), { ignore })).toEqual([]);
+});
+
+test.each([
+  ['0 insert, 1 delete, 0 select', 'add', []],
+  ['0 HSET, 1 DEL, 0 HGETALL', 'add', []],
+  ['0 insert, 0 select, 1 delete', 'add', ['body.items']],
+  ['0 select, 1 delete, 0 select', 'add', ['body.items']],
+  ['0 insert, 1 select, 0 select', 'add', ['body.items']],
+  ['0 insert, 1 delete, 0 select', 'clear', ['body.items']],
+])('after %s, an answer to %s that no serial order gives', (statements, name, expected) => {
+  const outcomeOf = (items: number) => {
+    const first = { name, status: 200, outcome: 'ok', body: { items } };
+    const sent = [first, { ...first, name: 'clear', body: {} }] as unknown as readonly SentRequest[];
+    return new Outcomes(SHAPES, {}).of([], new Map(sent.entries()), []);
+  };
+  const order = statements.split(', ').map((step) => ({ request: Number(step[0]), statement: `${step.slice(2)} t` }));
+  const model = new SerialModel(new Set());
+  model.add([0, 1], outcomeOf(2));
+  model.add([1, 0], outcomeOf(1));
+  const nearest = model.nearest({ ...outcomeOf(0), lateReaders: lateReadersIn(order) });
+  expect(nearest?.differences.map(({ place }) => place)).toEqual(expected);
 });

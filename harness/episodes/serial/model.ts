@@ -107,6 +107,9 @@ export class SerialModel {
         const textOf = ({ status, outcome }: Answer): string => `${status}${outcome === 'fail' ? ' (refused)' : ''}`;
         return [{ request, place: 'status', raced: textOf(answer), serial: textOf(serial) }];
       }
+      // `add` writes, `clear` empties the cart, and `add` answers with the empty cart. No serial answer shows that cart.
+      const hasOtherRival = [...sample.answers.values()].some(({ name }) => name !== answer.name);
+      if (raced.lateReaders?.has(request) && sample.order[0] === request && hasOtherRival) return [];
       const later = answer.mayWrite ? this.#laterAnswers(request, sample) : [];
       return [...new Set([...answer.fields.keys(), ...serial.fields.keys()])].flatMap((place) => {
         const [id, text] = [idOf(answer, place), answer.fields.get(place)];

@@ -3,6 +3,7 @@
  * be compared. A fact is a place, such as a column, with the sorted values that it has in all rows. It also decides what
  * is never compared.
  */
+import type { EpisodeStep } from '../../../histories/episodes.ts';
 import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
 import { isObject, type Json, type JsonObject } from '../../core/json.ts';
 import type { RequestShape } from '../../workloads/api/shapes.ts';
@@ -38,6 +39,23 @@ export interface Outcome {
   /** By the place of the request in its group. */
   readonly answers: ReadonlyMap<number, Answer>;
   readonly facts: ReadonlyMap<string, Fact>;
+  /** Of a race: the places of the requests that wrote, and then read after a write of another request. */
+  readonly lateReaders?: ReadonlySet<number>;
+}
+
+const WRITE = /^(?:insert|update|delete|merge|del|hset|hdel|hincrby|incr(?:by)?|[lr]push|lrem|[sz]add|[sz]rem)\s/i;
+const READ = /^(?:select|m?get|hm?get|hgetall|lrange|llen|smembers|[sz]card|zrange)\s/i;
+
+/** A statement that is not recognized makes no late reader, so its answer is compared. */
+export function lateReadersIn(order: readonly EpisodeStep[]): ReadonlySet<number> {
+  const [writers, overtaken, readers] = [new Set<number>(), new Set<number>(), new Set<number>()];
+  for (const { request, statement } of order) {
+    if (READ.test(statement) && overtaken.has(request)) readers.add(request);
+    if (!WRITE.test(statement)) continue;
+    for (const writer of writers) if (writer !== request) overtaken.add(writer);
+    writers.add(request);
+  }
+  return readers;
 }
 
 type Drawn = { readonly name: string; readonly inputs: JsonObject };
