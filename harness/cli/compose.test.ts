@@ -362,6 +362,15 @@ test('a database outside of the file is replaced, a frontend is left out, and an
   expect(notes.join()).toContain('asks for Node.js ^998 || >=999');
 });
 
+test('a database that only the .env of a program names is replaced', async () => {
+  const { services } = await init({
+    'compose.yaml': 'services:\n  api: { build: api, ports: ["80:80"] }',
+    'api/Dockerfile': 'FROM node\nCOPY . .\nCMD node api.js',
+    'api/.env': 'DATABASE_URL=postgres://shop:hunter22@db.example/shop',
+  });
+  expect(services.api.environment.DATABASE_URL).toMatch(/\{\{postgres\.(?:url|address)\}\}/);
+});
+
 describe('a start script', () => {
   const started = (script: string, lines = 'CMD ["/opt/start.sh"]', files: Texts = {}) =>
     init({

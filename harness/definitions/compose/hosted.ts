@@ -10,7 +10,9 @@ const HOSTED = [
 ] as const;
 
 export function hostedDatabases(containers: readonly Container[], { note }: Reader): readonly Container[] {
-  const variables = containers.filter(({ build }) => build).map(({ environment }) => environment);
+  const variables = containers
+    .filter(({ build }) => build)
+    .map(({ ownVariables, environment }) => new Map([...ownVariables, ...environment]));
   const named = variables.flatMap((environment) => [
     ...hostsIn(environment).map((one) => ({ ...one, scheme: '', place: environment.get(one.variable)?.place ?? '' })),
     ...[...environment].flatMap(([variable, { place, value }]) => {
