@@ -6,6 +6,7 @@ import { randomOf } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { unfold } from '../generators/basic.ts';
+import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { delay, limit, timeLimit } from '../generators/timing.ts';
 import { brief, clientOf, idleCluster, sleep } from '../testing/runner.ts';
@@ -18,9 +19,10 @@ interface Setting {
   /** How long a node takes to answer a request that it receives now. */
   readonly latencyMs: (node: string, nowMs: number) => number;
   readonly reads?: readonly string[] | undefined;
+  readonly awaited?: readonly string[];
 }
 
-async function setUp({ latencyMs, reads }: Setting) {
+async function setUp({ latencyMs, reads, awaited }: Setting) {
   const cluster: Cluster = await idleCluster();
   const { clock } = cluster;
   const recorder = new Recorder({ now: () => clock.now(), sink: () => {} });
@@ -34,6 +36,7 @@ async function setUp({ latencyMs, reads }: Setting) {
     clientTimeoutNs: () => msToNs(5_000),
     failover,
     reads,
+    awaited,
     openClient: (process) =>
       clientOf(
         async ({ value }) => {
@@ -68,6 +71,26 @@ const load = (count: number) =>
 
 /** The node n2 sleeps from 100 to 1000 ms, and then answers what it received meanwhile. */
 const sleeper = (node: string, nowMs: number) => (node === 'n2' && nowMs >= 100 && nowMs < 1000 ? 1001 - nowMs : 1);
+
+test.each([
+  [['write'], 'ok'],
+  [[], 'info'],
+])('if the generator awaits %j, it learns of a slow write as %s', async (awaited, expected) => {
+  const { run } = await setUp({ latencyMs: () => 300, reads: [], awaited });
+  const seen: string[] = [];
+  const waiting: Generator<Invocation> = {
+    op: () => null,
+    update(_context, { type }) {
+      seen.push(type);
+      return waiting;
+    },
+  };
+  await run({
+    op: ({ time }) => ({ scheduled: { thread: 0, time, op: { f: 'write', value: 1 } }, rest: waiting }),
+    update: () => waiting,
+  });
+  expect(seen).toEqual(['invoke', expected]);
+});
 
 test('clients leave a node that does not answer, and return when it does', async () => {
   const { run, recorder, contactsOfLoad } = await setUp({ latencyMs: sleeper, reads: ['read'] });

@@ -36,6 +36,8 @@ interface InterpreterOptions {
   readonly recovery?: Recovery | undefined;
   /** The reads of the workload, if its operations do not depend on each other (`AnyWorkload.independent`). */
   readonly reads?: readonly string[] | undefined;
+  /** See `AnyWorkload.awaited`. The generator never gets the answer to a call that its thread has left. */
+  readonly awaited?: readonly string[] | undefined;
   /** See `AnyWorkload.answerFields`. */
   readonly answerFields?: { readonly [f: string]: readonly string[] } | undefined;
   openClient(process: number): AnyClient;
@@ -314,8 +316,9 @@ export class Interpreter {
 
   /** Makes the thread leave this call after a while, if the cluster serves others meanwhile. */
   #watch(call: Call): void {
-    const { clock, failover, reads } = this.#options;
+    const { clock, failover, reads, awaited } = this.#options;
     if (failover === undefined || reads === undefined || !this.#mayLeave) return;
+    if (awaited?.includes(call.invocation.f)) return;
     clock.at(clock.now() + failover.patienceNs, () => {
       if (call.thread === undefined || failover.stays(call.thread)) return;
       if (!failover.isWorthLeaving(call.invokedAtNs, clock.now())) return this.#watch(call);

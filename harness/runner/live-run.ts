@@ -136,6 +136,7 @@ export class LiveRun {
       recovery,
       failover,
       reads: test.workload.independent?.reads,
+      awaited: test.workload.awaited,
       answerFields: test.workload.answerFields,
       openClient: (process) => openClient({ test, cluster, companion }, process, recovery.open(process)),
     });

@@ -131,6 +131,8 @@ export interface AnyWorkload {
    * nothing.
    */
   readonly independent?: { readonly reads: readonly string[] };
+  /** The functions whose answers the generator needs for later operations. A client never leaves one while it is open. */
+  readonly awaited?: readonly string[];
   /**
    * For each key of an operation, the operation that only reads this key. With it, keys are read after a fault before they
    * are changed again (`TestPlan.readBack`).

@@ -53,6 +53,7 @@ export function apiWorkload(
     summary: 'Clients send the named requests of the target file, and its rules must hold.',
     // Without reads, a visitor takes its request from the load, so that each number stands for one request.
     independent: { reads: [] },
+    awaited: [...new Set(drawn.flatMap(({ uses }) => uses))],
     generator: (options) => requestLoad(drawn, options, onceIn(requests).length + 1),
     finalGenerator: (options) => lastRequests(drawn, options),
     checkers: () => [...rules.map(({ name }) => ruleChecker(name, shapes)), requestsChecker(shapes)],
