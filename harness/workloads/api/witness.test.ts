@@ -38,3 +38,9 @@ test.each([
   const witness = witnessOf({ row, operations: [], isMissed: false }, history, shapes);
   expect([witness.match, witness.requests.map(({ request }) => request)]).toEqual([match, numbers]);
 });
+
+test('finds the requests of a row that has the number of the request that they use', () => {
+  const uses = [sent(3, 'redeem', 7, { create: other }), sent(4, 'redeem', 8, { create: coupon })];
+  const witness = witnessOf({ row: { create: 2 }, operations: [], isMissed: false }, [coupon, other, ...uses], []);
+  expect([witness.match, witness.requests.map(({ request }) => request)]).toEqual(['exact', [2, 3]]);
+});

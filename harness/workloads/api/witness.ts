@@ -95,6 +95,9 @@ export const mayBeId = (column: string): boolean =>
 /** The field of a value that a request has only with the text around it, as `C5` of `C{{coupon}}`. */
 const RENDERED = '{{}}';
 
+/** Begins the field with the number of an earlier request that a request uses. The table of a rule has it as a column. */
+const USED = '#';
+
 interface Place {
   readonly column: string;
   readonly field: string;
@@ -115,6 +118,7 @@ const MATCHES: readonly (readonly [Witness['match'], (place: Place) => boolean])
     ({ column, field, about }) =>
       field === `${column}id` || (field === 'id' && column.length > 2 && mayBeId(column) && about.includes(column)),
   ],
+  ['exact', ({ column, field }) => field === `${USED}${column}`],
   ['loose', ({ column, field }) => column === field || column === ''],
   ['loose', ({ column, field, isOnlyColumn }) => isOnlyColumn && mayBeId(column) && field === 'id'],
 ];
@@ -151,6 +155,7 @@ function valuesOf(request: SentRequest, shape: RequestShape | undefined): readon
   const placeholders = shape?.placeholders ?? [];
   return [
     ['request', String(request.request)],
+    ...Object.entries(request.earlier).map(([name, one]): Cell => [`${USED}${columnName(name)}`, String(one.request)]),
     ...cellsOf(request.inputs, ''),
     ...placeholders.flatMap((one) => cellsOf(placeholderValue(request, one), String(one.split('.').at(-1)))),
     ...(shape === undefined ? [] : renderedWords(request, shape)),
