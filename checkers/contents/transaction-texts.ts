@@ -23,12 +23,7 @@ export function describerOf(shown: readonly Txn[], { keys = [], isOdd }: Focus =
     shown.filter((txn) => stepsIn(txn).some((step) => step[1] === key)).length > 1;
   const listText = (list: readonly TxnValue[], key: Key): string => {
     const steps = shown.flatMap(stepsIn).filter((step) => step[1] === key);
-    const written = new Set(steps.flatMap(([f, , value]) => (f === 'r' ? [] : [value])));
-    // Where this list first differs from each other one.
-    const forks = steps.map(([, , other]) =>
-      Array.isArray(other) ? list.findIndex((one, at) => one !== other[at]) : -1,
-    );
-    return excerptOf(list, (one, at) => written.has(one) || forks.includes(at) || isOdd?.(key, one) === true);
+    return listBeside(steps, list, (one) => isOdd?.(key, one) === true);
   };
   return (txn) => {
     const all = stepsIn(txn);
@@ -39,6 +34,20 @@ export function describerOf(shown: readonly Txn[], { keys = [], isOdd }: Focus =
     const hidden = new Set(all.filter((step) => !steps.includes(step)).map(([, key]) => key)).size;
     return hidden === 0 ? text : `${text} (and ${count(hidden, 'keys').replace(' ', ' other ')})`;
   };
+}
+
+/** `steps` are those of the witness on the key of the list. */
+export function listBeside(
+  steps: readonly (readonly [f: string, key: unknown, value: unknown])[],
+  list: readonly TxnValue[],
+  isOdd?: (element: TxnValue) => boolean,
+): string {
+  const written = new Set(steps.flatMap(([f, , value]) => (f === 'r' ? [] : [value])));
+  // Where this list first differs from each other one.
+  const forks = steps.map(([, , other]) =>
+    Array.isArray(other) ? list.findIndex((one, at) => one !== other[at]) : -1,
+  );
+  return excerptOf(list, (one, at) => written.has(one) || forks.includes(at) || isOdd?.(one) === true);
 }
 
 const MOST_ELEMENTS = 12;

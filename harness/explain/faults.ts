@@ -25,8 +25,10 @@ export const toldFaults = (history: readonly Op[]): readonly ToldFault[] =>
     .sort((a, b) => a.event.index - b.event.index);
 
 /** The sentence for the end of a fault. Undefined if it does not last, or if its nemesis has changed it instead. */
-export const endText = ({ lasts, key, toNs, over }: ToldFault, faults: readonly Fault[]): string | undefined =>
-  lasts && !faults.some((other) => other.key === key && other.fromNs === toNs) ? over : undefined;
+export const endText = ({ lasts, key, event, toNs, over }: ToldFault, faults: readonly Fault[]): string | undefined =>
+  lasts && !faults.some((other) => other.key === key && other.fromNs === toNs && other.event.index > event.index)
+    ? over
+    : undefined;
 
 export interface Window {
   readonly fromNs: number;

@@ -75,13 +75,13 @@ class Run {
     };
   }
 
-  told(processes: readonly number[], storedBodies = Number.POSITIVE_INFINITY) {
+  told(processes: readonly number[], storedBodies = Number.POSITIVE_INFINITY, text = '') {
     const sorted = this.#events.toSorted((a, b) => a.time - b.time);
     const history = sorted.map((event, index) => ({ index, ...event })) as unknown as readonly Op[];
     const witness = history
       .filter(({ type, process }) => type === 'invoke' && processes.includes(Number(process)))
       .map(({ index: id, process, time }) => {
-        return { id, process, fromNs: time, toNs: time + 10 * MS, text: '', isCulprit: process === processes.at(-1) };
+        return { id, process, fromNs: time, toNs: time + 10 * MS, text, isCulprit: process === processes.at(-1) };
       });
     const ends = [
       [0, true],
@@ -186,6 +186,46 @@ const finalRead = (run: Run, value: number): string =>
     .ask(902, 'n2', 'seq-kv', { type: 'read', key: 'sum' }, { type: 'read_ok', value })
     .told([1])
     .texts.join('\n');
+
+test('a read shows the keys that the checker names, and what its long list lacks', () => {
+  const list = Array.from({ length: 30 }, (_, at) => at + 10);
+  const reads = (value: Json): Json => [3, 4, 5].map((key) => ['r', key, value]);
+  const lastOf = (run: Run): string | undefined => run.told([0, 1], undefined, 'txn T2: read 4 -> []').texts.at(-1);
+  expect(
+    lastOf(new Run().op(0, 0, 'n0', 'txn', [['append', 4, 7]]).op(900, 1, 'n1', 'txn', reads(null), reads(list))),
+  ).toBe('Client 1 sends txn (read 4, and 2 other keys). n1 answers 4 = [10 11 ... 26 more ... 38 39] without 7.');
+  expect(lastOf(new Run().op(0, 0, 'n0', 'add', { element: 7 }).op(900, 1, 'n1', 'read', {}, { elements: list }))).toBe(
+    'Client 1 sends read. n1 answers 30 elements, without 7.',
+  );
+});
+
+test.each([
+  [1, true],
+  [2, false],
+])('a poll from offset %i begins at a hole: %s', (from, isHole) => {
+  const { texts } = new Run()
+    .ask(50, 'n0', 'lin-kv', { type: 'cas', key: '9', from: 0, to: 1 }, { type: 'cas_ok' })
+    .op(100, 0, 'n0', 'send', { key: '9', msg: 4 }, { offset: 2 })
+    .op(900, 1, 'n0', 'poll', { offsets: { 8: 0, 9: from } }, { msgs: {} })
+    .told([0, 1]);
+  expect(texts.includes(`No record of key 9 is acknowledged with offset ${from}.`)).toBe(isHole);
+  expect(texts.at(-1)).toBe(
+    `Client 1 sends poll (key 9 from offset ${from}, 1 other key). n0 answers no record of key 9.`,
+  );
+});
+
+test('shows the request that was still open when its node answered, and no partition in which nothing is told', () => {
+  const { texts } = new Run()
+    .partition(10, 30)
+    .send(20, 'n0', 'n2', { type: 'prepare', at: [1, 'n0'], last: 5 }, 'lost')
+    .op(100, 0, 'n0', 'write', { key: 1, value: 5 })
+    .op(900, 1, 'n0', 'read', { key: 1 }, { key: 1, value: null })
+    .send(901, 'n0', 'n1', { type: 'prepare', at: [9, 'n0'], msg_id: 77 }, 5)
+    .send(906, 'n1', 'n0', { type: 'promise', in_reply_to: 77 }, 20)
+    .told([0, 1]);
+  expect(texts).toContain('n0 sends prepare (at [9 n0]) to n1. n1 answers promise, which arrives at 0.926 s.');
+  expect(texts.join()).not.toMatch(/partition|lost/);
+});
 
 test('a counter: the add whose request the service refused', () => {
   const run = counted()

@@ -3,12 +3,13 @@
  * node that answered, or failed to, and what the nodes asked while they served the operations.
  */
 import { MAX_BODIES_MEGABYTES } from '../../../histories/codecs/messages.ts';
-import { stringifyJson } from '../../core/json.ts';
+import { objectOf, stringifyJson } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames, number } from '../../core/wording.ts';
 import type { Attempt } from '../attempts.ts';
 import type { ToldFault } from '../faults.ts';
+import { nameText } from '../telling.ts';
 import { arrivalsAt, type Message, type Messages } from './observed-messages.ts';
 import { Services } from './observed-services.ts';
 import {
@@ -75,7 +76,7 @@ class Search {
     const { keys, writes } = this.#subject;
     const [culprit] = witness;
     const adds = attempts.filter(({ input }) => input.delta !== undefined);
-    const miscount = adds.length === 0 ? undefined : this.#services.miscount(adds.map(this.#withNode));
+    const miscount = adds.length === 0 ? undefined : this.#services.miscount(adds.map(this.#withContact));
     const sources = [...writes.map(({ attempt }) => attempt), ...(miscount?.add === undefined ? [] : [miscount.add])];
     const operations = [...new Set(sources)]
       .filter(({ id }) => !witness.some((one) => one.id === id))
@@ -97,6 +98,7 @@ class Search {
     if (miscount === undefined)
       this.#choose(...reads.filter(({ read }) => asked[0]?.includes(read)).map(({ write }) => write));
     if (keys.length > 0) this.#addLastNews();
+    this.#noteHole();
     this.#noteMissingBodies();
     return {
       messages: [...this.#chosen],
@@ -108,6 +110,12 @@ class Search {
   }
 
   readonly #withNode = (attempt: Attempt): Attempt => this.#messages.withNode(attempt);
+
+  /** An add without an answer has no node that answered. The writes of other nodes are not its own. */
+  readonly #withContact = (attempt: Attempt): Attempt => {
+    const node = this.#withNode(attempt).node ?? this.#messages.of(attempt).requests[0]?.to;
+    return node === undefined ? attempt : { ...attempt, node };
+  };
 
   #choose(...messages: readonly (Message | undefined)[]): void {
     for (const message of messages) if (message !== undefined) this.#chosen.add(message);
@@ -165,7 +173,10 @@ class Search {
     );
     const withKey = sent.filter(this.#hasKey);
     const isAnswered = ({ answer }: Message): boolean => answer !== undefined && answer.arrivedNs <= attempt.toNs;
-    const likely = withKey.length > 0 ? withKey : sent.filter(isAnswered);
+    const answered = sent.filter(isAnswered);
+    // A node that answers while its own requests are open may have used the answers to earlier ones.
+    const open = sent.filter(({ answer }) => answer !== undefined && attempt.input.key !== undefined);
+    const likely = [withKey, answered, open].find(({ length }) => length > 0) ?? [];
     // Of a request that is repeated, or sent to several nodes, the last one.
     const kinds = groupedBy(likely, (one) =>
       this.#messages.isService(one.to)
@@ -309,6 +320,23 @@ class Search {
       .filter(([name, [first]]) => !told.has(name) && first?.request === undefined)
       .sort(([, a], [, b]) => a.length - b.length);
     this.#choose(arrivals.at(-1), ...rare.slice(0, MAX_NAMES).map(([, own]) => own.at(-1)));
+  }
+
+  /** A poll that begins at an offset without a record often misses all later ones. */
+  #noteHole(): void {
+    const { witness, attempts } = this.#evidence;
+    const [key] = this.#subject.keys;
+    const from = objectOf(witness[0].input.offsets)[String(key)];
+    if (witness[0].f !== 'poll' || typeof from !== 'number') return;
+    const sends = attempts.filter(({ input, output }) => input.key === key && typeof output?.offset === 'number');
+    const [next] = sends
+      .filter(({ output }) => Number(output?.offset) >= from)
+      .sort((a, b) => Number(a.output?.offset) - Number(b.output?.offset));
+    if (next === undefined || next.output?.offset === from || next.toNs > witness[0].fromNs) return;
+    const requests = this.#messages.between(0, next.toNs).filter(({ to }) => this.#messages.isService(to));
+    this.#choose(requests.findLast((one) => this.#shows(one, { key, value: from })));
+    const text = `No record of key ${nameText(key)} is acknowledged with offset ${from}.`;
+    this.#notes.push({ timeNs: next.toNs, text });
   }
 
   #noteMissingBodies(): void {

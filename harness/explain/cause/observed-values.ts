@@ -135,7 +135,9 @@ function hasMark(entry: Entry, mark: Mark): boolean {
   if (Array.isArray(value)) {
     // `[key, value]` or `["w", key, value]`. A read in a transaction is no news of the key.
     const at = typeof value[0] === 'string' && /^\D+$/.test(value[0]) ? 1 : 0;
-    const isPair = value.length > at + 1 && value.length <= MAX_TUPLE && value[0] !== 'r';
+    // A number with the name of a node is a ballot or a timestamp.
+    const isPair =
+      value.length > at + 1 && value.length <= MAX_TUPLE && value[0] !== 'r' && !/^n\d+$/.test(`${value[1]}`);
     if (isPair && isSame(value[at], key) && isAmong(inner.slice(at + 1, at + 2))) return true;
     if (KEY.test(name) && mark.value === undefined && value.some((one: Json) => isSame(one, key))) return true;
   } else if (inner.some(([field, one]) => KEY.test(field) && isKey(one, key)) && isAmong(inner)) return true;

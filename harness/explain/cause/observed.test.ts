@@ -53,8 +53,8 @@ test('begins with the fault, and names the outdated primary whose write is lost'
   expect(cause?.texts).toEqual([
     'n1 is partitioned from n2 and n3.',
     'n2 becomes primary.',
-    'Client 1 sends write 9 on key 4. n1 answers ok.',
-    '! Client 0 sends read on key 4. n2 answers null.',
+    'Client 1 sends write 9 on key 4. It returns ok through n1.',
+    '! Client 0 sends read on key 4. It returns null through n2.',
   ]);
   expect(cause?.picture.messages.map(({ from, to, label }) => `${from} ${to} ${label}`)).toEqual([
     'c1 n1 write 9',
@@ -68,7 +68,7 @@ test('begins with the fault, and names the outdated primary whose write is lost'
 test('a fault is told before an operation that it may have hit while it was carried out', () => {
   const cause = causeFrom([...partition, ...write(1.05, 1.08, 'n1'), ...read(4, 4.1, 'n2')], started);
   expect(cause?.steps[0]).toMatchObject({ text: 'n1 is partitioned from n2 and n3.', timeMs: 1_000, untilMs: 1_100 });
-  expect(cause?.texts[1]).toBe('Client 1 sends write 9 on key 4. n1 answers ok.');
+  expect(cause?.texts[1]).toBe('Client 1 sends write 9 on key 4. It returns ok through n1.');
 });
 
 test('a fault that lasts until the healing ends there, and not at its own decision', () => {
@@ -106,7 +106,7 @@ test('an operation is an interval, and a leader is not outdated for one that beg
   expect(cause?.texts.slice(-3)).toEqual([
     'Client 0 sends read on key 4.',
     'n2 becomes primary.',
-    '! The "read" of client 0 ends: n1 answers null.',
+    '! The "read" of client 0 returns null through n1.',
   ]);
 });
 
@@ -148,4 +148,16 @@ test('does not guess which node answered', () => {
 
 test('needs operations that show the violation', () => {
   expect(causeFrom(partition, failover)).toBeUndefined();
+});
+
+test('a fault that the final healing ends at once is no step', () => {
+  const pause = fault(3.5, 'start-pause', 'pause', { nodes: ['n3'] }).map((event) => ({ ...event, time: 3.5 * S }));
+  const healed = {
+    time: 3.5 * S,
+    process: 'nemesis',
+    type: 'info',
+    f: 'heal-pause',
+    value: { nemesis: 'pause', bites: 0 },
+  };
+  expect(causeFrom([...write(3, 3.1), ...pause, healed, ...read(4, 4.1)], started)?.texts).toHaveLength(2);
 });

@@ -16,10 +16,11 @@ import { Exchanges } from './observed-exchanges.ts';
 import { type Message, Messages } from './observed-messages.ts';
 import { type Observation, observationOf, type Told } from './observed-title.ts';
 import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
-import { phraseOf, unknownOutcomeText } from './operation-text.ts';
+import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { type Reign, Reigns, roleText } from './reigns.ts';
 import type { Cause } from './steps.ts';
+import { witnessPhrase } from './witness-phrase.ts';
 
 interface Recorded {
   readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'>;
@@ -56,7 +57,10 @@ export function observedCause({ story, history, states: recorded, messages: log 
   const wrong = witness.findLast(({ id }) => story.witness.some((one) => one.id === id && one.isCulprit));
   const last = wrong ?? witness.at(-1);
   if (last === undefined || nodes.length === 0) return undefined;
-  const told = (attempt: Attempt): Told => ({ attempt, phrase: phraseOf(attempt, attempts) });
+  const told = (attempt: Attempt): Told => {
+    const text = story.witness.find(({ id }) => id === attempt.id)?.text;
+    return { attempt, phrase: witnessPhrase(attempt, { attempts, witness, text }) };
+  };
   const others = witness.filter((one) => one !== last).map(told);
   const [reigns, faults, culprit] = [new Reigns(states), toldFaults(history), told(last)];
   const seen = observationOf({ culprit: wrong && culprit, others, attempts, reigns, states });
@@ -67,11 +71,8 @@ export function observedCause({ story, history, states: recorded, messages: log 
   const followed = messages === undefined ? undefined : follow({ ...evidence, messages });
   const operations = [culprit, ...(followed?.operations.map(told) ?? shown)];
   const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
-  const effective = faults.filter(
-    ({ event, decidedNs, toNs }) =>
-      !traitsOf(event.nemesis).isBetweenNodes || messages?.hasPeersTalking(decidedNs, toNs) !== false,
-  );
   const { steps: ofMessages = [], lossesNs = [] } = followed ?? {};
+  const effective = faults.filter((fault) => mayMatter(fault, { messages, ofMessages, operations }));
   const events = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs });
   const times = [
     ...[...events, ...ofMessages].flatMap(({ timeNs, untilNs = timeNs }) => [timeNs, untilNs]),
@@ -107,6 +108,25 @@ export function observedCause({ story, history, states: recorded, messages: log 
 }
 
 const endOf = ({ fromNs, toNs }: Attempt): number => (Number.isFinite(toNs) ? toNs : fromNs);
+
+interface Shown {
+  readonly messages: Messages | undefined;
+  readonly ofMessages: readonly ObservedStep[];
+  readonly operations: readonly Told[];
+}
+
+/** The final healing can end a fault at once. A partition matters only if a step is during it, or explains a loss in it. */
+function mayMatter({ event, lasts, decidedNs, toNs }: ToldFault, { messages, ofMessages, operations }: Shown): boolean {
+  if (lasts && decidedNs === toNs) return false;
+  if (messages === undefined || !traitsOf(event.nemesis).isBetweenNodes) return true;
+  if (!messages.hasPeersTalking(decidedNs, toNs)) return false;
+  const timesNs = ofMessages.flatMap(({ timeNs, arrows = [] }) => [timeNs, ...arrows.map(({ sentNs }) => sentNs)]);
+  return (
+    ofMessages.length === 0 ||
+    timesNs.some((timeNs) => decidedNs <= timeNs && timeNs <= toNs) ||
+    operations.some(({ attempt }) => attempt.fromNs <= toNs && endOf(attempt) >= decidedNs)
+  );
+}
 
 interface Followed extends Pick<Trail, 'operations'>, Pick<Surroundings, 'lossesNs'> {
   readonly steps: readonly ObservedStep[];
@@ -219,13 +239,16 @@ function operationSteps(
   const failure = `fails${error === undefined ? '' : `: ${error}`}`;
   const arrows = arrowsOf(told, requests[0], answers.at(-1));
   const alone = node !== undefined && messages?.isSilent(node, told.attempt) ? ', without asking anyone' : '';
+  // Without messages, the node may only be the contact of the client, and have passed on the answer of another one.
+  const returns = `returns ${answer}${node === undefined ? '' : ` through ${node}`}`;
+  const said = node === undefined || answers.length === 0 ? undefined : `${node} answers ${answer}${alone}`;
   if (!isSplit) {
-    const end = node === undefined ? `It returns ${answer}` : `${node} answers ${answer}${alone}`;
+    const end = said ?? `It ${returns}`;
     return [
       { timeNs: fromNs, node, text: `${start}. ${outcome === 'ok' ? end : `It ${failure}`}.`, isViolation, arrows },
     ];
   }
-  const result = node === undefined ? `returns ${answer}` : `ends: ${node} answers ${answer}${alone}`;
+  const result = said === undefined ? returns : `ends: ${said}`;
   const text = `The "${label}" of client ${process} ${outcome === 'ok' ? result : failure}.`;
   return [
     { timeNs: fromNs, text: `${start}.`, arrows: arrows.slice(0, 1) },

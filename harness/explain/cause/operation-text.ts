@@ -56,13 +56,16 @@ const changedFields = (input: JsonObject, output: JsonObject = {}): JsonObject =
   );
 
 /** `sends txn (read 0, append 1 3)`, answered by `0 = [1 2]` */
-function transactionPhrase(steps: readonly MicroOp[]): Phrase {
+export function transactionPhrase(
+  steps: readonly MicroOp[],
+  { foundText = ([, , value]: MicroOp) => valueText(value), more = [] as readonly string[] } = {},
+): Phrase {
   const texts = steps.map(([f, key, value]) => {
     return f === 'r' ? `read ${nameText(key)}` : `${f === 'w' ? 'write' : f} ${nameText(key)} ${valueText(value)}`;
   });
   const reads = steps.filter(([f]) => f === 'r');
-  const found = reads.map(([, key, value]) => `${nameText(key)} = ${valueText(value)}`);
-  return plainPhrase('txn', ` (${texts.join(', ')})`, found.join(', ') || 'ok');
+  const found = reads.map((step) => `${nameText(step[1])} = ${foundText(step)}`);
+  return plainPhrase('txn', ` (${[...texts, ...more].join(', ')})`, found.join(', ') || 'ok');
 }
 
 const MAX_LENGTH = 60;

@@ -73,6 +73,10 @@ const phrases: { readonly [f: string]: Describe } = {
     };
   },
   put: ({ input }) => plainPhrase(`put ${valueText(input.value)}`, `${onKey(input)}${levelText(input)}`, 'ok'),
+  send: ({ input, output }) =>
+    input.msg === undefined
+      ? undefined
+      : plainPhrase(`record ${valueText(input.msg)}`, onKey(input), `offset ${valueText(output.offset)}`),
   remove: ({ input, output }) =>
     input.element === undefined
       ? plainPhrase('remove', `${onKey(input)}${levelText(input)}`, output.removed === false ? 'absent' : 'ok')

@@ -18,7 +18,7 @@ export function expectObserved(cause: Cause, history: readonly Op[], states: rea
   if (old === undefined) return;
   assert.ok(oldTerm === undefined || Number(oldTerm) < Number(nextTerm), 'the accused leader has the newer term');
   const election = cause.steps.findIndex(({ text }) => new RegExp(`^${next} (?:becomes|is) `).test(text));
-  const answer = cause.steps.findLastIndex(({ text }) => text.includes(`${old} answers `));
+  const answer = cause.steps.findLastIndex(({ text }) => text.endsWith(` through ${old}.`));
   assert.ok(election >= 0 && answer > election, 'the steps do not show what the title says');
 }
 
@@ -30,7 +30,7 @@ function isRecorded(
 ): boolean {
   const { timeMs = 0, text = '' } = steps[at] ?? {};
   const now = history.filter(({ time }) => isAt(time, timeMs));
-  const answerer = /(\S+) answers /.exec(text)?.[1];
+  const answerer = / through (\S+)\.$/.exec(text)?.[1];
   const hasAnswered = (op: Op | undefined): boolean =>
     answerer === undefined || (op?.type === 'ok' && op.node === answerer);
   const [, sender] = /^Client (\d+) /.exec(text) ?? [];
