@@ -13,12 +13,13 @@ export interface Grid {
     /** Undefined for a fault, which belongs to no column. */
     readonly column: number | undefined;
     readonly text: string;
+    readonly statement: Pick<NonNullable<Action['statement']>, 'result' | 'state'> | undefined;
     /** The columns that have an open transaction. */
     readonly open: readonly number[];
     /** `api.mjs:15 < api.mjs:30`, or empty. */
     readonly source: string;
   }[];
-  /** Each line of code that the rows name. */
+  /** The lines of code that the rows name. */
   readonly code: readonly { readonly place: string; readonly text: string }[];
   readonly notes: readonly string[];
 }
@@ -55,31 +56,67 @@ export function gridOf({ actions, omitted, others }: Interleaving): Grid {
         ? (places[first] ?? [])
         : [],
     );
-  const lines = actions
-    .flatMap(({ source }) => source)
+  const isLarge = new Set(actions.flatMap(({ source }) => source.map(placeOf))).size > MANY_LINES;
+  const sources = isLarge ? withCallersOnce(actions) : actions.map(({ source }) => source);
+  const lines = sources
+    .flatMap((source) => source.filter((line, at) => !isLarge || at === 0 || line.package === undefined))
     .sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
   const folder = commonFolder(lines.filter((line) => line.package === undefined).map(({ file }) => file));
-  const code = new Map(lines.map(({ file, line, code = '' }) => [`${file}:${line}`, code]));
+  const code = new Map(lines.map((line) => [placeOf(line), line.code ?? '']));
   const hidden = [
     others?.statements &&
       `${count(others.statements, 'statements')} of these requests, with fewer signs of a collision`,
     others?.requests && `${count(others.requests, 'requests')} beside these`,
     omitted && `${count(omitted, 'actions')}, from the background, from retries or from an earlier time`,
   ].filter(Boolean);
+  const abbreviated = abbreviator(actions.map(({ text }) => text));
   const kind = actions.some(({ statement }) => statement) ? 'statements' : 'messages';
   return {
-    introduction: `${INTRODUCTIONS[kind]}${lines.length === 0 ? '' : OF_LINES[kind]}`,
+    introduction: `${INTRODUCTIONS[kind]}${lines.length === 0 ? '' : OF_LINES[kind]}${isLarge ? ' The same callers are not listed again.' : ''}`,
     columns,
-    rows: actions.map(({ timeMs, text, source }, at) => ({
+    rows: actions.map(({ timeMs, text, statement }, at) => ({
       time: (timeMs / 1000).toFixed(4),
       column: places[at],
-      text,
+      text: abbreviated(text),
+      statement: statement && { result: abbreviated(statement.result), state: statement.state },
       open: openAt(at),
-      source: source.map((line, at) => `${fileText(line, source[at - 1], folder)}:${line.line}`).join(' < '),
+      source: (sources[at] ?? [])
+        .map((line, at, all) => `${fileText(line, all[at - 1], folder)}:${line.line}`)
+        .join(' < '),
     })),
     code: [...code].map(([place, text]) => ({ place, text })),
     notes: hidden.length === 0 ? [] : [`Not shown: ${hidden.join('; ')}.`],
   };
+}
+
+/** With more lines of code, callers are listed once, and the code of those in packages is left out. */
+const MANY_LINES = 12;
+
+const placeOf = ({ file, line }: SourceLine): string => `${file}:${line}`;
+
+function withCallersOnce(actions: readonly Action[]): readonly (readonly SourceLine[])[] {
+  const stacks = actions.map(({ source }) => source.map(placeOf).join());
+  return actions.map(({ source }, at) => (stacks.indexOf(stacks[at] ?? '') === at ? source : source.slice(0, 1)));
+}
+
+const LONG_WORD = /[\w-]{24,}…?/g;
+const KEPT_LENGTH = 8;
+
+/** A random token changes between digits, capitals and small letters more often than a name does. */
+const isToken = (word: string): boolean =>
+  (word.match(/\d+|[A-Z]+|[a-z]+/g)?.length ?? 0) > 0.37 * word.length && !word.includes('__');
+
+/** Cuts random tokens to their start, if that tells them apart in these texts. Secrets are hidden before. */
+function abbreviator(texts: readonly string[]): (text: string) => string {
+  const words = [...new Set(texts.flatMap((text) => text.match(LONG_WORD) ?? []))].map((word) => word.replace('…', ''));
+  return (text) =>
+    text.replaceAll(LONG_WORD, (word) => {
+      const start = word.slice(0, KEPT_LENGTH);
+      // Some are cut off already.
+      const same = words.filter((one) => one.startsWith(start)).sort((a, b) => b.length - a.length);
+      const [whole = word] = same;
+      return isToken(whole) && same.every((one) => whole.startsWith(one)) ? `${start}…` : word;
+    });
 }
 
 /** A line of a package has the name of the package, unless the line before it has the same. */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Action, Interleaving } from '../explain/cause/services/interleaving.ts';
 import { causeMarkdown } from './formats/markdown.ts';
 import { interleavingText } from './interleaving.ts';
+import { gridOf } from './interleaving-grid.ts';
 import { lengthOf, styleOf } from './layout.ts';
 
 const source = [
@@ -34,4 +35,26 @@ test('messages and code stay text in Markdown', () => {
   const markdown = causeMarkdown({ cause: 'Lost update.', steps: [], interleaving });
   expect(markdown).toContain('| 0.0020 |  |  | PUT /0 \\<b\\>\\| (db/store.ts:15 \\< api.ts:31) |');
   expect(markdown).toContain('| src/api.ts:31 | if (a \\|\\| b) return \\<T\\>load(key); |');
+});
+
+test('a random token is cut to its start, unless another one begins alike', () => {
+  const [token, twin] = ['uoPmaFZ3BqPvlqTX7muyWrRA5GjesaEy', '0b9d6c1e-4f2a-4c1d-9e7b-3a5f8d2c6b1'];
+  const texts = [
+    `GET /${token}`,
+    `key=${token.slice(0, 26)}…`,
+    `${twin}0 ${twin}1`,
+    'customerGroupsMembershipChannelId',
+  ];
+  const { rows } = gridOf({ actions: texts.map((text) => call(1, 'c0', text)), omitted: 0 });
+  expect(rows.map(({ text }) => text)).toEqual(['GET /uoPmaFZ3…', 'key=uoPmaFZ3…', ...texts.slice(2)]);
+});
+
+test('a large application has its callers once, and only the code of the lines that act', () => {
+  const lineOf = (line: number) => ({ file: 'node_modules/shop/a.js', line, code: `code ${line}`, package: 'shop' });
+  const actions = [1, 2, 3, 4, 5, 6, 7, 1].map((at) => ({
+    ...call(1, 'c0', 'GET'),
+    source: [at, at + 50].map(lineOf),
+  }));
+  const { rows, code } = gridOf({ actions, omitted: 0 });
+  expect([rows[0]?.source, rows[7]?.source, code.length]).toEqual(['shop a.js:1 < a.js:51', 'shop a.js:1', 7]);
 });

@@ -4,7 +4,7 @@
  */
 import { isHealing } from '../../../histories/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { nsToMs } from '../../core/time.ts';
+import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { attemptsOf } from '../attempts.ts';
 import { capitalize } from '../telling.ts';
 import { Briefing } from './brief.ts';
@@ -12,7 +12,7 @@ import type { Event } from './events.ts';
 import { type Moment, placeOf } from './moment.ts';
 import type { Telling } from './operations.ts';
 import { type Candidate, candidateOfEvent, momentsOf } from './selection.ts';
-import { lastWorkIn } from './services/idle-workers.ts';
+import { type LastWork, lastWorkIn } from './services/idle-workers.ts';
 import type { Trace } from './trace.ts';
 import type { Violation } from './violation.ts';
 import { carrierOf } from './wrong-value.ts';
@@ -37,11 +37,15 @@ export interface Step {
 
 /** The chosen steps, and those that complete them. `events` are all events of the run. */
 export function completed(
-  chosen: readonly Candidate[],
+  given: readonly Candidate[],
   { events, violation }: { readonly events: readonly Event[]; readonly violation: Violation },
   telling: Telling,
 ): readonly Moment[] {
-  const work = [...chosen, ...idleWorkers(violation, telling.traced)];
+  const idle = violation.missedNs === undefined ? [] : lastWorkIn(telling.traced, violation.missedNs);
+  const stopping = new Set(idle.flatMap(({ idleNs }) => faultNear(idleNs, events) ?? []));
+  const untold = [...stopping].filter((event) => !given.some(({ tells }) => tells.has(event)));
+  const chosen = [...given, ...untold.map((event) => candidateOfEvent(event, telling))];
+  const work = [...chosen, ...idle.map((one) => candidateOfWork(one, telling.traced))];
   const lastPlace = Math.max(...momentsOf(work).map(({ place }) => place));
   const isTold = (event: Event): boolean => chosen.some(({ tells }) => tells.get(event) === 1);
   const faults = events.filter(isTold).flatMap(({ fault }) => (fault?.lasts ? fault : []));
@@ -72,11 +76,19 @@ const candidateOf = (moment: Omit<Moment, 'messages'>): Candidate => ({
   tells: new Map(),
 });
 
-function idleWorkers({ missedNs }: Violation, traced: Trace): readonly Candidate[] {
-  return (missedNs === undefined ? [] : lastWorkIn(traced, missedNs)).map((work) => {
-    const place = traced.events.findLastIndex(({ timeNs }) => timeNs <= work.timeNs) + 0.25;
-    return candidateOf({ ...work, place });
-  });
+function candidateOfWork({ node, timeNs, text }: LastWork, { events }: Trace): Candidate {
+  return candidateOf({ node, timeNs, text, place: events.findLastIndex((one) => one.timeNs <= timeNs) + 0.25 });
+}
+
+/** A worker that waits for jobs asks again within this time. */
+const POLL_NS = 10 * NS_PER_S;
+
+/** The fault that began nearest to the time at which a worker stopped. That may be long before the job that it missed. */
+function faultNear(idleNs: number | undefined, events: readonly Event[]): Event | undefined {
+  const distance = ({ moment }: Event): number => Math.abs(moment.timeNs - (idleNs ?? Number.POSITIVE_INFINITY));
+  return events
+    .filter((one) => one.fault !== undefined && distance(one) <= POLL_NS)
+    .sort((a, b) => distance(a) - distance(b))[0];
 }
 
 /** A broken invariant has no operations, so the values of the last ones stand in. */

@@ -168,7 +168,10 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
   const [sentence = ''] = because.split('\n');
   return [
     paragraph(`${word}  ${target}, ${checker}, ${count(times, 'runs')}: ${sentence}`, canvas.width),
-    ...(cause === undefined ? [] : [labelled('  Cause', shrunkCauseLines(cause).join('\n'), canvas)]),
+    // Line by line, because a long paragraph loses its middle.
+    ...(cause === undefined ? [] : shrunkCauseLines(cause)).map((line, at) =>
+      labelled(at === 0 ? '  Cause' : '', line, canvas),
+    ),
     ...(classic === undefined ? [] : [labelled('  Classic', classic, canvas)]),
     labelledCommand('  Replay', replay, canvas),
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),

@@ -17,6 +17,8 @@ export interface LastWork {
   readonly node: NodeId;
   readonly timeNs: number;
   readonly text: string;
+  /** From when it did nothing else than its last kind of statement. */
+  readonly idleNs?: number;
 }
 
 const MAX_WORKERS = 3;
@@ -49,7 +51,15 @@ export function lastWorkIn({ records, plan, states }: Pick<Trace, 'records' | 'p
         ? ''
         : ` It has sent no other kind since ${statementText(other)} at ${instant(sentOf(other).timeNs)}.`;
     const sent = `${node} sends its last statement to ${last.exchange.to}: ${statementText(last)}.`;
-    return { node, timeNs, text: `${sent}${since} At the end it ${end}.` };
+    const idleNs = other === undefined || since === '' ? timeNs : sentOf(other).timeNs;
+    // A connection that was never made again is one of those that it had while it worked.
+    const earlier = `has ${connectionsText(
+      node,
+      until.filter((one) => one.timeNs <= idleNs),
+    )}`;
+    const change =
+      state?.up === false || earlier === end ? '' : ` At ${instant(idleNs)} it ${earlier.replace('has', 'had')}.`;
+    return { node, timeNs, idleNs, text: `${sent}${since}${change} At the end it ${end}.` };
   });
 }
 

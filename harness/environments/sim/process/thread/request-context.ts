@@ -23,7 +23,7 @@ export interface Context {
   readonly request: IncomingRequest | undefined;
   readonly frames: readonly Frame[];
   readonly wait?: number;
-  /** The stack of the last call that a package has made, if it is neither a driver nor an ORM. */
+  /** The stack of the last call that a package has made, if it is no driver, ORM or framework. */
   readonly packageSites?: readonly NodeJS.CallSite[] | undefined;
 }
 
@@ -39,6 +39,9 @@ const DRIVER =
 /** They build statements, so their lines are the same for all that an application does. */
 const ORM =
   /\/node_modules\/(?:knex|typeorm|kysely|drizzle-orm|sequelize|objection|bookshelf|slonik|pg-promise|redis|bluebird|tslib|@(?:prisma|mikro-orm|sequelize|opentelemetry)\/[^/]+|(?:@[^/]+\/)?(?:kysely|drizzle|prisma)-adapter)\//;
+/** They only pass a request on to the code that handles it. */
+const FRAMEWORK =
+  /\/node_modules\/(?:express|router|connect|koa|koa-compose|@koa\/router|fastify|hono|h3|@hapi\/hapi|@nestjs\/(?:core|common|graphql|apollo|platform-\w+)|rxjs|graphql|graphql-yoga|@apollo\/server|@graphql-tools\/[^/]+|@trpc\/server|dataloader)\//;
 const MAX_PACKAGE_FRAMES = 8;
 /** Frameworks put dozens of their own frames between those of the user. */
 const STACK_LIMIT = 100;
@@ -215,7 +218,7 @@ function ownerOf(name: string, programFolder: string): Owner {
   if (!name.startsWith('file:') && !isAbsolute(name)) return 'other';
   const path = pathOf(name).replace(programFolder, '/');
   if (!path.includes('/node_modules/')) return 'user';
-  return DRIVER.test(path) || ORM.test(path) ? 'other' : 'package';
+  return [DRIVER, ORM, FRAMEWORK].some((names) => names.test(path)) ? 'other' : 'package';
 }
 
 /** Without the callers of `continueWith`, which belong to another request. */

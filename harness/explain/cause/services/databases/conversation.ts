@@ -31,12 +31,16 @@ export interface WireStatement {
   isBatched?: boolean;
 }
 
+export type ShownCell = readonly [column: string, text: string];
+
 export interface WireResult {
   /** Empty if the statement has only succeeded. */
   readonly text: string;
   readonly values: readonly string[];
   /** The values of RETURNING, with the names of their columns. */
   readonly returned?: readonly (readonly [column: string, value: string])[];
+  /** If `text` is cut off: its start, such as `1 row`, and the rows, so that the columns that matter can be chosen. */
+  readonly wide?: { readonly head: string; readonly rows: readonly (readonly ShownCell[])[] } | undefined;
   /** `nothing`: no rows, nil, or 0. */
   readonly kind: 'something' | 'nothing' | 'error';
   readonly start: number;

@@ -4,7 +4,7 @@ import { errorFields, Fields, type Frame } from '../../../../environments/wire/p
 import { TOKEN } from '../../../../environments/wire/sql-text.ts';
 import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
-import type { WireResult } from './conversation.ts';
+import type { ShownCell, WireResult } from './conversation.ts';
 import { isNumber, VOID, valueText } from './postgres-values.ts';
 
 export interface Parameter {
@@ -27,6 +27,8 @@ const MAX = {
   rows: 3,
   result: 180,
 } as const;
+
+const FEW_COLUMNS = 6;
 
 /** Query builders list all columns. */
 const COLUMNS = /\b(select|returning) ((?:[\w".]+, ){2})(?:[\w".]+, ){2,}[\w".]+(?= from\b|$)/gi;
@@ -51,8 +53,25 @@ export function statementText(sql: string, parameters: readonly Parameter[]): st
   const short = whole.length <= MAX.statement / 2 ? whole : whole.replaceAll(COLUMNS, '$1 $2…');
   const compact = short.length <= MAX.statement ? short : compacted(short);
   if (compact.length <= MAX.compact || values.length === 0) return shortened(compact, MAX.compact);
+  const paired = pairedInsert(written([]), values);
+  if (paired !== undefined) return paired;
   const list = values.map((value, at) => `$${at + 1} = ${value}`).join(', ');
   return `${shortened(written([]), MAX.cutStatement)} with ${shortened(list, MAX.parameters)}`;
+}
+
+/** An insert of one row, with each value beside its column, and without those that are null. */
+function pairedInsert(sql: string, values: readonly string[]): string | undefined {
+  const [, start, list, tuple, rest = ''] =
+    /^(insert into \S+) ?\(([^()]*)\) values ?\(([^()]*)\)(?!,)(.*)$/i.exec(sql) ?? [];
+  const [names, items] = [list, tuple].map((text) => text?.split(',').map((item) => item.trim()));
+  if (names === undefined || names.length !== items?.length) return undefined;
+  const pairs = items
+    .map((item, at) => `${names[at]} = ${/^\$\d+$/.test(item) ? values[Number(item.slice(1)) - 1] : item}`)
+    .filter((pair) => !/ = (?:null|default)$/i.test(pair));
+  const own = [...pairs, ...(pairs.length < items.length ? ['…'] : [])]
+    .join(', ')
+    .replaceAll(/(^|, )"(\w+)" =/g, '$1$2 =');
+  return `${start} (${shortened(own, MAX.statement)})${shortened(rest, MAX.parameters / 2)}`;
 }
 
 /** What an ORM writes, without the quotes of names, lists of columns, and conditions of joins. The WHERE matters most. */
@@ -108,6 +127,7 @@ export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResul
   let kind: WireResult['kind'] = 'nothing';
   const [parts, values]: [string[], string[]] = [[], []];
   const returned: [string, string][] = [];
+  let wide: WireResult['wide'];
   for (const frame of frames) {
     if (frame.type === 'T') columns = columnsOf(frame);
     if (frame.type === 'D') rows.push(rowOf(frame, columns, asked));
@@ -124,7 +144,9 @@ export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResul
     else if (!isVoid && (size >= 0 || rows.length > 0)) {
       const amount = size >= 0 ? size : rows.length;
       const head = `${amount === 0 ? 'no rows' : count(amount, 'rows')} ${CHANGES[tag] ?? ''}`.trim();
-      parts.push(rows.length === 0 ? head : `${head}: ${rowsText(rows, columns)}`);
+      const cells = rows.slice(0, MAX.rows + 1).map((row) => cellsIn(row, columns));
+      parts.push(rows.length === 0 ? head : `${head}: ${rowsText(cells)}`);
+      if (columns.length > FEW_COLUMNS) wide = { head, rows: cells };
       if (amount > 0) kind = 'something';
     }
     for (const row of rows) for (const value of row) if (value !== null) values.push(value);
@@ -135,8 +157,9 @@ export function resultOf(frames: readonly Frame[], asked: Asked): Omit<WireResul
   }
   // An error is the last part, and must not be cut off.
   const last = kind === 'error' ? parts.splice(-1) : [];
+  const isCut = last.length === 0 && parts.length === 1 && parts.join().length > MAX.result;
   const text = [shortened(parts.join('; '), MAX.result), ...last].filter((part) => part !== '').join('; ');
-  return { text, kind, values, returned };
+  return { text, kind, values, returned, ...(isCut && { wide }) };
 }
 
 function rowOf(frame: Frame, columns: readonly Column[], { sql }: Asked): readonly (string | null)[] {
@@ -149,11 +172,28 @@ function rowOf(frame: Frame, columns: readonly Column[], { sql }: Asked): readon
     });
 }
 
-function rowsText(rows: readonly (readonly (string | null)[])[], columns: readonly Column[]): string {
-  const cell = (value: string | null, at: number): string =>
-    `${columns[at]?.name ?? at + 1}=${value === null ? 'null' : shortened(value, MAX.value) || "''"}`;
-  const shown = rows.slice(0, MAX.rows).map((row) => `(${row.map(cell).join(', ')})`);
+const cellsIn = (row: readonly (string | null)[], columns: readonly Column[]): readonly ShownCell[] =>
+  row.map((value, at) => [
+    columns[at]?.name ?? String(at + 1),
+    value === null ? 'null' : shortened(value, MAX.value) || "''",
+  ]);
+
+function rowsText(rows: readonly (readonly ShownCell[])[], end = ''): string {
+  const shown = rows.slice(0, MAX.rows).map((row) => `(${row.map((cell) => cell.join('=')).join(', ')}${end})`);
   return [...shown, ...(rows.length > MAX.rows ? ['…'] : [])].join(' ');
+}
+
+/** Rows with only the columns of the highest rank. A column of rank 0 is shown only if few have a higher one. */
+export function narrowText(
+  { head, rows }: NonNullable<WireResult['wide']>,
+  rankOf: (column: string) => number,
+): string {
+  const ranked = (rows[0] ?? []).map(([name], at) => ({ at, rank: rankOf(name) })).sort((a, b) => b.rank - a.rank);
+  const places = new Set(
+    ranked.filter(({ rank }, place) => place < (rank > 0 ? FEW_COLUMNS : FEW_COLUMNS / 2)).map(({ at }) => at),
+  );
+  const narrow = rows.map((row) => row.filter((_, at) => places.has(at)));
+  return shortened(`${head}: ${rowsText(narrow, ', …')}`, MAX.compact);
 }
 
 /** A message may quote a value of the statement. */

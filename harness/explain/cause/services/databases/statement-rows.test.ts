@@ -3,7 +3,10 @@ import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import type { Frame, ProcessRecord, ServiceRecord } from '../../../../environments/service-records.ts';
 import type { Cell } from '../../../../workloads/api/witness.ts';
+import type { Trace } from '../../trace.ts';
+import { lastWorkIn } from '../idle-workers.ts';
 import { interleavingOf } from '../interleaving.ts';
+import { statementText } from './postgres-text.ts';
 
 const { serialize } = createRequire(import.meta.resolve('pg'))('pg-protocol');
 const PROCESSES = ['db', 'api', 'worker', 'harness'];
@@ -48,7 +51,7 @@ class Run {
       this.add('db', { kind: 'write', socket, bytes, request: undefined, frames: [] });
       this.add(node, { kind: 'read', socket, bytes });
     };
-    return { send, answer };
+    return { send, answer, close: () => this.add(node, { kind: 'closed', socket }) };
   }
 
   #connect(node: string, peer: string, isAccepted: boolean, socket = ++this.#count): number {
@@ -133,6 +136,42 @@ test('the work of a worker is shown without its polling, and an unknown driver g
     'background 5 LPOP jobs -> job-7',
     'background 6 SADD seen 7 -> 0',
   ]);
+});
+
+test('the commands from MULTI to EXEC have one row', () => {
+  const run = new Run();
+  const [{ send, answer }, { id }] = [run.connection('api'), run.request('c0')];
+  for (const words of [['MULTI'], ['GET', 'a'], ['INCR', 'b'], ['EXEC']]) send(command(...words), 1, id);
+  answer(Buffer.from('+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n$-1\r\n:4\r\n'));
+  expect(run.lines()).toEqual(['c0 1 MULTI; GET a -> nil; INCR b -> 4; EXEC -> committed']);
+});
+
+test.each([
+  ['GET b', 'no answer (api connects again, and does not repeat it)'],
+  ['INCR a', 'no answer'],
+])('an open command, if the next connection sends %s', (next, result) => {
+  const run = new Run();
+  const { id } = run.request('c0');
+  run.connection('api').send(command('INCR', 'a'), 1, id);
+  const { send, answer } = run.connection('api');
+  send(command(...next.split(' ')), 2, id);
+  answer(Buffer.from(':1\r\n'));
+  expect(run.lines()[0]).toBe(`c0 1 INCR a -> ${result}`);
+});
+
+test('a worker that has stopped asking for jobs has fewer connections than before', () => {
+  const run = new Run();
+  const [waiting, other] = [run.connection('worker'), run.connection('worker')];
+  waiting.send(command('BLPOP', 'jobs', '0'), 1);
+  run.timeNs += 1e6;
+  waiting.close();
+  for (const _ of [1, 2]) other.send(command('GET', 'stalled'), 2);
+  const plan = { reproduction: { nodes: ['worker'] } } as unknown as Trace['plan'];
+  const [work] = lastWorkIn({ records: run.records, plan, states: [] }, run.timeNs);
+  expect(work?.idleNs).toBe(1e6);
+  expect(work?.text).toMatch(
+    /At 0\.001 s it had 2 connections open to db\. At the end it has 1 connection open to db\.$/,
+  );
 });
 
 /** The answer with one row of one column. */
@@ -247,4 +286,25 @@ test.each([
   }
   const [source] = interleavingOf(run.records)?.actions.find(({ statement }) => statement)?.source ?? [];
   expect(`${source?.package} ${source?.line}`).toBe(shown);
+});
+
+test('of a wide row, shows the columns that are changed, and of a wide insert those with a value', () => {
+  const run = new Backend();
+  const [{ id }, { send, answer }] = [run.request('c0'), run.open('api')];
+  const names = ['id', ...Array.from({ length: 30 }, (_, at) => `column_${at}`), 'left'];
+  const long = (type: string, body: string): Buffer => {
+    const bytes = frame(type, body);
+    bytes.writeInt32BE(body.length + 4, 1);
+    return bytes;
+  };
+  const size = `\0${String.fromCharCode(names.length)}`;
+  send(serialize.query('select * from keys'), 1, id);
+  answer(long('T', size + names.map((name) => `${name}\0${'\0'.repeat(18)}`).join('')));
+  answer(Buffer.concat([long('D', size + '\0\0\0\x013'.repeat(names.length)), done('SELECT 1', 'I')]));
+  send(serialize.query('update keys set "left" = 2'), 2, id);
+  answer(done('UPDATE 1', 'I'));
+  expect(run.lines()[0]).toBe('c0 1 select * from keys -> 1 row: (id=3, column_0=3, left=3, …)');
+  const insert = `insert into keys (${names.map((name) => `"${name}"`).join(', ')}) values (${names.map((_, at) => `$${at + 1}`).join(', ')})`;
+  const values = names.map((name) => ({ value: name.startsWith('column') ? null : '3', type: undefined }));
+  expect(statementText(insert, values)).toBe("insert into keys (id = '3', left = '3', …)");
 });

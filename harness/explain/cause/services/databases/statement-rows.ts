@@ -5,12 +5,15 @@
 import { nsToMs } from '../../../../core/time.ts';
 import { count, duration } from '../../../../core/wording.ts';
 import type { Frame } from '../../../../environments/service-records.ts';
+import { columnName } from '../../../../workloads/api/witness.ts';
 import { type Attribution, isClient } from '../attribution.ts';
 import type { Moment } from '../connections.ts';
 import type { Exchange, Statement } from '../exchange.ts';
 import { shortened } from '../protocols.ts';
 import type { Row, StatementParts } from '../waits.ts';
+import { accessOf } from './access.ts';
 import { withoutNoise } from './noise.ts';
+import { narrowText } from './postgres-text.ts';
 import { canBlock, type Told, toldOf } from './timeline.ts';
 
 interface Known {
@@ -38,15 +41,58 @@ export function statementsOf(exchanges: readonly Exchange[], known: Known) {
 /** `all` are the statements of the run. */
 export function statementRows(ofService: readonly Told[], all: readonly Told[]) {
   const shown = withoutNoise(ofService, all);
-  const numbers = [...new Set(shown.flatMap(({ statement }) => statement.transaction ?? []))];
+  const rankOf = columnRanks(shown);
+  const told = withWholeMultis(shown, all).map((one) => withNarrowRows(one, rankOf));
+  const numbers = [...new Set(told.flatMap(({ statement }) => statement.transaction ?? []))];
   const numberOf = ({ transaction }: Statement) =>
     transaction === undefined ? undefined : numbers.indexOf(transaction) + 1;
   return {
-    rows: shown.flatMap((one) => rowsOf(one, all, numberOf)),
+    rows: told.flatMap((one) => rowsOf(one, all, numberOf)),
     omitted:
       ofService.filter(({ statement }) => statement.role !== 'setup').length -
       shown.filter(({ statement }) => statement.role !== 'setup').length,
   };
+}
+
+/** A race shows in the columns that the statements change. After those come the ones that name a row. */
+function columnRanks(shown: readonly Told[]): (column: string) => number {
+  const accesses = shown.map(({ statement }) => accessOf(statement));
+  const updated = new Set(accesses.flatMap((access) => access.updated));
+  const tested = new Set(accesses.flatMap((access) => access.tested));
+  return (column) => {
+    // An ORM calls the column `state` of a joined table `order_state`.
+    const names = [column, column.replace(/^.*_/, '')].map(columnName);
+    const isIn = (some: ReadonlySet<string>): boolean => names.some((name) => some.has(name));
+    return column === 'id' ? 3 : isIn(updated) ? 2 : Number(isIn(tested));
+  };
+}
+
+function withNarrowRows(told: Told, rankOf: (column: string) => number): Told {
+  const [{ exchange }, { wide, kind } = {}] = [told, told.statement.result];
+  if (wide === undefined || kind === 'error' || exchange.answer === undefined) return told;
+  return { ...told, exchange: { ...exchange, answer: { ...exchange.answer, text: narrowText(wide, rankOf) } } };
+}
+
+const MAX_QUEUED = 8;
+
+/** Redis runs the commands from MULTI to EXEC at once, so they get one row. */
+function withWholeMultis(shown: readonly Told[], all: readonly Told[]): readonly Told[] {
+  const ends = shown.filter(({ statement }) => statement.system === 'redis' && statement.verb === 'EXEC');
+  const whole = new Set(ends.flatMap(({ statement }) => statement.transaction ?? []));
+  return shown.flatMap((one) => {
+    const { exchange, statement } = one;
+    if (!whole.has(statement.transaction ?? '')) return [one];
+    if (!statement.endsTransaction) return [];
+    const queued = all.filter(
+      (other) => other.statement.transaction === statement.transaction && other.statement.role !== 'control',
+    );
+    const texts = queued.slice(0, MAX_QUEUED).map(({ exchange: { text, answer } }) => {
+      return exchange.answer === undefined || answer === undefined ? text : `${text} -> ${answer.text}`;
+    });
+    const more = queued.length > MAX_QUEUED ? [`${queued.length - MAX_QUEUED} more`] : [];
+    const text = ['MULTI', ...texts, ...more, exchange.text].join('; ');
+    return [{ ...one, exchange: { ...exchange, text }, statement: { ...statement, transaction: undefined } }];
+  });
 }
 
 type NumberOf = (statement: Statement) => number | undefined;
@@ -74,7 +120,8 @@ function rowsOf(told: Told, all: readonly Told[], numberOf: NumberOf): readonly 
     [result, ...[...more, ...notes].map((note) => `(${note})`)].join(' ').trim();
   const { text } = exchange;
   if (answer === undefined) {
-    const result = noted(received === undefined ? `${to} never reads it` : 'no answer');
+    const dropped = isDropped(told, all) ? [`${from} connects again, and does not repeat it`] : [];
+    const result = noted(received === undefined ? `${to} never reads it` : 'no answer', ...dropped);
     return [row(began, 'call', { text, result, state: 'unanswered' })];
   }
   const state = statement.result?.kind === 'error' ? 'failed' : 'done';
@@ -131,6 +178,22 @@ function waitOf(statement: Statement, { text, answer }: Exchange): string {
   if (/^error (?:40P01|55P03)/.test(answer?.text ?? '')) return LOCK;
   const mayCommit = transaction === undefined ? !/^select pg_advisory/i.test(text) : endsTransaction;
   return mayCommit || isBatched || verb === 'COPY' || /pg_sleep/i.test(text) ? 'in progress' : LOCK;
+}
+
+/** Drivers of Redis send an open command again on the next connection, unless they reject it or forget it. */
+function isDropped({ exchange, statement }: Told, all: readonly Told[]): boolean {
+  const { sent, to, text } = exchange;
+  if (statement.system !== 'redis' || statement.role !== 'work' || sent === undefined) return false;
+  const own = all.filter((one) => one.exchange.to === to && one.exchange.sent?.process === sent.process);
+  const isLater = (one: Told): boolean => (one.exchange.sent?.order ?? 0) > sent.order;
+  const old = new Set(own.filter((one) => !isLater(one)).map((one) => one.statement.connection));
+  // A script may be sent by its hash once, and whole the other time.
+  const isSame = (one: Told): boolean =>
+    one.exchange.text.replace('EVALSHA', 'EVAL') === text.replace('EVALSHA', 'EVAL');
+  return (
+    own.some((one) => !old.has(one.statement.connection) && one.exchange.answer !== undefined) &&
+    !own.some((one) => isLater(one) && isSame(one))
+  );
 }
 
 /** The last statement of a transaction whose end is never sent. */
