@@ -1,7 +1,8 @@
 /**
  * `npm run bench reading`: measures the whole command `harness check` on a million reads and writes of 10 clients on
- * 5,000 keys, as JSON Lines and as EDN. The yardstick is `JSON.parse` of the same lines, which are already in memory and
- * whose results are dropped. Times are processor time of all threads, and the median of the rounds.
+ * 5,000 keys, as JSON Lines, as EDN, and as CSV with numbers and with dates as times. The yardstick is `JSON.parse` of the
+ * same lines, which are already in memory and whose results are dropped. That of CSV is the check of JSON Lines.
+ * Times are processor time of all threads, and the median of the rounds.
  *
  * `-- --operations N` and `--rounds N` change the size. `--other FOLDER` also measures another built checkout, and
  * `--keep FOLDER` leaves the files there.
@@ -25,6 +26,9 @@ const { values } = parseArgs({
 const [CLIENTS, KEYS] = [10, 5_000];
 const MAX_RATIO = { jsonl: 3, edn: 4 };
 const MAX_MEGABYTES = 500;
+/** Of both time and memory. */
+const MAX_CSV_RATIO = 1.5;
+const EPOCH_MS = Date.UTC(2026, 2, 1);
 
 interface Usage {
   readonly seconds: number;
@@ -32,12 +36,21 @@ interface Usage {
 }
 
 const folder = values.keep ?? mkdtempSync(join(tmpdir(), 'harness-bench-reading-'));
-const files = { jsonl: join(folder, 'history.jsonl'), edn: join(folder, 'history.edn') };
+const files = {
+  jsonl: join(folder, 'history.jsonl'),
+  edn: join(folder, 'history.edn'),
+  csv: join(folder, 'history.csv'),
+  dates: join(folder, 'dates.csv'),
+};
 try {
   writeHistories(Number(values.operations));
   const roots = [fileURLToPath(new URL('../..', import.meta.url)), ...(values.other ? [resolve(values.other)] : [])];
   const cases = roots.flatMap((root) =>
-    (['jsonl', 'edn'] as const).map((format) => ({ root, format, used: [] as Usage[] })),
+    (root === roots[0] ? (['jsonl', 'edn', 'csv', 'dates'] as const) : (['jsonl', 'edn'] as const)).map((format) => ({
+      root,
+      format,
+      used: [] as Usage[],
+    })),
   );
   const parseSeconds: number[] = [];
   for (let round = 0; round < Number(values.rounds); round++) {
@@ -48,16 +61,19 @@ try {
   console.log(
     `${Number(values.operations).toLocaleString('en')} operations; JSON.parse takes ${yardstick.toFixed(2)} s`,
   );
+  const ofJsonl = usageOf(cases[0]?.used ?? []);
   for (const { root, format, used } of cases) {
-    const seconds = median(used.map((one) => one.seconds));
-    const megabytes = Math.max(...used.map((one) => one.megabytes));
-    const ratio = seconds / yardstick;
+    const { seconds, megabytes } = usageOf(used);
+    const isCsv = format === 'csv' || format === 'dates';
+    const ratio = seconds / (isCsv ? ofJsonl.seconds : yardstick);
+    const maxRatio = isCsv ? MAX_CSV_RATIO : MAX_RATIO[format];
+    const maxMegabytes = isCsv ? Math.round(MAX_CSV_RATIO * ofJsonl.megabytes) : MAX_MEGABYTES;
     const columns = [
       `${root === roots[0] ? 'this ' : 'other'}  ${format.padEnd(5)}`,
       `file ${(statSync(files[format]).size / 1e6).toFixed(0)} MB`,
       `${seconds.toFixed(2).padStart(6)} s`,
-      `${ratio.toFixed(1).padStart(5)} times, goal ${MAX_RATIO[format]}: ${verdict(ratio <= MAX_RATIO[format])}`,
-      `${megabytes.toFixed(0).padStart(5)} MB, goal ${MAX_MEGABYTES}: ${verdict(megabytes <= MAX_MEGABYTES)}`,
+      `${ratio.toFixed(1).padStart(5)} times ${isCsv ? 'jsonl,     ' : 'JSON.parse,'} goal ${String(maxRatio).padEnd(3)}: ${verdict(ratio <= maxRatio)}`,
+      `${megabytes.toFixed(0).padStart(5)} MB, goal ${maxMegabytes}: ${verdict(megabytes <= maxMegabytes)}`,
     ];
     console.log(columns.join('  '));
   }
@@ -69,8 +85,12 @@ try {
 function writeHistories(operations: number): void {
   const random = randomOf(1).fork('bench/reading');
   const registers = new Map<number, number>();
-  const open = new Map<number, { readonly key: number; readonly written: number | undefined }>();
-  let [jsonl, edn] = ['', ''];
+  const open = new Map<
+    number,
+    { readonly key: number; readonly start: number; readonly written: number | undefined }
+  >();
+  const header = 'client,op,key,value,start,end,status\n';
+  let [jsonl, edn, csv, dates] = ['', '', header, header];
   let [calls, index, time] = [0, 0, 0];
   for (const file of Object.values(files)) writeFileSync(file, '');
   while (index < 2 * operations) {
@@ -78,8 +98,9 @@ function writeHistories(operations: number): void {
     const call = open.get(process);
     if (call === undefined && calls === operations) continue;
     const { key, written } = call ?? { key: random.int(KEYS), written: random.int(2) === 0 ? calls : undefined };
+    time += 1 + random.int(100_000);
     if (call === undefined) {
-      open.set(process, { key, written });
+      open.set(process, { key, start: time, written });
       calls++;
     } else {
       open.delete(process);
@@ -87,14 +108,31 @@ function writeHistories(operations: number): void {
     }
     const [type, f] = [call === undefined ? 'invoke' : 'ok', written === undefined ? 'read' : 'write'];
     const value = call === undefined ? written : (registers.get(key) ?? null);
-    time += 1 + random.int(100_000);
+    if (call !== undefined) {
+      csv += `${process},${f},${key},${value ?? ''},${call.start},${time},ok\n`;
+      dates += `${process},${f},${key},${value ?? ''},${dateOf(call.start)},${dateOf(time)},ok\n`;
+    }
     jsonl += `${JSON.stringify({ index, time, process, type, f, value: { key, value } })}\n`;
     edn += `{:index ${index}, :time ${time}, :type :${type}, :process ${process}, :f :${f}, :value [${key} ${value ?? 'nil'}]}\n`;
     if (++index % 10_000 !== 0 && index < 2 * operations) continue;
     appendFileSync(files.jsonl, jsonl);
     appendFileSync(files.edn, edn);
-    [jsonl, edn] = ['', ''];
+    appendFileSync(files.csv, csv);
+    appendFileSync(files.dates, dates);
+    [jsonl, edn, csv, dates] = ['', '', '', ''];
   }
+}
+
+function dateOf(timeNs: number): string {
+  const date = new Date(EPOCH_MS + Math.floor(timeNs / 1e6)).toISOString();
+  return date.replace('Z', `${String(timeNs % 1e6).padStart(6, '0')}Z`);
+}
+
+function usageOf(rounds: readonly Usage[]): Usage {
+  return {
+    seconds: median(rounds.map((one) => one.seconds)),
+    megabytes: Math.max(...rounds.map((one) => one.megabytes)),
+  };
 }
 
 /** In a process of its own, because a child would inherit the peak memory of this one. */

@@ -14,6 +14,7 @@ export {
   historyFormats,
 } from './codecs/index.ts';
 export { decodeJsonl, encodeJsonl, encodeOp } from './codecs/jsonl.ts';
+export type { Columns } from './codecs/tables/columns.ts';
 export { assertWellFormed, HistoryBuilder } from './history.ts';
 export type { Invocation, Op, Operation, OpType, Output, Process, Vocabulary } from './op.ts';
 export { operationsOf } from './operations.ts';

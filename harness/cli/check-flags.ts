@@ -5,6 +5,7 @@
 import { ANOMALIES, implies, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
 import { valueNamed } from '../../checkers/models/beginnings.ts';
 import { type CheckerName, type CheckerOption, type CheckerOptions, checkerNames } from '../../checkers/table.ts';
+import { type Columns, type Role, roles } from '../../histories/codecs/tables/columns.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
 import { allOptions } from '../actions/check/judge-checkers.ts';
 import type { Choices } from '../actions/check/judgement.ts';
@@ -142,7 +143,24 @@ function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Cho
 /** elle-cli calls Jepsen's events in JSON `json`. */
 export function formatOf(values: Values): string | undefined {
   const format = eitherOf(values, 'format', 'f');
-  return format === 'json' ? 'jepsen-json' : format;
+  return format === 'json' ? 'jepsen-json' : format === 'tsv' ? 'csv' : format;
+}
+
+export function columnsOf(values: Values): Columns | undefined {
+  const parts = values.commaList('columns');
+  if (parts.length === 0) return undefined;
+  if (!parts.some((part) => part.includes('='))) return parts;
+  const known = Object.fromEntries(roles.map((role) => [role, role]));
+  const columns: { [R in Role]?: string } = {};
+  for (const part of parts) {
+    const [, word, name] = /^([^=]+)=(.+)$/.exec(part) ?? [];
+    if (word === undefined || name === undefined)
+      throw new UserError(`--columns: expected ROLE=NAME, such as start=sent, got ${excerptOf(part)}`);
+    const role = lookUp('role of a column', known, word);
+    if (role in columns) throw new UserError(`--columns: ${role} is named twice; name one column for it`);
+    columns[role] = name;
+  }
+  return columns;
 }
 
 function eitherOf(values: Values, flag: string, letter: string): string | undefined {

@@ -5,6 +5,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import {
+  type Columns,
   type DecodedHistory,
   type DecodeOptions,
   type HistoryFormat,
@@ -29,21 +30,26 @@ interface SourceOptions {
   readonly store: string;
   readonly format: string | undefined;
   /** See DecodeOptions. */
+  readonly columns?: Columns | undefined;
   readonly model?: string | undefined;
 }
 
 export async function openSource(
-  { reference, store, format, model }: SourceOptions,
+  { reference, store, format, columns, model }: SourceOptions,
   session: Session,
 ): Promise<HistorySource> {
   const formats = Object.fromEntries(historyFormats.map((name) => [name, name]));
-  const options = format === undefined ? {} : { format: lookUp<HistoryFormat>('format', formats, format) };
+  const options = {
+    ...(format !== undefined && { format: lookUp<HistoryFormat>('format', formats, format) }),
+    ...(columns && { columns }),
+  };
+  const [flag] = Object.keys(options);
   if (reference === '') {
     throw new UserError(
       'the name of the history is empty: name a run directory, "latest", a file, or - for standard input',
     );
   }
-  const report = reference === '-' || format !== undefined ? undefined : await openEtcdReport(reference);
+  const report = reference === '-' || flag !== undefined ? undefined : await openEtcdReport(reference);
   if (report !== undefined)
     return { kind: 'file', name: reference, format: 'jsonl', model: undefined, isNilSeen: true, ...report };
   const path = reference === '-' ? undefined : await fileOf(reference);
@@ -51,7 +57,7 @@ export async function openSource(
     if (!(await isRun(reference, store))) {
       throw new UserError(`${reference}: no such file, and no such run in the store "${store}"`);
     }
-    if (format !== undefined) throw new UserError(`--format applies only to files, and ${reference} is not one`);
+    if (flag !== undefined) throw new UserError(`--${flag} applies only to files, and ${reference} is not one`);
     return { kind: 'run', run: openRun(reference, store) };
   }
   const name = path ?? 'stdin';

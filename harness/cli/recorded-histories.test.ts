@@ -367,7 +367,7 @@ describe('refuses', () => {
     [
       'operations of Porcupine with unknown fields',
       porcupine('{"a":1}', 1, '2', 3),
-      /:1: expected an Input with the operation/,
+      /:1: expected a column for op, .* --columns op=NAME/,
     ],
     ['a damaged last line', `${jsonLines(goodRead)}{"process":0,"type":"inv\n`, /:5: /],
     ['a damaged line in the middle', `${log('0 invoke read')}0\t:okay\t:read\t1\n${log('0 ok read')}`, /:2: .*:okay/],

@@ -34,6 +34,8 @@ export interface Facts {
   readonly finalEvents?: ReadonlySet<number>;
   /** Transactions have no process, so each one got its own. */
   readonly lacksSessions?: true;
+  /** Each operation is one row of the file. */
+  readonly hasRows?: true;
   /** A read of nil found no value. */
   readonly isNilSeen?: true;
   /** The value at which all registers begin. */

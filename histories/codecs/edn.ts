@@ -6,7 +6,7 @@
 
 import { parseEDNString } from 'edn-data';
 import { excerptOf } from '../../harness/core/errors.ts';
-import { type Json, stringifyJson } from '../../harness/core/json.ts';
+import { isObject, type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { OpType, Process } from '../op.ts';
 import { malformed } from './decoded.ts';
 import { EdnReader, sortSet } from './edn-reader.ts';
@@ -223,6 +223,32 @@ export function toJson(value: Edn): Json {
   if (typeof value === 'object' && 'val' in value) return toJson(value.val);
   if (typeof value === 'object' && 'sym' in value) return toJson(value.sym);
   return String(value);
+}
+
+/** The function of a micro-operation, written as a keyword with its colon. */
+const MICRO_OP = /^:(?:r|w|read|write|append)$/;
+
+export const withoutColon = (keyword: string): string =>
+  keyword.startsWith(':') ? keyword.replace(/^:(?=\S)/, '') : keyword;
+
+/**
+ * Converts JSON to the values that dialects expect: Maps for objects, and number keys, which JSON can only write as
+ * strings.
+ */
+export function toEdn(value: Json): Edn {
+  if (Array.isArray(value)) {
+    const [f] = value;
+    return value.map((one: Json) =>
+      one === f && typeof f === 'string' && MICRO_OP.test(f) ? withoutColon(f) : toEdn(one),
+    );
+  }
+  if (!isObject(value)) return value;
+  return new Map(
+    Object.entries(value).map(([name, of]) => [
+      /^\d{1,15}$/.test(name) ? Number(name) : withoutColon(name),
+      toEdn(of ?? null),
+    ]),
+  );
 }
 
 function isType(value: Edn): value is OpType {

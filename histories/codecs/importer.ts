@@ -84,7 +84,7 @@ interface ImportOptions {
   readonly recogniser: Recogniser;
 }
 
-function importInOrder(
+export function importInOrder(
   given: readonly RawEvent[],
   { file, model, guesses, clock, recogniser }: ImportOptions,
 ): Decoded {

@@ -8,15 +8,17 @@ import { suggestModel } from '../shapes.ts';
 import { type Decoded, malformed } from './decoded.ts';
 import { endOfValue, parseEdn } from './edn.ts';
 import { ednDecoder, porcupineKvDecoder } from './importer.ts';
-import { decodeIntervals, looksLikeIntervals } from './intervals.ts';
 import { jepsenLogDecoder, looksLikeJepsenLog } from './jepsen-log.ts';
 import { jsonEventsDecoder } from './json-events.ts';
 import { isOwnFormat, jsonlDecoder } from './jsonl.ts';
 import { HeldText, LineEnds, type PieceDecoder } from './pieces.ts';
 import { decodePolySi, looksLikePolySi } from './polysi.ts';
+import { COLUMNS_ADVICE, type Columns } from './tables/columns.ts';
+import { CsvDecoder, looksLikeTable } from './tables/csv.ts';
+import { decodeIntervals, looksLikeIntervals } from './tables/intervals.ts';
 
 /** `start` is the beginning of the text. */
-type DecoderOf = (file: string, model: string | undefined, start: string) => PieceDecoder;
+type DecoderOf = (file: string, model: string | undefined, start: string, columns?: Columns) => PieceDecoder;
 
 const decoders = {
   jsonl: jsonlDecoder,
@@ -26,6 +28,7 @@ const decoders = {
   intervals: asWhole(decodeIntervals),
   'porcupine-kv': porcupineKvDecoder,
   polysi: asWhole(decodePolySi),
+  csv: (file, model, start, columns): PieceDecoder => new CsvDecoder(file, model, start, columns),
 } satisfies Record<string, DecoderOf>;
 
 /** For a format whose decoder needs all of the text. */
@@ -63,6 +66,8 @@ export interface DecodeOptions {
   readonly format?: HistoryFormat;
   /** The name of the model or checker that will judge the history. It decides where the events allow two readings. */
   readonly model?: string;
+  /** Reads the file as a table with these columns: `{ start: 'sent' }`, or all their names if it has no header. */
+  readonly columns?: Columns;
 }
 
 /** Decodes a history. `file` is only used in messages. Throws a UserError with file and line for invalid input. */
@@ -122,14 +127,22 @@ export class HistoryDecoder {
     else this.#chosen.decoder.push(piece);
     for (; this.#start.length > this.#startLength; this.#startLength *= 2) {
       const start = this.#start.pieces.join('').slice(0, this.#startLength);
-      const format = start.trim() === '' ? undefined : (this.#options.format ?? formatOfStart(start, this.#file));
+      const format = start.trim() === '' ? undefined : (this.#namedFormat(start) ?? formatOfStart(start, this.#file));
       if (format !== undefined) this.#choose(format, start);
     }
   }
 
+  #namedFormat(start: string): HistoryFormat | undefined {
+    const { format, columns } = this.#options;
+    if (columns === undefined) return format;
+    if (format === undefined) return /^\s*(?:\[\s*)?\{\s*"/.test(start) ? 'jepsen-json' : 'csv';
+    if (format === 'csv' || format === 'jepsen-json') return format;
+    throw new UserError(`${this.#file}: --columns applies to the formats csv and jepsen-json, not to ${format}`);
+  }
+
   #chooseByWhole(text: string) {
     if (text.trim() === '') throw new UserError(`${this.#file}: expected a history, got an empty file`);
-    const format = this.#options.format ?? detectFormat(text, this.#file);
+    const format = this.#namedFormat(text) ?? detectFormat(text, this.#file);
     if (format !== undefined) return this.#choose(format, text);
     const first = text.search(/\S/);
     const got = excerptOf(
@@ -139,11 +152,15 @@ export class HistoryDecoder {
         ?.trimEnd(),
     );
     const expected = `a history in one of the formats ${historyFormats.join(', ')}`;
-    throw malformed(this.#file, text.slice(0, first).split('\n').length, `expected ${expected}, got ${got}`);
+    throw malformed(
+      this.#file,
+      text.slice(0, first).split('\n').length,
+      `expected ${expected}, got ${got}; ${COLUMNS_ADVICE}`,
+    );
   }
 
   #choose(format: HistoryFormat, start: string) {
-    const decoder = (decoders[format] as DecoderOf)(this.#file, this.#options.model, start);
+    const decoder = (decoders[format] as DecoderOf)(this.#file, this.#options.model, start, this.#options.columns);
     this.#chosen = { format, decoder };
     for (const piece of this.#start.takePieces()) decoder.push(piece);
     return this.#chosen;
@@ -200,7 +217,7 @@ function detectFormat(text: string, file: string): HistoryFormat | undefined {
   if (looksLikeJepsenLog(text)) return 'jepsen-log';
   if (/^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/.test(text)) return 'edn';
   if (looksLikeIntervals(text)) return 'intervals';
-  return undefined;
+  return looksLikeTable(text) ? 'csv' : undefined;
 }
 
 function hasOwnLines(text: string): boolean {

@@ -1,19 +1,19 @@
 /**
- * Reads events in JSON that tools in other languages write: Jepsen's events or Porcupine's operations, as an array, one
+ * Reads events in JSON that tools in other languages write: Jepsen's events or the rows of a table, as an array, one
  * object per line, pretty-printed, or inside an object such as {"history": [...]}. Names and types may have the colon
  * of a keyword, the process may be called `client`, and other-fields.ts reads unknown fields. The dialects interpret the values.
  */
 
 import { excerptOf } from '../../harness/core/errors.ts';
-import { isObject, type Json, type JsonObject } from '../../harness/core/json.ts';
+import { isObject, type JsonObject } from '../../harness/core/json.ts';
 import { type Decoded, malformed } from './decoded.ts';
-import { jsonDialect } from './dialects/plain.ts';
-import { type Edn, EventFields, endOfValue, type Form, toRawEvent } from './edn.ts';
+import { type Edn, EventFields, endOfValue, type Form, toEdn, toRawEvent, withoutColon } from './edn.ts';
 import { MapFinder } from './edn-maps.ts';
-import { EventImporter, importHistory } from './importer.ts';
-import { eventsOf, type OperationValues } from './intervals.ts';
+import { EventImporter } from './importer.ts';
 import { isOwnFormat, OpReader, parseEvent, SAMPLE_SIZE } from './jsonl.ts';
 import { incompleteLine, Lines, type PieceDecoder } from './pieces.ts';
+import { COLUMNS_ADVICE, type Columns } from './tables/columns.ts';
+import { areRows, ObjectRows } from './tables/objects.ts';
 
 const EVENT = 'an event like {"process": 0, "type": "invoke", "f": "read", "value": null}';
 
@@ -23,8 +23,13 @@ interface JsonForm {
 }
 
 /** `start` is the beginning of the text, with its first line unless that is very long. */
-export function jsonEventsDecoder(file: string, model: string | undefined, start: string): PieceDecoder {
-  const events = new JsonEvents(file, model);
+export function jsonEventsDecoder(
+  file: string,
+  model: string | undefined,
+  start: string,
+  columns?: Columns,
+): PieceDecoder {
+  const events = new JsonEvents(file, model, columns);
   const maps = new MapFinder({ file, example: EVENT, onMap: (form) => events.add(form) });
   const end = (warnings: readonly string[]): Decoded => {
     maps.end();
@@ -60,10 +65,12 @@ interface Reader {
 class JsonEvents {
   readonly #file: string;
   readonly #model: string | undefined;
+  readonly #columns: Columns | undefined;
   #first: (JsonForm & Form)[] = [];
   #reader: Reader | undefined;
 
-  constructor(file: string, model: string | undefined) {
+  constructor(file: string, model: string | undefined, columns: Columns | undefined) {
+    this.#columns = columns;
     this.#file = file;
     this.#model = model;
   }
@@ -102,23 +109,28 @@ class JsonEvents {
   }
 
   #readerOf(sample: readonly JsonObject[]): Reader {
-    const file = this.#file;
-    if (isPorcupine(sample[0])) {
-      const forms: JsonForm[] = [];
-      return { add: (form) => forms.push(form), end: () => decodePorcupineJson(forms, file) };
-    }
+    const [file, model, columns] = [this.#file, this.#model, this.#columns];
+    const { line = 1 } = this.#first[0] ?? {};
+    if (sample.length > 0 && (columns !== undefined || areRows(sample)))
+      return new ObjectRows(sample, line, { file, model, columns });
+    if (sample.length > 0 && !sample.some(hasType))
+      throw malformed(file, line, `expected ${EVENT}, got an object without such a type; ${COLUMNS_ADVICE}`);
     if (isOwnFormat(sample)) {
       const ops = new OpReader(file);
       return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
     }
-    const importer = new EventImporter(file, this.#model);
+    const importer = new EventImporter(file, model);
     return { add: (form) => addEvent(importer, form, file), end: () => importer.end() };
   }
 }
 
+/** A table may have the name of the operation in `type`. In an event with `f`, any other type is a mistake. */
+const hasType = ({ type, f, ':type': keyword }: JsonObject): boolean =>
+  f !== undefined || /^:?(?:invoke|ok|fail|info)$/i.test(String(type ?? keyword));
+
 /** Returns the name of the field that contains the events. Undefined if the object is an event itself. */
 function eventsField({ object, line }: JsonForm, file: string): string | undefined {
-  if ('type' in object || 'process' in object) return undefined;
+  if ('type' in object || 'process' in object || areRows([object])) return undefined;
   const lists = Object.entries(object).flatMap(([name, list]) =>
     Array.isArray(list) && list.length > 0 && list.every(isObject)
       ? [{ name, fields: Object.keys(list[0] ?? {}) }]
@@ -169,115 +181,4 @@ function processOf(process: Edn): Edn {
   const name = withoutColon(process);
   if (name.toLowerCase() === 'nemesis') return 'nemesis';
   return /^\d+$/.test(name) ? Number(name) : name;
-}
-
-/** The function of a micro-operation, written as a keyword with its colon. */
-const MICRO_OP = /^:(?:r|w|read|write|append)$/;
-
-const withoutColon = (keyword: string): string => (keyword.startsWith(':') ? keyword.replace(/^:(?=\S)/, '') : keyword);
-
-/**
- * Converts JSON to the values that dialects expect: Maps for objects, and number keys, which JSON can only write as
- * strings.
- */
-function toEdn(value: Json): Edn {
-  if (Array.isArray(value)) {
-    const [f] = value;
-    return value.map((one: Json) =>
-      one === f && typeof f === 'string' && MICRO_OP.test(f) ? withoutColon(f) : toEdn(one),
-    );
-  }
-  if (!isObject(value)) return value;
-  return new Map(
-    Object.entries(value).map(([name, of]) => [
-      /^\d{1,15}$/.test(name) ? Number(name) : withoutColon(name),
-      toEdn(of ?? null),
-    ]),
-  );
-}
-
-const FUNCTIONS: ReadonlyMap<Json | undefined, string> = new Map<Json | undefined, string>([
-  ...['get', 'read', 'load'].map((name) => [name, 'read'] as const),
-  ...['put', 'write', 'set', 'store'].map((name) => [name, 'write'] as const),
-  ...['cas', 'compareandswap', 'compareandset'].map((name) => [name, 'cas'] as const),
-  ['append', 'append'],
-]);
-/** Functions by the number in `op`, as in Porcupine's key-value example and in the labs of MIT 6.5840. */
-const FUNCTION_NUMBERS = ['read', 'write', 'append'];
-/** The return time that Go programs write for an operation that never returned. */
-const NEVER_RETURNED = 2n ** 63n - 1n;
-
-function isPorcupine(object: JsonObject | undefined): boolean {
-  const { input, call } = normalizeNames(object ?? null);
-  return input !== undefined && call !== undefined;
-}
-
-/**
- * Decodes Porcupine's operations as JSON: `{"ClientId": 0, "Input": {"op": "put", "key": "x", "value": 1}, "Call": 1,
- * "Output": null, "Return": 2}`. The case of names does not matter. The meaning of an input depends on the model in the
- * Go program, so this only accepts registers and maps whose inputs name their function. Throws for all others.
- */
-function decodePorcupineJson(forms: readonly JsonForm[], file: string): Decoded {
-  const operations = forms.map(({ line, object }) => {
-    const { input, output = null, call, return: end } = normalizeNames(object);
-    if (!isTime(call) || !(end === undefined || end === null || isTime(end))) {
-      throw malformed(file, line, `expected Call and Return to be numbers, got ${excerptOf([call, end])}`);
-    }
-    const isOpen = end === undefined || end === null || end === -1 || end >= NEVER_RETURNED;
-    if (!isOpen && end < call) throw malformed(file, line, `Return ${end} is before Call ${call}`);
-    const request = normalizeNames(input ?? null);
-    const f = functionOf(request);
-    if (f === undefined) {
-      throw malformed(
-        file,
-        line,
-        `expected an Input with the operation, like {"op": "put", "key": "x", "value": 1}, got ${excerptOf(input)}`,
-      );
-    }
-    return { line, f, request, output, call, end: isOpen ? undefined : end };
-  });
-  const isMap = operations.some(({ f }) => f === 'append');
-  const events = eventsOf(operations, ({ line, f, request, output, end }) => {
-    const values = valuesOf(f, request, output, isMap);
-    if (values === undefined || (end !== undefined && Object.values(values.output as JsonObject).includes(undefined))) {
-      throw malformed(file, line, `expected the Output of a ${f}, got ${excerptOf(output)}`);
-    }
-    return values;
-  });
-  return importHistory(events, file, [jsonDialect(events)]);
-}
-
-function functionOf({ op, key }: JsonObject): string | undefined {
-  if (typeof op === 'number') return key === undefined ? undefined : FUNCTION_NUMBERS[op];
-  return typeof op === 'string' ? FUNCTIONS.get(op.toLowerCase().replaceAll(/[^a-z]/g, '')) : undefined;
-}
-
-function valuesOf(f: string, request: JsonObject, output: Json, isMap: boolean): OperationValues | undefined {
-  const { key, value = null } = request;
-  const keyField = key === undefined ? {} : { key };
-  const answer = isObject(output) ? normalizeNames(output) : undefined;
-  if (f === 'read') {
-    const read = answer === undefined ? output : answer.value;
-    return { f: isMap ? 'get' : 'read', input: keyField, output: { ...keyField, value: isMap ? (read ?? '') : read } };
-  }
-  if (f === 'cas') {
-    const input = {
-      ...keyField,
-      from: request.from ?? request.old ?? request.expected ?? null,
-      to: request.to ?? request.new ?? value,
-    };
-    const applied = answer === undefined ? output : (answer.ok ?? answer.applied ?? answer.success);
-    return { f, input, output: { ...input, applied: typeof applied === 'boolean' ? applied : undefined } };
-  }
-  const input = { ...keyField, value };
-  return { f: f === 'write' && isMap ? 'put' : f, input, output: input };
-}
-
-const isTime = (value: Json | undefined): value is number | bigint =>
-  typeof value === 'number' || typeof value === 'bigint';
-
-/** Normalizes field names, because Go programs write both `ClientId` and `client_id`. */
-function normalizeNames(value: Json): JsonObject {
-  if (!isObject(value)) return {};
-  return Object.fromEntries(Object.entries(value).map(([name, of]) => [name.toLowerCase().replaceAll('_', ''), of]));
 }

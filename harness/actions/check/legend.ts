@@ -1,5 +1,5 @@
 /** Says how the clients, transactions and times of an explanation are found in a file that names them in another way. */
-import { printable } from '../../core/wording.ts';
+import { joinNames, printable } from '../../core/wording.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 const MOST_ENTRIES = 12;
@@ -12,7 +12,9 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
     return name === undefined ? [] : [`client ${process} is ${printable(JSON.stringify(name))}`];
   });
   const lines = facts.lacksRealTime && lineOf ? shown.map(({ id }) => `T${id} begins on line ${lineOf(id)}`) : [];
-  const entries = [...clients, ...lines];
+  const rows = facts.hasRows && lineOf ? [...new Set(shown.map(({ id }) => lineOf(id)))].sort((a, b) => a - b) : [];
+  // A whole file of JSON may be one line.
+  const entries = [...clients, ...lines, ...(rows.length > 1 ? [`see the lines ${joinNames(rows)}`] : [])];
   return [
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),
     ...(facts.lacksTimes || facts.lacksRealTime ? ['The file has no times, so those above show only an order.'] : []),

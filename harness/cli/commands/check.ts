@@ -14,7 +14,7 @@ import type { Choices, Judgement } from '../../actions/check/judgement.ts';
 import { UserError } from '../../core/errors.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { judgeHistory } from '../../runner/judge.ts';
-import { CHECKER_FLAGS, choicesOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
+import { CHECKER_FLAGS, choicesOf, columnsOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
 import { type Checked, checkMany } from '../check-many.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
@@ -67,6 +67,12 @@ export const check: Command = {
       isConfigurable: false,
       values: () => historyFormats,
     },
+    columns: {
+      group: 'Judging:',
+      describe:
+        'Columns of a table with other names: op=verb,start=sent,end=done; without a header, all of them: op,key,value,start,end',
+      isConfigurable: false,
+    },
     level: {
       group: 'Judging:',
       describe: 'Isolation level that transactions must have; also --consistency-models, as in elle-cli',
@@ -95,7 +101,7 @@ export const check: Command = {
     const model =
       choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
     const judging = judgingOf(values);
-    const reading = { store: storeOf(values), format: formatOf(values), model };
+    const reading = { store: storeOf(values), format: formatOf(values), columns: columnsOf(values), model };
     const judge = async (reference: string): Promise<Judgement> => {
       const source = await openSource({ reference, ...reading }, session);
       const progress = new Progress(session);

@@ -83,7 +83,7 @@ export function addInvocations(events: readonly RawEvent[]): Prepared {
 
 const READS: ReadonlySet<Edn> = new Set(['r', 'read', 'rp']);
 
-function withoutResults(value: Edn): Edn {
+export function withoutResults(value: Edn): Edn {
   if (!Array.isArray(value)) return value;
   return value.map((op: Edn) => (Array.isArray(op) && READS.has(op[0]) ? [op[0], op[1], null] : op));
 }

@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../../core/random.ts';
 import type { Call, Truth, Value } from './objects.ts';
+import { rowsText } from './rows.ts';
 
 export interface Written {
   readonly text: string;
@@ -54,6 +55,11 @@ export function write(truth: Truth, random: Random): Written {
     isClear = false;
     return random.pick(unclear);
   };
+  if (truth.kind !== 'lock' && random.chance(0.3)) {
+    const text = rowsText(truth, random, { pick, times: TIMES, json: (value) => spelled(value, false) });
+    // In a table, a cas that failed may have found another value.
+    return { text, isClear: isClear && !truth.calls.some(({ f, outcome }) => f === 'cas' && outcome === 'fail') };
+  }
   const format = pick<Format>(['edn', 'edn', 'json', 'json', 'log', truth.kind === 'lock' ? 'json' : 'own']);
   const fieldsOf = format === 'own' ? ownFields(truth) : jepsenFields(truth, format, pick);
   const clock = format === 'log' ? undefined : pick([undefined, 'time', 'time', 'time_ns'], ['t', 'ts', 'seq', 'zeit']);

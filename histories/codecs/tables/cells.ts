@@ -1,0 +1,214 @@
+/**
+ * Reads the cells of a row that all objects have in common: its key, its values and its outcome. What a column means
+ * can depend on all rows, so each is looked at once before. Every cell that is not used becomes a doubt.
+ */
+import { excerptOf, type UserError } from '../../../harness/core/errors.ts';
+import { exactNumber } from '../../../harness/core/input.ts';
+import type { Json } from '../../../harness/core/json.ts';
+import { malformed } from '../decoded.ts';
+import { type Guesses, unreadField } from '../doubts.ts';
+import { parseEvent } from '../jsonl.ts';
+import { isHarmlessColumn, type Role } from './columns.ts';
+import { type Cell, type Column, NO_VALUE, type Table } from './table.ts';
+import { type Outcome, outcomeNamed, outcomeOfCode, truthOf } from './words.ts';
+
+export const isEmpty = (cell: Cell): boolean =>
+  cell === undefined || cell === null || (typeof cell === 'string' && cell.length < 12 && NO_VALUE.test(cell.trim()));
+
+/** Go writes these into the fields that an operation does not use. */
+export const isZero = (cell: Cell): boolean => cell === 0 || isEmpty(cell) || truthOf(cell) === false;
+
+const MAX_STATUSES = 10;
+
+export class Cells {
+  readonly table: Table;
+  readonly guesses: Guesses;
+  readonly of: { [R in Role]?: Column | undefined };
+  readonly #unread = new Set<Column>();
+  readonly #statuses = new Map<Cell, Outcome>();
+
+  constructor(table: Table, guesses: Guesses) {
+    this.table = table;
+    this.guesses = guesses;
+    this.of = { ...table.end() };
+    const { result, value, status } = this.of;
+    // `result` is a name for the status, too.
+    const isWord = (cell: Cell): boolean => typeof cell === 'string' && outcomeNamed(cell) !== undefined;
+    if (result !== undefined && value !== undefined && status === undefined && !/^output/i.test(result.name)) {
+      if (
+        this.find((row) => (!isEmpty(result.at(row)) && !isWord(result.at(row))) || isWord(value.at(row))) === undefined
+      )
+        Object.assign(this.of, { status: result, result: undefined });
+    }
+    const known = Object.values(this.of);
+    for (const column of table.columns) if (!known.includes(column)) this.#readOther(column);
+  }
+
+  /** The first row for which the test holds. */
+  find(test: (row: number) => boolean): number | undefined {
+    for (let row = 0; row < this.table.length; row++) if (test(row)) return row;
+    return undefined;
+  }
+
+  #readOther(column: Column): void {
+    const { name } = column;
+    if (isHarmlessColumn(name)) return;
+    const { key } = this.of;
+    const row = this.find((at) => !isEmpty(column.at(at)) && column.at(at) !== key?.at(at));
+    if (row === undefined || (/^(?:id|)$/i.test(name) && this.#isUnique(column))) return;
+    const isVersion = /^version$/i.test(name) && this.of.version === undefined;
+    const meaning = this.guesses.choose(
+      unreadField<'key' | 'condition'>(
+        name || `column ${this.table.columns.indexOf(column) + 1}`,
+        this.table.lineOf(row),
+        {
+          ...(key === undefined && !isVersion && { key: 'it is the key' }),
+          ...(isVersion && { condition: 'a write succeeds only at that version, and increases it by 1' }),
+        },
+      ),
+    );
+    if (meaning === 'key') this.of.key = column;
+    if (meaning === 'condition') Object.assign(this.of, { version: column, 'read-version': column });
+  }
+
+  /** Then it numbers the rows. */
+  #isUnique(column: Column): boolean {
+    const seen = new Set<Cell>();
+    return this.find((row) => seen.size === seen.add(column.at(row)).size) === undefined;
+  }
+
+  /** Reports a cell that has no meaning for its operation. */
+  unread(column: Column | undefined, row: number): void {
+    if (column === undefined || this.#unread.has(column)) return;
+    this.#unread.add(column);
+    this.guesses.choose(unreadField(column.name, this.table.lineOf(row)));
+  }
+
+  /** The same, unless the cell is empty or zero. */
+  unused(column: Column | undefined, row: number): void {
+    if (column !== undefined && !isZero(column.at(row))) this.unread(column, row);
+  }
+
+  expected(what: string, got: Cell, row: number): UserError {
+    return malformed(
+      this.table.file,
+      this.table.lineOf(row),
+      `expected ${what}, got ${got === undefined ? 'nothing' : excerptOf(got)}`,
+    );
+  }
+
+  /** Undefined if the row has none. */
+  key(row: number): Json | undefined {
+    const cell = this.of.key?.at(row) ?? undefined;
+    if (typeof cell === 'object' || typeof cell === 'boolean')
+      throw this.expected('a number or a text as the key', cell, row);
+    return typeof cell === 'string' && this.table.isText ? wholeNumberIn(cell.trim()) : cell;
+  }
+
+  /** The value of a cell, with its type. */
+  datum(cell: Cell): Json {
+    if (typeof cell !== 'string' || !this.table.isText) return cell ?? null;
+    const text = cell.trim();
+    if (isEmpty(text)) return null;
+    if (text[0] !== '[' && text[0] !== '{') return wholeNumberIn(text);
+    try {
+      return parseEvent(text, this.table.file, 0);
+    } catch {
+      return text;
+    }
+  }
+
+  /** What the columns for the status and the error say. Undefined if they say nothing. */
+  outcome(row: number): Outcome | undefined {
+    const { status, error, unknown } = this.of;
+    const flag = unknown?.at(row);
+    if (flag !== undefined && !isZero(flag)) {
+      if (truthOf(flag)) return 'info';
+      this.unread(unknown, row);
+    }
+    const ofStatus = status && this.#ofStatus(status, row);
+    const reason = error?.at(row);
+    if (reason === undefined || isZero(reason)) return ofStatus;
+    const ofError = outcomeNamed(reason) ?? (/time.{0,2}out|deadline/i.test(String(reason)) ? 'info' : 'error');
+    if (ofStatus === undefined || ofStatus === ofError) return ofError;
+    if (ofError === 'absent' || ofError === 'mismatch') return ofStatus === 'info' ? 'info' : ofError;
+    if (ofStatus === 'ok' || ofError === 'ok') this.unread(error, row);
+    if (ofStatus === 'error' && ofError !== 'ok') return ofError;
+    // A request that timed out is often logged as failed.
+    return ofStatus === 'fail' && ofError === 'info' ? 'error' : ofStatus;
+  }
+
+  #ofStatus(column: Column, row: number): Outcome | undefined {
+    const cell = column.at(row);
+    const known = this.#statuses.get(cell);
+    if (known !== undefined || isEmpty(cell)) return known;
+    if (typeof cell === 'object') throw this.expected(`${column.name} to be ok, fail or unknown`, cell, row);
+    // As a status, 0 is success in C and failure in a column of truth values.
+    const truth = typeof cell !== 'number' || /ok|succe/i.test(column.name) ? truthOf(cell) : undefined;
+    const outcome =
+      outcomeNamed(cell) ??
+      outcomeOfCode(cell) ??
+      (truth === undefined ? this.#ask(column, row) : truth ? 'ok' : 'error');
+    this.#statuses.set(cell, outcome);
+    return outcome;
+  }
+
+  #ask(column: Column, row: number): Outcome {
+    const cell = column.at(row);
+    if (this.guesses.doubts.filter(({ name }) => name.startsWith('status.')).length === MAX_STATUSES)
+      throw this.expected(`${column.name} to be ok, fail or unknown`, cell, row);
+    const meaning = this.guesses.choose({
+      name: `status.${String(cell)
+        .trim()
+        .replaceAll(/[\s,=]+/g, '_')}`,
+      subject: `the ${column.name} ${excerptOf(cell)} on line ${this.table.lineOf(row)}, which is not understood`,
+      meanings: { unknown: 'such an operation may have happened', ok: 'it succeeded', fail: 'it did not happen' },
+      isUnread: true,
+    });
+    return meaning === 'unknown' ? 'info' : meaning;
+  }
+
+  /** The text of a failure. */
+  reason(row: number): string | undefined {
+    const cell = [this.of.error?.at(row), this.of.status?.at(row)].find((one) => !isZero(one));
+    return typeof cell === 'string' || typeof cell === 'number' ? String(cell) : undefined;
+  }
+
+  /** The type of a completion that has no answer. */
+  failure(outcome: Outcome, row: number, isRead: boolean): 'fail' | 'info' {
+    if (outcome === 'fail' || outcome === 'info') return outcome;
+    if (isRead) return 'fail';
+    const meaning = this.guesses.choose({
+      name: 'errors',
+      subject: `the failure on line ${this.table.lineOf(row)}`,
+      meanings: { fail: 'an operation with an error did not happen', unknown: 'it may have happened' },
+      isStrictestFirst: true,
+    });
+    return meaning === 'fail' ? 'fail' : 'info';
+  }
+}
+
+/** A column of numbers with gaps is often exported as `5.0`. Other fractions stay text, because `1.10` may be a name. */
+function wholeNumberIn(text: string): Json {
+  const digits = /^(0|-?[1-9]\d*)(?:[.,]0{1,2})?$/.exec(text)?.[1];
+  return digits === undefined ? text : exactNumber(digits);
+}
+
+/** One operation of a row, in the vocabulary of its object. */
+export interface Operation {
+  readonly f: string;
+  readonly input: Json;
+  readonly type: 'ok' | 'fail' | 'info';
+  /** The same as the input, unless the type is `ok`. */
+  readonly output: Json;
+  /** Another operation that the row stands for, with the same times. */
+  readonly also?: Operation;
+}
+
+/** Translates the rows of one kind of object. */
+export interface Translation {
+  /** `isOpen`: the row has no end. */
+  operation(row: number, isOpen: boolean): Operation;
+  readonly isNilSeen?: boolean;
+  readonly notes?: readonly string[];
+}

@@ -1,0 +1,219 @@
+/**
+ * Reads a table from text with commas, semicolons, tabs, bars or blanks between its cells. Finds the header below title
+ * rows, and skips empty rows, comments and repeated headers. Papa Parse splits the rows, and is loaded only here.
+ */
+import { createRequire } from 'node:module';
+import { excerptOf } from '../../../harness/core/errors.ts';
+import { type Decoded, malformed } from '../decoded.ts';
+import { HeldText, type PieceDecoder } from '../pieces.ts';
+import { parseTime } from '../times.ts';
+import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf, requireColumns } from './columns.ts';
+import { historyOf } from './history.ts';
+import { cellOf, Table } from './table.ts';
+
+interface Parser {
+  /** With `isPart`, the last row is left out, and `cursor` is where it begins. */
+  parse(
+    text: string,
+    offset: 0,
+    isPart: boolean,
+  ): { data: string[][]; errors: { row: number }[]; meta: { cursor: number } };
+}
+
+function parserFor(delimiter: string): Parser {
+  const papa = createRequire(import.meta.url)('papaparse') as { Parser: new (options: object) => Parser };
+  // The fast mode splits each row twice, and is slower.
+  return new papa.Parser({ delimiter, newline: '\n', fastMode: false });
+}
+
+const BLANKS = ' ';
+const DELIMITERS = ['\t', ';', ',', '|'];
+const MAX_TITLE_ROWS = 100;
+
+interface Header {
+  /** 0 if the file has none. */
+  readonly line: number;
+  readonly delimiter: string;
+  /** How many columns have a role. */
+  readonly known: number;
+  readonly isComplete: boolean;
+}
+
+/** The first line that names the operation and its times, or else the one that comes nearest to it. */
+function findHeader(text: string, columns: Columns | undefined): Header {
+  const lines = text.slice(0, 2 ** 17).split('\n', MAX_TITLE_ROWS);
+  if (isHeader(columns)) {
+    const first = lines.find((line) => !/^\s*(?:#|$)/.test(line)) ?? '';
+    const delimiter = DELIMITERS.find((one) => first.split(one).length >= columns.length) ?? BLANKS;
+    return { line: 0, delimiter, known: columns.length, isComplete: true };
+  }
+  let nearest: Header = { line: 1, delimiter: ',', known: 0, isComplete: false };
+  for (const delimiters of [DELIMITERS, [BLANKS]]) {
+    for (const [at, line] of lines.entries()) {
+      for (const delimiter of delimiters.filter((one) => line.includes(one))) {
+        const names = line.replaceAll('"', '').split(delimiter, 1_000);
+        const positions = positionsOf(names, columns);
+        const known = Object.keys(positions).length;
+        // A sentence may have these words, too.
+        const isProse = delimiter === BLANKS && 2 * known <= names.filter((name) => name !== '').length;
+        const isComplete = hasTimes(positions) && positions.op !== undefined && !isProse;
+        const header = { line: at + 1, delimiter, known, isComplete };
+        if (isComplete) return header;
+        if (header.known > nearest.known && delimiter !== BLANKS) nearest = header;
+      }
+    }
+  }
+  return nearest;
+}
+
+/** With three known names it is a table, and its reader can say which column is missing. */
+export function looksLikeTable(text: string): boolean {
+  const { isComplete, known } = findHeader(text, undefined);
+  return isComplete || known >= 3;
+}
+
+/** Texts up to this number are stored once, such as the names of operations and keys. */
+const MAX_SHARED_TEXTS = 20_000;
+
+export class CsvDecoder implements PieceDecoder {
+  readonly #file: string;
+  readonly #model: string | undefined;
+  readonly #columns: Columns | undefined;
+  readonly #header: Header;
+  readonly #parser: Parser;
+  readonly #held: HeldText;
+  /** A long row is parsed again only when twice as much of it has arrived. */
+  #enough = 0;
+  #line = 1;
+  readonly #titles: string[] = [];
+  #rows: Rows | undefined;
+
+  constructor(file: string, model: string | undefined, start: string, columns?: Columns) {
+    this.#file = file;
+    this.#model = model;
+    this.#columns = columns;
+    this.#header = findHeader(start, columns);
+    this.#parser = parserFor(this.#header.delimiter);
+    this.#held = new HeldText((limit) =>
+      malformed(file, this.#line, `expected a row of at most ${limit}, got more: is a quote not closed?`),
+    );
+  }
+
+  push(piece: string): void {
+    this.#held.add(piece);
+    if (this.#held.length >= this.#enough) this.#parse(true);
+  }
+
+  end(): Decoded {
+    this.#parse(false);
+    const table = this.#rows?.table;
+    if (table === undefined || table.length === 0)
+      throw malformed(this.#file, this.#header.line || 1, 'expected a row for each operation, got none');
+    return historyOf(table);
+  }
+
+  #parse(isPart: boolean): void {
+    let text = this.#held.take();
+    // Titles are not parsed, because a quote in them need not be closed.
+    for (let to = text.indexOf('\n'); this.#line < this.#header.line && to !== -1; to = text.indexOf('\n')) {
+      this.#titles.push(text.slice(0, to));
+      text = text.slice(to + 1);
+      this.#line++;
+    }
+    const { data, errors, meta } = this.#parser.parse(text, 0, isPart);
+    const hasQuotes = text.includes('"');
+    for (const [at, given] of data.entries()) {
+      if (errors[0]?.row === at)
+        throw malformed(
+          this.#file,
+          this.#line,
+          'expected a quote at the end of a cell that begins with one; write a quote inside it as ""',
+        );
+      const cells = this.#header.delimiter === BLANKS ? given.filter((cell) => cell !== '') : given;
+      const isFirst = this.#rows === undefined;
+      this.#rows ??= this.#begin(isHeader(this.#columns) ? this.#columns : cells);
+      if (!isFirst || isHeader(this.#columns)) this.#rows.add(cells, this.#line);
+      this.#line++;
+      if (hasQuotes) for (const cell of cells) if (cell.includes('\n')) this.#line += cell.split('\n').length - 1;
+    }
+    if (isPart) this.#held.add(text.slice(meta.cursor));
+    this.#enough = 2 * this.#held.length;
+  }
+
+  #begin(header: readonly string[]): Rows {
+    const [file, line, columns] = [this.#file, this.#line, this.#columns];
+    const names = header.map((name) => name.trim());
+    requireColumns(names, columns, `${file}:${line}`);
+    const { start = 0 } = positionsOf(names, columns);
+    const above = this.#titles.findIndex((title) => {
+      const cells = title.replaceAll('"', '').split(this.#header.delimiter);
+      return cells.length >= names.length && parseTime(cells[start]) !== undefined;
+    });
+    if (above !== -1)
+      throw malformed(file, above + 1, `expected the header of line ${line} above this row: move it up`);
+    return new Rows(new Table({ file, line, names, columns, isText: true, model: this.#model }), header, columns);
+  }
+}
+
+/** Puts the rows below a header into its table. */
+class Rows {
+  readonly table: Table;
+  readonly #header: readonly string[];
+  /** The positions of the columns that matter. */
+  readonly #times: readonly number[];
+  readonly #others: readonly number[];
+  /** Some programs leave out empty cells at the end of a row. If a cell before the last time is missing, they have shifted. */
+  readonly #fewestCells: number;
+  readonly #op: number;
+  /** Blanks around cells only align them. Otherwise they may belong to a value. */
+  readonly #isPadded: boolean;
+  readonly #texts = new Map<string, string>();
+
+  constructor(table: Table, header: readonly string[], columns: Columns | undefined) {
+    this.table = table;
+    this.#header = header;
+    const names = table.columns.map(({ name }) => name);
+    const { error, ...positions } = positionsOf(names, columns);
+    const needed = Object.values(positions);
+    const kept = [...names.keys()].filter(
+      (at) => needed.includes(at) || at === error || !isHarmlessColumn(names[at] ?? ''),
+    );
+    this.#times = kept.filter((at) => table.isTime(at));
+    this.#others = kept.filter((at) => !table.isTime(at));
+    this.#fewestCells = Math.max(...needed) + 1;
+    this.#op = positions.op ?? 0;
+    this.#isPadded = header.some((name, at) => name !== names[at]);
+  }
+
+  add(given: readonly string[], line: number): void {
+    const { table } = this;
+    const cells = this.#isPadded ? given.map((cell) => cell.trim().replace(/^"(.*)"$/s, '$1')) : given;
+    if (this.#isNoRow(cells)) return;
+    const { length } = this.#header;
+    if (cells.length < this.#fewestCells || (cells.length > length && cells.slice(length).join('').trim() !== '')) {
+      const got = `${cells.length}: ${excerptOf(cells.join(' | '))}`;
+      throw malformed(table.file, line, `expected ${length} cells, one for each column, got ${got}`);
+    }
+    table.addRow(line);
+    for (const at of this.#times) table.setTime(at, cellOf(cells[at] ?? ''));
+    for (const at of this.#others) {
+      const cell = cellOf(cells[at] ?? '');
+      table.set(at, typeof cell === 'string' ? this.#shared(cell) : cell);
+    }
+  }
+
+  /** An empty row, a line of dashes, a comment, or the header of another file that was appended. */
+  #isNoRow(cells: readonly string[]): boolean {
+    const op = cells[this.#op] ?? '';
+    if (op === this.table.columns[this.#op]?.name) return true;
+    // A client or key may begin with #, too.
+    if (cells[0]?.startsWith('#')) return this.#op === 0 || parseTime(cells[this.#times[0] ?? 0]) === undefined;
+    return !(op.charCodeAt(0) > 64) && cells.every((cell) => /^[\s:=+-]*$/.test(cell));
+  }
+
+  #shared(text: string): string {
+    const known = this.#texts.get(text);
+    if (known === undefined && this.#texts.size < MAX_SHARED_TEXTS) this.#texts.set(text, text);
+    return known ?? text;
+  }
+}

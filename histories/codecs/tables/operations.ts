@@ -1,0 +1,321 @@
+/**
+ * Translates the rows of registers, maps of strings, queues, stacks and sets. A result may be a value, an answer such as
+ * `false`, a status, or a field that Go filled with zero. Where the file does not show which, that is a doubt.
+ */
+import { isObject, type Json } from '../../../harness/core/json.ts';
+import { RepeatedValues } from '../repeated-values.ts';
+import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
+import { type Cell, type Column, cellOf } from './table.ts';
+import { type Kind, type Outcome, outcomeNamed, truthOf, type Verb } from './words.ts';
+
+export type VerbOf = (row: number) => Verb;
+
+const ANSWERS = { add: 'added', remove: 'removed', contains: 'found' } as const;
+/** With fewer rows, a flag that is never true may be chance. */
+const MANY_ROWS = 10;
+
+export class Operations implements Translation {
+  readonly isNilSeen: boolean;
+  readonly #cells: Cells;
+  readonly #kind: Kind;
+  readonly #verbOf: VerbOf;
+  readonly #values = new RepeatedValues();
+  /** The values are texts, and a missing key reads as the empty one. */
+  readonly #isMap: boolean;
+  /** The column with the values that were read. */
+  readonly #read: Column | undefined;
+  /** The file has no other way to say that a key is missing, as in Go. */
+  readonly #isEmptyTextNil: boolean;
+  /** All changes return this, so it says nothing. */
+  readonly #constantResult: Cell;
+  /** Only a cas sets the flag `Ok`, as in Porcupine's model of etcd. */
+  readonly #isFlagOfCas: boolean;
+  readonly #written = new Map<Cell, boolean>();
+
+  constructor(cells: Cells, kind: Kind, verbOf: VerbOf, verbs: ReadonlySet<Verb>) {
+    this.#cells = cells;
+    this.#kind = kind;
+    this.#verbOf = verbOf;
+    const { result, value, found, op } = cells.of;
+    const isPorcupine = /^input\./i.test(op?.name ?? '');
+    const hasResults = cells.find((row) => this.#isRead(row) && this.#isValue(result?.at(row))) !== undefined;
+    const hasValues = cells.find((row) => this.#isRead(row) && !isEmpty(value?.at(row))) !== undefined;
+    this.#read = isPorcupine || hasResults ? result : hasValues ? value : (result ?? value);
+    this.#isMap = verbs.has('append') || cells.table.model === 'kv';
+    this.#isEmptyTextNil =
+      kind === 'register' &&
+      found === undefined &&
+      cells.find((row) => this.#isRead(row) && this.#read?.at(row) === null) === undefined;
+    this.isNilSeen = verbs.has('delete') || cells.find((row) => this.#isBareNil(row)) === undefined;
+    this.#constantResult = this.#findConstantResult();
+    this.#isFlagOfCas = verbs.has('cas') && this.#findFlagOfCas();
+  }
+
+  #isRead(row: number): boolean {
+    const verb = this.#verbOf(row);
+    return verb === 'read' || verb === 'take';
+  }
+
+  /** A read without a value, and without a sign that there was none. Its value may not have been recorded. */
+  #isBareNil(row: number): boolean {
+    const cell = this.#read?.at(row);
+    if (cell === '' || !isEmpty(cell) || !this.#isRead(row) || this.#cells.of.found?.at(row) !== undefined)
+      return false;
+    return (this.#cells.outcome(row) ?? 'ok') === 'ok';
+  }
+
+  #isValue(cell: Cell): boolean {
+    return !isEmpty(cell) && (typeof cell !== 'string' || outcomeNamed(cell) === undefined || this.#isWritten(cell));
+  }
+
+  #isWritten(cell: Cell): boolean {
+    const { value, to } = this.#cells.of;
+    const writes = (row: number): boolean => !this.#isRead(row) && (value?.at(row) === cell || to?.at(row) === cell);
+    if (!this.#written.has(cell)) this.#written.set(cell, this.#cells.find(writes) !== undefined);
+    return this.#written.get(cell) === true;
+  }
+
+  #findConstantResult(): Cell {
+    const { result } = this.#cells.of;
+    const isChange = (row: number): boolean =>
+      ['write', 'put', 'append'].includes(this.#verbOf(row)) && !isEmpty(result?.at(row));
+    const row = result && this.#cells.find(isChange);
+    const first = row === undefined ? undefined : result?.at(row);
+    if (first !== 0 && first !== 1) return undefined;
+    return this.#cells.find((other) => isChange(other) && result?.at(other) !== first) === undefined
+      ? first
+      : undefined;
+  }
+
+  #findFlagOfCas(): boolean {
+    const cells = this.#cells;
+    const { applied, to } = cells.of;
+    const isOther = (row: number): boolean => this.#verbOf(row) !== 'cas' && !isEmpty(applied?.at(row));
+    const first = applied && cells.find(isOther);
+    if (first === undefined || cells.find((row) => isOther(row) && !isZero(applied?.at(row))) !== undefined)
+      return false;
+    let others = 0;
+    if (/arg2/i.test(to?.name ?? '') || cells.find((row) => isOther(row) && ++others === MANY_ROWS) !== undefined)
+      return true;
+    const meaning = cells.guesses.choose({
+      name: 'flag',
+      subject: `${applied?.name} on line ${cells.table.lineOf(first)}, which is false for all reads and writes`,
+      meanings: { cas: 'only a cas sets it', failure: 'they failed' },
+    });
+    return meaning === 'cas';
+  }
+
+  operation(row: number, isOpen: boolean): Operation {
+    const verb = this.#verbOf(row);
+    const [f, input] = [this.#nameOf(verb), this.#input(verb, row)];
+    if (isOpen) return { f, input, type: 'info', output: input };
+    const said = this.#cells.outcome(row);
+    const isRead = verb === 'read' || verb === 'take';
+    if (verb !== 'cas' && said !== undefined && said !== 'ok' && said !== 'absent')
+      return { f, input, type: this.#cells.failure(said, row, verb === 'read' || verb === 'contains'), output: input };
+    if (isRead) return this.#observation(f, input, said, row);
+    if (verb === 'cas') return this.#cas(input, said, row);
+    if (verb === 'add' || verb === 'remove' || verb === 'contains') return this.#ofSet(verb, input, said, row);
+    const outcome = said === 'absent' ? said : this.#outcomeOfChange(input, row);
+    if (outcome === 'ok') return { f, input, type: 'ok', output: input };
+    if (verb === 'delete' && (outcome === 'absent' || (outcome === 'error' && this.#isAbsent(row))))
+      return this.#withAnswer(this.#casInput(row, null, null), true);
+    return { f, input, type: this.#cells.failure(outcome, row, false), output: input };
+  }
+
+  #nameOf(verb: Verb): string {
+    if (verb === 'put') return this.#kind === 'stack' ? 'push' : 'enqueue';
+    if (verb === 'take') return this.#kind === 'stack' ? 'pop' : 'dequeue';
+    if (this.#isMap) return verb === 'read' ? 'get' : verb === 'write' ? 'put' : verb;
+    return verb === 'delete' ? 'write' : verb;
+  }
+
+  #key(row: number): Json | undefined {
+    const key = this.#cells.key(row);
+    if (this.#isMap) return typeof key === 'string' ? key : String(key ?? '');
+    // A spreadsheet leaves the other cells of a merged one empty.
+    if (key === undefined && this.#cells.of.key !== undefined && this.#cells.table.isText)
+      this.#cells.unread(this.#cells.of.key, row);
+    return key;
+  }
+
+  #datum(cell: Cell, row: number): Json {
+    if (!this.#isMap)
+      return typeof cell === 'number' ? cell : cell === '' && this.#isEmptyTextNil ? null : this.#cells.datum(cell);
+    if (typeof cell === 'string' || cell === undefined || cell === null) return cell ?? '';
+    if (!this.#cells.table.isText) throw this.#cells.expected('a text, because the file appends to texts', cell, row);
+    return String(cell);
+  }
+
+  #entry(row: number, value: Json): Json {
+    const key = this.#key(row);
+    return key === undefined ? { value } : this.#values.entry(key, value);
+  }
+
+  #input(verb: Verb, row: number): Json {
+    const cells = this.#cells;
+    const { value, from, to, found, 'read-version': version } = cells.of;
+    cells.unused(version, row);
+    if (verb === 'cas') return this.#casInput(row, ...this.#pairOf(row));
+    cells.unused(from, row);
+    const argument = to !== undefined && isEmpty(value?.at(row)) && verb === 'write' ? to : value;
+    if (argument !== to) cells.unused(to, row);
+    if (verb === 'read' || verb === 'take' || verb === 'delete') {
+      if (verb === 'delete') cells.unused(value, row);
+      if (verb === 'delete' && !this.#isMap) return this.#entry(row, null);
+      const key = this.#key(row);
+      return key === undefined ? {} : this.#values.key(key);
+    }
+    if (verb !== 'contains') cells.unused(found, row);
+    const cell = argument?.at(row);
+    const datum = this.#datum(cell, row);
+    if (
+      argument === undefined ||
+      (datum === null && verb !== 'write') ||
+      (cell === undefined && cells.table.isText && !this.#isMap)
+    )
+      throw cells.expected(
+        `the value of the ${cells.of.op?.at(row)}${argument ? '' : ' (name its column with --columns value=NAME)'}`,
+        cell,
+        row,
+      );
+    if (this.#kind !== 'set') return this.#entry(row, datum);
+    const key = this.#key(row);
+    return key === undefined ? { element: datum } : { key, element: datum };
+  }
+
+  #pairOf(row: number): readonly [from: Cell, to: Cell] {
+    const cells = this.#cells;
+    const { value, from, to } = cells.of;
+    const cell = value?.at(row);
+    if (from !== undefined && to !== undefined && cell !== to.at(row) && to.at(row) !== undefined)
+      cells.unused(value, row);
+    if (from !== undefined) return [from.at(row), to?.at(row) === undefined ? cell : to.at(row)];
+    if (to !== undefined) return [cell, to.at(row)];
+    const datum = cells.datum(cell);
+    const pair: unknown =
+      typeof datum === 'string'
+        ? datum
+            .replaceAll(/^[[(]|[\])]$/g, '')
+            .split(/\s*(?:->|=>|[\s,;:])\s*/)
+            .map(cellOf)
+        : datum;
+    if (Array.isArray(pair) && pair.length === 2) return [pair[0], pair[1]];
+    throw cells.expected('the two values of a cas, as [from, to] or in the columns from and to', cell, row);
+  }
+
+  #casInput(row: number, from: Cell, to: Cell): Json {
+    const [key, pair] = [this.#key(row), { from: this.#datum(from, row), to: this.#datum(to, row) }];
+    return key === undefined ? pair : { key, from: pair.from, to: pair.to };
+  }
+
+  #withAnswer(input: Json, applied: boolean): Operation {
+    return { f: 'cas', input, type: 'ok', output: Object.assign({}, input, { applied }) };
+  }
+
+  /** Undefined if the cell is empty, or no truth value. */
+  #flag(column: Column | undefined, row: number): boolean | undefined {
+    if (column === undefined || (this.#isFlagOfCas && column === this.#cells.of.applied && this.#verbOf(row) !== 'cas'))
+      return undefined;
+    const truth = truthOf(column.at(row));
+    if (truth === undefined) this.#cells.unused(column, row);
+    return truth;
+  }
+
+  /** Whether `false` says that there was no value. */
+  #isAbsent(row: number): boolean {
+    const meaning = this.#cells.guesses.choose({
+      name: 'false',
+      subject: `the answer false on line ${this.#cells.table.lineOf(row)}`,
+      meanings: { absent: 'it means that there was no value', failure: 'it means that the operation failed' },
+      isStrictestFirst: true,
+    });
+    return meaning === 'absent';
+  }
+
+  #observation(f: string, input: Json, said: Outcome | undefined, row: number): Operation {
+    const cells = this.#cells;
+    const { value, result, found, applied } = cells.of;
+    const [cell, answer] = [this.#read?.at(row), result?.at(row)];
+    const word = typeof answer === 'string' && !this.#isValue(answer) ? outcomeNamed(answer) : undefined;
+    const isRefused = this.#flag(applied, row) === false;
+    const outcome = isRefused && !this.#isAbsent(row) ? 'error' : (word ?? 'ok');
+    if (outcome !== 'ok' && outcome !== 'absent')
+      return { f, input, type: cells.failure(outcome, row, f === 'read' || f === 'get'), output: input };
+    const isFound = this.#flag(found, row);
+    const isAbsent = said === 'absent' || outcome === 'absent' || isRefused || isFound === false;
+    if (this.#read === undefined && !isAbsent)
+      throw cells.expected('the value that was read (name its column with --columns result=NAME)', undefined, row);
+    if (this.#read === result && value?.at(row) !== cell) cells.unused(value, row);
+    const isWord = word !== undefined && this.#read === result;
+    if (isAbsent && !isWord) cells.unused(this.#read, row);
+    if (isWord && !isAbsent) cells.unread(result, row);
+    // Go leaves out a zero, and so a key may be found without a value.
+    if (isFound === true && cell === undefined) cells.unread(found, row);
+    const isNone = isAbsent || (this.#kind !== 'register' && this.#meansEmpty(cell));
+    return { f, input, type: 'ok', output: this.#entry(row, this.#datum(isNone ? undefined : cell, row)) };
+  }
+
+  /** Tools write -1 or a word for an empty container. If that was also inserted, it is a value. */
+  #meansEmpty(cell: Cell): boolean {
+    return (
+      (cell === -1 || (typeof cell !== 'number' && /^(?:empty|false)$/i.test(String(cell)))) && !this.#isWritten(cell)
+    );
+  }
+
+  #outcomeOfChange(input: Json, row: number): Outcome {
+    const cells = this.#cells;
+    const { result, applied } = cells.of;
+    if (this.#flag(applied, row) === false) return 'error';
+    const cell = result?.at(row);
+    if (isEmpty(cell) || cell === this.#constantResult || (isObject(input) && cells.datum(cell) === input.value))
+      return 'ok';
+    const truth = typeof cell === 'number' && this.#verbOf(row) !== 'delete' ? undefined : truthOf(cell);
+    const outcome = truth === undefined ? outcomeNamed(cell) : truth ? 'ok' : 'error';
+    if (outcome === undefined) cells.unread(result, row);
+    // A bounded queue answers false if it is full.
+    return truth === false && this.#kind !== 'register' ? 'fail' : (outcome ?? 'ok');
+  }
+
+  #ofSet(verb: keyof typeof ANSWERS, input: Json, said: Outcome | undefined, row: number): Operation {
+    const { result, found, applied } = this.#cells.of;
+    const answer =
+      this.#flag(result, row) ??
+      this.#flag(found, row) ??
+      this.#flag(applied, row) ??
+      (said === 'absent' ? false : undefined);
+    if (answer === undefined)
+      throw this.#cells.expected(`true or false as the result of the ${verb}`, result?.at(row), row);
+    return { f: verb, input, type: 'ok', output: Object.assign({}, input, { [ANSWERS[verb]]: answer }) };
+  }
+
+  #cas(input: Json, said: Outcome | undefined, row: number): Operation {
+    const cells = this.#cells;
+    const { result, applied, op } = cells.of;
+    const word = outcomeNamed(result?.at(row));
+    const outcome = said === undefined || said === 'ok' ? (word ?? said) : said;
+    const answer = this.#flag(applied, row) ?? (word === undefined ? this.#flag(result, row) : undefined);
+    const line = cells.table.lineOf(row);
+    if (outcome === 'mismatch' || outcome === 'absent') return this.#withAnswer(input, false);
+    if (outcome === 'fail' || outcome === 'error') {
+      const meaning = cells.guesses.choose({
+        name: 'failed-cas',
+        subject: `the failed cas on line ${line}`,
+        meanings: { compared: 'it found another value', aborted: 'it failed for another reason' },
+        isStrictestFirst: true,
+      });
+      if (meaning === 'compared') return this.#withAnswer(input, false);
+    }
+    if (outcome !== undefined && outcome !== 'ok')
+      return { f: 'cas', input, type: cells.failure(outcome, row, false), output: input };
+    if (answer !== undefined) return this.#withAnswer(input, answer);
+    if (applied === undefined && (outcome === 'ok' || !/^input\./i.test(op?.name ?? '')))
+      return this.#withAnswer(input, true);
+    const meaning = cells.guesses.choose({
+      name: 'silent-cas',
+      subject: `the cas on line ${line}, which does not say whether it was applied`,
+      meanings: { refused: 'it found another value', applied: 'it was applied' },
+    });
+    return this.#withAnswer(input, meaning === 'applied');
+  }
+}

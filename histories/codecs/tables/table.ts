@@ -1,0 +1,172 @@
+/**
+ * Holds the rows of a table, column by column, until the whole file shows what they mean. A cell needs 8 bytes here.
+ * Times are parsed when they arrive, because their texts are large.
+ */
+import { excerptOf } from '../../../harness/core/errors.ts';
+import { exactNumber } from '../../../harness/core/input.ts';
+import type { Json } from '../../../harness/core/json.ts';
+import { malformed } from '../decoded.ts';
+import { type Instant, parseTime } from '../times.ts';
+import { type Columns, isHeader, isTimeRole, positionsOf, type Role, requireColumns } from './columns.ts';
+
+/** Undefined if it is empty, or if the row lacks the field. */
+export type Cell = Json | undefined;
+
+/** A whole number becomes a number if that loses nothing: `007` stays text. */
+export function cellOf(text: string): Cell {
+  const { length } = text;
+  if (length === 0) return undefined;
+  let number = 0;
+  let at = 0;
+  for (; at < length; at++) {
+    const digit = text.charCodeAt(at) - 48;
+    if (digit < 0 || digit > 9) break;
+    number = 10 * number + digit;
+  }
+  if (at === length && length < 16) return length > 1 && text[0] === '0' ? text : number;
+  return (at === length || text[0] === '-') && /^-?[1-9]\d*$/.test(text) ? exactNumber(text) : text;
+}
+
+const BLOCK_BITS = 12;
+const IN_BLOCK = 2 ** BLOCK_BITS - 1;
+const MAX_COLUMNS = 1_000;
+
+export class Column {
+  readonly name: string;
+  /** One array that grows would leave copies of three times its size as garbage. */
+  readonly #blocks: Cell[][] = [];
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  at(row: number): Cell {
+    return this.#blocks[row >> BLOCK_BITS]?.[row & IN_BLOCK];
+  }
+
+  set(row: number, cell: Cell): void {
+    if (cell === undefined) return;
+    this.#blocks[row >> BLOCK_BITS] ??= new Array<Cell>(IN_BLOCK + 1);
+    (this.#blocks[row >> BLOCK_BITS] as Cell[])[row & IN_BLOCK] = cell;
+  }
+}
+
+interface Setup {
+  readonly file: string;
+  /** That of the header, or of the first row. */
+  readonly line: number;
+  readonly names: readonly string[];
+  readonly columns?: Columns | undefined;
+  /** The cells have no types, so `null` and `[1, 2]` are texts. */
+  readonly isText?: boolean;
+  /** The model that the user chose. */
+  readonly model?: string | undefined;
+}
+
+/** How programs write that there is no value. */
+export const NO_VALUE = /^(?:|null|nil|none|nan|nat|n\/a|na|undefined|\\N|<nil>|<na>|\(nil\)|\(null\)|-)$/i;
+
+export class Table {
+  readonly file: string;
+  readonly isText: boolean;
+  readonly model: string | undefined;
+  readonly columns: Column[];
+  length = 0;
+  /** The first line with a time that is a date. */
+  dateLine: number | undefined;
+  #numberLine: number | undefined;
+  readonly #chosen: { [R in Role]?: string };
+  readonly #times = new Map<number, string>();
+  readonly #lines = new Column('');
+  /** A time such as `1,234` is a fraction or has a mark for thousands. Other times show which. */
+  #grouped: { readonly line: number; readonly text: string } | undefined;
+  #hasFractions = false;
+  #hasWholeTimes = false;
+
+  constructor({ file, line, names, columns = {}, isText = false, model }: Setup) {
+    this.file = file;
+    this.isText = isText;
+    this.model = model;
+    this.columns = [];
+    for (const name of names) this.addColumn(name, line);
+    this.#chosen = isHeader(columns) ? {} : { ...columns };
+    for (const [role, at] of Object.entries(positionsOf(names, columns))) {
+      if (!isTimeRole(role)) continue;
+      this.#times.set(at, role);
+      this.#chosen[role as Role] = names[at] ?? '';
+    }
+  }
+
+  /** Returns its position. */
+  addColumn(name: string, line: number): number {
+    if (this.columns.length === MAX_COLUMNS)
+      throw malformed(this.file, line, 'expected at most 1,000 columns, got more: remove those that are not needed');
+    return this.columns.push(new Column(name)) - 1;
+  }
+
+  addRow(line: number): void {
+    this.#lines.set(this.length++, line);
+  }
+
+  isTime(position: number): boolean {
+    return this.#times.has(position);
+  }
+
+  /** Sets a cell of the last row. */
+  set(position: number, cell: Cell): void {
+    this.columns[position]?.set(this.length - 1, cell);
+  }
+
+  setTime(position: number, cell: Cell): void {
+    if (typeof cell === 'number') {
+      this.#hasWholeTimes ||= cell > 0;
+      if (cell > 0 && this.#times.get(position) !== 'duration') this.#numberLine ??= this.lineOf(this.length - 1);
+    }
+    this.set(position, typeof cell === 'number' || cell === undefined ? cell : this.#parse(position, cell));
+  }
+
+  #parse(position: number, cell: Json): Instant | undefined {
+    const time = parseTime(cell);
+    const line = this.lineOf(this.length - 1);
+    const text = typeof cell === 'string' ? cell.trim() : '';
+    if (time === undefined) {
+      // Go prints the time that was never set as the year 1.
+      if (
+        cell === null ||
+        (typeof cell === 'string' && (NO_VALUE.test(text) || /^(?:\+?inf(?:inity)?|0001-01-01.*)$/i.test(text)))
+      )
+        return undefined;
+      const expected = `${this.columns[position]?.name} to be a number, or a date like 2026-03-01T10:00:00.123Z`;
+      throw malformed(this.file, line, `expected ${expected}, got ${excerptOf(cell)}`);
+    }
+    if (text.includes(':')) {
+      if (text.startsWith('0001')) return undefined;
+      this.dateLine ??= line;
+    } else if (/^\d(?:[.,]\d{1,6})?E\+[1-9]\d$/.test(text)) {
+      throw malformed(this.file, line, `the time ${text} was rounded by a spreadsheet: export it with all its digits`);
+    } else {
+      if (time > 0 && this.#times.get(position) !== 'duration') this.#numberLine ??= line;
+      if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(text)) this.#grouped ??= { line, text };
+      else this.#hasFractions ||= /[.,]/.test(text);
+    }
+    return time;
+  }
+
+  readonly lineOf = (row: number): number => this.#lines.at(row) as number;
+
+  /** The columns by their roles. Throws if the table as a whole cannot be read. */
+  end(): { readonly [R in Role]?: Column } {
+    const { file, dateLine } = this;
+    const names = this.columns.map(({ name }) => name);
+    requireColumns(names, this.#chosen, `${file}:${this.lineOf(0)}`);
+    if (dateLine !== undefined && this.#numberLine !== undefined)
+      throw malformed(file, this.#numberLine, `expected a date as the time, as on line ${dateLine}, got a number`);
+    if (this.#grouped !== undefined && this.#hasWholeTimes && !this.#hasFractions) {
+      const { line, text } = this.#grouped;
+      throw malformed(file, line, `the time ${text} may have a mark for thousands: remove it, or write ${text}0`);
+    }
+    return Object.fromEntries(
+      Object.entries(positionsOf(names, this.#chosen)).map(([role, at]) => [role, this.columns[at]]),
+    );
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Puts the starts and ends of the rows of a table into the order of time, and gives each operation a process. The
+ * order of the rows means nothing. Intervals are closed: operations that share an instant overlap.
+ */
+import { malformed } from '../decoded.ts';
+import { Clock, type Instant, unitOfField } from '../times.ts';
+import type { Cells } from './cells.ts';
+import type { Cell, Column } from './table.ts';
+
+/** What Go programs write as the end of an operation that did not return. */
+const NEVER = 2n ** 63n - 1n;
+const LONGEST_SAFE = Number.MAX_SAFE_INTEGER;
+
+export interface Listener<Call> {
+  /** Returns the operations of the row. */
+  operations(row: number, isOpen: boolean): readonly Call[];
+  call(operation: Call, row: number, process: number, time: number): void;
+  /** Returns whether the process may go on. */
+  complete(operation: Call, row: number, process: number, time: number): boolean;
+}
+
+interface Client {
+  readonly name: Cell;
+  process: number;
+  /** The row whose end the process waits for. */
+  row: number | undefined;
+}
+
+interface Running<Call> {
+  readonly operations: readonly Call[];
+  readonly processes: readonly number[];
+  readonly client: Client | undefined;
+}
+
+export class Timeline {
+  /** The clients of the processes that have another number. */
+  readonly names = new Map<number, string>();
+  readonly #cells: Cells;
+  readonly #starts: Instant[];
+  readonly #ends: (Instant | undefined)[];
+  readonly #clock = new Clock();
+  readonly #clients = new Map<Cell, Client>();
+  #freeProcess = 0;
+  #ties: 'rows' | 'overlap' | undefined;
+
+  constructor(cells: Cells) {
+    this.#cells = cells;
+    const { table, of } = cells;
+    const [start, end] = [of.start as Column, (of.end ?? of.duration) as Column];
+    const isDate = table.dateLine !== undefined;
+    const [startUnit, endUnit] = [isDate ? 1 : unitOfField(start.name), isDate && of.end ? 1 : unitOfField(end.name)];
+    if (of.end === undefined && (startUnit === undefined || endUnit === undefined))
+      throw malformed(
+        table.file,
+        table.lineOf(0),
+        `expected units in the names ${start.name} and ${end.name}, as in start_ms and duration_us, or a column for the end`,
+      );
+    const isMixed = startUnit !== undefined && endUnit !== undefined && (startUnit !== endUnit || of.end === undefined);
+    this.#clock.unitNs = isMixed ? 1 : (startUnit ?? endUnit);
+    this.#starts = new Array(table.length);
+    this.#ends = new Array(table.length);
+    for (let row = 0; row < table.length; row++) {
+      let [from, to] = [start.at(row) as Instant | undefined, end.at(row) as Instant | undefined];
+      if (from === undefined) throw cells.expected(`a time as ${start.name}`, from, row);
+      const isUnset = to === -1 ? from >= 0 : to === 0 && from > 0 && of.end !== undefined;
+      if (isUnset || (to !== undefined && (to === LONGEST_SAFE || (to > LONGEST_SAFE && to >= NEVER)))) to = undefined;
+      if (isMixed) {
+        from = inNanoseconds(from, startUnit);
+        if (to !== undefined) to = inNanoseconds(to, endUnit) + (of.end === undefined ? from : 0n);
+      }
+      if (to === undefined) {
+        const outcome = cells.outcome(row) ?? 'info';
+        if (outcome === 'fail' || outcome === 'error') to = from;
+        else if (outcome !== 'info')
+          throw cells.expected(`a time as ${end.name}, because the operation has an answer`, end.at(row), row);
+      }
+      if (to !== undefined && to < from)
+        throw malformed(table.file, table.lineOf(row), `${end.name} is before ${start.name}: all times need one clock`);
+      this.#starts[row] = from;
+      this.#ends[row] = to;
+      this.#clock.add(from);
+      if (to !== undefined) this.#clock.add(to);
+      const client = of.client?.at(row) ?? row;
+      if (isProcess(client) && client >= this.#freeProcess) this.#freeProcess = client + 1;
+    }
+  }
+
+  readonly isOpen = (row: number): boolean => this.#ends[row] === undefined;
+
+  play<Call>(listener: Listener<Call>): void {
+    const [starts, ends] = [this.#starts, this.#ends as Instant[]];
+    const byStart = sortedBy(starts);
+    const byEnd = sortedBy(this.#ends);
+    const running = new Map<number, Running<Call>>();
+    const timeOf = this.#converter();
+    const complete = (row: number): void => {
+      const found = running.get(row);
+      if (found === undefined) return;
+      running.delete(row);
+      const { operations, processes, client } = found;
+      for (let at = 0; at < operations.length; at++) {
+        const process = processes[at] as number;
+        const goesOn = listener.complete(operations[at] as Call, row, process, timeOf(ends[row] as Instant));
+        if (client?.process !== process) continue;
+        client.row = undefined;
+        if (!goesOn) client.process = this.#newProcess(client);
+      }
+    };
+    // If all times are equal, checkers take the order of the events as real time.
+    const isOneInstant = byEnd.length > 0 && starts[byStart[0] as number] === ends[byEnd.at(-1) as number];
+    let next = 0;
+    for (const row of byStart) {
+      const start = starts[row] as Instant;
+      while (next < byEnd.length && (ends[byEnd[next] as number] as Instant) < start) complete(byEnd[next++] as number);
+      const client = this.#clientOf(row);
+      const isTied = client?.row !== undefined && (ends[client.row] ?? Number.POSITIVE_INFINITY) <= start;
+      if (isTied && !isOneInstant && this.#areTiesOrdered(row)) complete(client.row as number);
+      const operations = listener.operations(row, this.isOpen(row));
+      const processes = operations.map((operation, at) => {
+        const process = this.#cells.of.client === undefined && at === 0 ? row : this.#take(client, row);
+        listener.call(operation, row, process, timeOf(start));
+        return process;
+      });
+      if (!this.isOpen(row)) running.set(row, { operations, processes, client });
+    }
+    while (next < byEnd.length) complete(byEnd[next++] as number);
+  }
+
+  /** With a coarse clock, a client begins in the instant in which its last operation ended. Checkers keep their order. */
+  #areTiesOrdered(row: number): boolean {
+    this.#ties ??= this.#cells.guesses.choose({
+      name: 'ties',
+      subject: `operations of one client that share an instant, as on line ${this.#cells.table.lineOf(row)}`,
+      meanings: { rows: 'they ran one after the other, in the order of their rows', overlap: 'they may overlap' },
+      isStrictestFirst: true,
+    });
+    return this.#ties === 'rows';
+  }
+
+  /** Times that differ stay different, also if the difference is below a nanosecond. */
+  #converter(): (instant: Instant) => number {
+    const convert = this.#clock.converter();
+    let last: Instant = Number.NEGATIVE_INFINITY;
+    let time = -1;
+    return (instant) => {
+      if (instant > last) time = Math.max(time + 1, convert(instant));
+      last = instant;
+      return time;
+    };
+  }
+
+  #clientOf(row: number): Client | undefined {
+    const name = this.#cells.of.client?.at(row) ?? undefined;
+    if (name === undefined) return undefined;
+    let client = this.#clients.get(name);
+    if (client === undefined) {
+      client = { name, process: 0, row: undefined };
+      client.process = isProcess(name) ? name : this.#newProcess(client);
+      this.#clients.set(name, client);
+    }
+    return client;
+  }
+
+  /** A client that still waits for an answer goes on as another process. */
+  #take(client: Client | undefined, row: number): number {
+    if (client === undefined) return this.#freeProcess++;
+    if (client.row !== undefined) client.process = this.#newProcess(client);
+    client.row = row;
+    return client.process;
+  }
+
+  #newProcess({ name }: Client): number {
+    this.names.set(this.#freeProcess, String(name));
+    return this.#freeProcess++;
+  }
+}
+
+const isProcess = (cell: Cell): cell is number => typeof cell === 'number' && cell >= 0 && (cell | 0) === cell;
+
+function inNanoseconds(time: Instant, unitNs: number): bigint {
+  if (typeof time === 'bigint') return time * BigInt(unitNs);
+  const whole = Math.floor(time);
+  return BigInt(whole) * BigInt(unitNs) + BigInt(Math.round((time - whole) * unitNs));
+}
+
+/** The rows that have a time. Most files are nearly sorted, and then this is fast. */
+function sortedBy(times: readonly (Instant | undefined)[]): readonly number[] {
+  const rows = new Array<number>(times.length);
+  let length = 0;
+  for (let row = 0; row < times.length; row++) if (times[row] !== undefined) rows[length++] = row;
+  rows.length = length;
+  return rows.sort((a, b) => {
+    const [one, other] = [times[a] as Instant, times[b] as Instant];
+    return one < other ? -1 : one > other ? 1 : 0;
+  });
+}

@@ -1,0 +1,92 @@
+/** The words with which tables name operations and their outcomes. Letter case and separators do not matter. */
+import type { Cell } from './table.ts';
+
+const compact = (cell: Cell): string =>
+  String(cell)
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\d]/gu, '');
+
+function lookUpIn<Meaning extends string>(names: { readonly [M in Meaning]: string }) {
+  const entries = Object.entries<string>(names) as [Meaning, string][];
+  const meanings = new Map(entries.flatMap(([meaning, words]) => words.split(' ').map((word) => [word, meaning])));
+  // A file has few spellings, and millions of cells.
+  const known = new Map<Cell, Meaning | null>();
+  return (cell: Cell): Meaning | undefined => {
+    if (cell === undefined || typeof cell === 'object') return undefined;
+    let meaning = known.get(cell);
+    if (meaning === undefined) {
+      meaning = meanings.get(compact(cell)) ?? null;
+      if (known.size < 1_000 && String(cell).length < 13) known.set(cell, meaning);
+    }
+    return meaning ?? undefined;
+  };
+}
+
+const OF_REGISTERS = {
+  read: 'read get load r',
+  write: 'write put set store w',
+  cas: 'cas compareandswap compareandset rmw readmodifywrite',
+  delete: 'delete del remove',
+  append: 'append',
+};
+const OF_CONTAINERS = {
+  put: 'enq enqueue push offer add put insert',
+  take: 'deq dequeue pop poll rem remove take get',
+};
+const OF_SETS = { add: 'add insert', remove: 'remove delete', contains: 'contains' };
+
+export type Verb = keyof (typeof OF_REGISTERS & typeof OF_CONTAINERS & typeof OF_SETS);
+/** The objects whose operations a table can name in its own words. */
+export type Kind = 'register' | 'queue' | 'stack' | 'set';
+
+export const VERBS: { readonly [K in Kind]: (cell: Cell) => Verb | undefined } = {
+  register: lookUpIn(OF_REGISTERS),
+  queue: lookUpIn(OF_CONTAINERS),
+  stack: lookUpIn(OF_CONTAINERS),
+  set: lookUpIn(OF_SETS),
+};
+
+/** The first that one of the operations matches. */
+const KINDS: readonly (readonly [name: RegExp, kind: Kind])[] = [
+  [/^(?:enq|deq|offer)/, 'queue'],
+  [/^(?:push|pop)/, 'stack'],
+  [/^contains/, 'set'],
+  [/^/, 'register'],
+];
+
+/** Undefined unless one object has all these operations. */
+export function kindOf(operations: readonly Cell[]): Kind | undefined {
+  const kind = KINDS.find(([name]) => operations.some((op) => name.test(compact(op))))?.[1];
+  return kind !== undefined && operations.every((op) => VERBS[kind](op) !== undefined) ? kind : undefined;
+}
+
+/**
+ * `fail` certainly did not happen, and `error` may have. `absent` found no value, and `mismatch` another one than it
+ * expected.
+ */
+export type Outcome = 'ok' | 'fail' | 'info' | 'error' | 'absent' | 'mismatch';
+
+export const outcomeNamed = lookUpIn<Outcome>({
+  ok: 'ok okay success successful succeeded done complete completed committed applied ack acked acknowledged stored void',
+  fail: 'fail aborted rejected',
+  info: 'info unknown timeout timedout errtimeout maybe errmaybe indeterminate pending deadlineexceeded',
+  error: 'error err failed failure exception',
+  absent: 'notfound keynotfound errnotfound nokey errnokey nosuchkey keydoesnotexist',
+  mismatch: 'mismatch valuemismatch errversion',
+});
+
+/** The outcome that a status of HTTP means. */
+export function outcomeOfCode(code: Cell): Outcome | undefined {
+  if (typeof code !== 'number' || code < 200 || code > 599) return undefined;
+  // 202 only promises that the request was accepted.
+  if (code < 300) return code === 202 ? 'info' : 'ok';
+  return code === 404 ? 'absent' : code === 408 || code === 504 ? 'info' : 'error';
+}
+
+const truthNamed = lookUpIn({ yes: 'true t yes y wahr', no: 'false f no n falsch' });
+
+export function truthOf(cell: Cell): boolean | undefined {
+  if (typeof cell === 'number') return cell === 1 || (cell === 0 ? false : undefined);
+  const truth = truthNamed(cell);
+  return truth && truth === 'yes';
+}
