@@ -105,6 +105,12 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
     [healed, ...attempt(0, 'info'), ...attempt(6, 'ok'), over],
   ],
   [
+    'no client succeeds, but successes took a quarter of the timeout already',
+    'unknown',
+    'even the fastest success before that took 0.3 s',
+    [[0, 0, 'invoke', 'read', null], [300, 0, 'ok', 'read', null], healed, ...attempt(0, 'info'), over],
+  ],
+  [
     'no client succeeds, but timers were 10 % of the timeout late',
     'unknown',
     'timers of the harness were up to 100 ms late, and requests time out after 1000 ms',

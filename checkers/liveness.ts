@@ -30,6 +30,9 @@ export interface LivenessOptions extends KindOptions {
  */
 const MOST_LATENESS = 0.1;
 
+/** If each success takes this share of the timeout, abandoned requests can pile up until no answer comes in time. */
+const SLOW_SHARE = 0.25;
+
 /** After this share of the time for recovery, a success counts as late. */
 const LATE_SHARE = 0.5;
 
@@ -69,6 +72,11 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionO
     if (hasBrokenClient(history)) {
       return inDoubt(verdict, 'The client itself had errors (see exceptions), so this may be its fault.');
     }
+    const fastestSeconds = nsToSeconds(fastestSuccessNs(history.slice(0, healed)));
+    if (fastestSeconds >= timeoutSeconds * SLOW_SHARE && attempts.some(({ tried, refused }) => refused < tried)) {
+      const doubt = `But even the fastest success before that took ${fastestSeconds.toFixed(1)} s, so the cluster may only be overloaded.`;
+      return withAdvice(inDoubt(verdict, doubt), 'Raise --op-timeout, or lower --concurrency.');
+    }
     const [lateMs, timeoutMs] = [latenessIn(history), timeoutSeconds * 1_000];
     if (lateMs < timeoutMs * MOST_LATENESS) return verdict;
     return inDoubt(
@@ -107,6 +115,17 @@ function unreadIn(history: readonly Op[]): readonly string[] {
 const isCatchingUp = (attempts: readonly Attempts[], lateNs: number): boolean =>
   threadsOf(attempts.filter(({ firstSuccessNs = 0 }) => firstSuccessNs > lateNs)).length > 1 &&
   attempts.some(({ firstSuccessNs = lateNs }) => firstSuccessNs < lateNs);
+
+/** 0 if nothing has succeeded. */
+function fastestSuccessNs(history: readonly Op[]): number {
+  const invokedNs = new Map<Op['process'], number>();
+  let fastest = Number.POSITIVE_INFINITY;
+  for (const { process, type, time } of history) {
+    if (type === 'invoke') invokedNs.set(process, time);
+    else if (type === 'ok') fastest = Math.min(fastest, time - (invokedNs.get(process) ?? time));
+  }
+  return Number.isFinite(fastest) ? fastest : 0;
+}
 
 const isUnexplained = (op: Op): boolean => 'error' in op && op.error?.startsWith(UNEXPLAINED) === true;
 
