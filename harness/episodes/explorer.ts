@@ -32,6 +32,8 @@ const RACES: readonly { readonly size: number; readonly relation: Relation; read
   { size: 3, relation: 'same', round: 4 },
 ];
 const KILLS_ROUND = 2;
+/** After this share of the episodes, orders wait until all kills are tried. */
+const SHARE_OF_ORDERS = 2 / 3;
 /** The episodes of a group in its first round. */
 const FIRST_TURN = { orders: 4, kills: 2 };
 /** An episode counts once for each so many statements, and a restart as so many episodes. */
@@ -100,9 +102,11 @@ class Explorer {
     await this.#survey.watchIdle();
     const lines = only === undefined ? await this.#linesOfTarget() : await this.#linesOf(only);
     for (let round = 0; !this.#isOver && lines.some((line) => line.isOpen()); round++) {
-      for (const line of lines.filter((one) => one.round <= round)) {
-        const turn = FIRST_TURN[line.kind] * 2 ** (round - line.round);
-        for (let played = 0; played < turn && line.isOpen() && !this.#isOver; played++) await line.play();
+      const isDue = (line: Line): boolean => (this.#areKillsLate(lines) ? line.kind === 'kills' : line.round <= round);
+      for (const line of lines) {
+        const turn = FIRST_TURN[line.kind] * 2 ** Math.max(0, round - line.round);
+        for (let played = 0; played < turn && isDue(line) && line.isOpen() && !this.#isOver; played++)
+          await line.play();
       }
       await this.#referee.afterRound();
       // Beside rules, serial orders wait for the end of a round, so that they do not delay a violation.
@@ -123,6 +127,11 @@ class Explorer {
 
   get #isOver(): boolean {
     return this.#referee.hasFound || this.#spent >= this.#exploration.budget || this.#stage.isOver();
+  }
+
+  #areKillsLate(lines: readonly Line[]): boolean {
+    const isLate = this.#spent >= SHARE_OF_ORDERS * this.#exploration.budget;
+    return isLate && lines.some((line) => line.kind === 'kills' && line.isOpen());
   }
 
   async #linesOfTarget(): Promise<readonly Line[]> {

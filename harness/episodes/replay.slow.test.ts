@@ -91,6 +91,13 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
     },
   );
 
+  test('leaves a share of few episodes to the kills, and is unknown without a kill', async () => {
+    const typed = `test --target ${pathOf('examples/payments/repaired/target.yaml')} --seed 1 --nemesis kill`;
+    const [few, one] = [await sandbox.json(`${typed} --episodes 6`), await sandbox.json(`${typed} --episodes 1`)];
+    expect(few.result.tested?.episodes?.groups).toContainEqual(expect.objectContaining({ kind: 'kills', tried: 1 }));
+    expect([few.code, one.code, one.result.checkers.nemesis?.valid]).toEqual([0, 2, 'unknown']);
+  });
+
   test('is not ruled out if no statement reaches the gate', async () => {
     const folder = sandbox.path('unseen');
     cpSync(pathOf('examples/payments'), folder, { recursive: true });

@@ -189,13 +189,14 @@ function undecidedRun(history: readonly Op[], checkers: JudgedRun['checkers']): 
 
 function generalCheckers(test: Test): readonly AnyChecker[] {
   const { plan, nemeses, workload } = test;
-  if (plan.episodes !== undefined) return [episodesChecker, exceptions, livenessOf(test)];
+  const ofFaults = nemeses.length > 0 ? [nemesisBites(nemeses)] : [];
+  if (plan.episodes !== undefined) return [episodesChecker, exceptions, livenessOf(test), ...ofFaults];
   return [
     statsWith({ ...plan, kindOf: workload.kindOf, reads: workload.independent?.reads }),
     availabilityOf(test),
     exceptions,
     livenessOf(test),
-    ...(nemeses.length > 0 ? [nemesisBites(nemeses)] : []),
+    ...ofFaults,
   ];
 }
 
