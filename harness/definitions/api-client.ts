@@ -57,7 +57,8 @@ export class ApiClient implements AnyClient {
     this.#tokens.note(f, answer);
     const { ok = '2xx', fail, unknown } = request;
     const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
-    throwUnlessOk(answer, meaningOfAnswer(answer, { fail, ok, unknown }), advice);
+    const isAnonymous = cookies.length === 0 && request.after === undefined;
+    throwUnlessOk(answer, meaningOfAnswer({ ...answer, isAnonymous }, { fail, ok, unknown }), advice);
     const { status, text, body = text, headers } = answer;
     return {
       status,

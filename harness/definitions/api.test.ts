@@ -117,7 +117,7 @@ describe('the client as a browser', () => {
   const NOW = 'Wed, 01 Jan 2025 00:00:00 GMT';
 
   /** A path without a page cannot be reached. */
-  async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}) {
+  async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}, jar = 2) {
     const sent: string[] = [];
     // As in containers, a node has routes only to its own ports.
     const route = (_from: string, to: string) => (to === 'api' ? { host: to, port: 80 } : expect.unreachable());
@@ -139,7 +139,7 @@ describe('the client as a browser', () => {
       { name: 'admin', value: '2', path: '/a' },
     ];
     const outcome = await client
-      .invoke({ f: 'it', value: { values, cookies } })
+      .invoke({ f: 'it', value: { values, cookies: cookies.slice(0, jar) } })
       .catch((error: Error) => `${error.name === 'DidNotHappen' ? 'fail' : 'info'}: ${error.message}`);
     return { outcome, sent };
   }
@@ -166,7 +166,7 @@ describe('the client as a browser', () => {
     [{ fail: '3xx' }, '/there', /fail: answered 302/, 1],
     [{}, 'http://api/there', /"status":200/, 2],
     [{}, 'http://example.com/there', /info: unexplained.*which is no node/, 1],
-    [{}, '/login?next=/', /info: unexplained.*may be a refusal/, 2],
+    [{}, '/login?next=/', /info: unexplained.*may be a refusal: test the body/, 2],
     [{ fail: 404 }, '/missing', /info: answered 404/, 2],
     [{}, '/down', /info: after a redirect: refused/, 2],
     [{}, '/', /info: redirected more than/, 6],
@@ -174,6 +174,11 @@ describe('the client as a browser', () => {
     const pages = { '/': [302, { location }], '/there': [200], '/login?next=/': [200], '/missing': [404] } as const;
     const { outcome, sent } = await browse({ request: 'POST /', ...lists }, pages);
     expect([JSON.stringify(outcome), sent.length]).toEqual([expect.stringMatching(expected), count]);
+  });
+
+  test('suggests after if a request without cookies is sent to the login', async () => {
+    const pages = { '/': [302, { location: '/login' }], '/login': [200] } as const;
+    expect((await browse({ request: 'POST /' }, pages, {}, 0)).outcome).toContain('name that under after');
   });
 
   test.each([

@@ -12,6 +12,8 @@ export interface HttpAnswer extends ExchangeAnswer {
   readonly hasGraphQlErrors?: boolean;
   /** The path of this answer, if the request itself was answered with 301, 302 or 303. */
   readonly redirectedTo?: string;
+  /** The request came after no other one, and had no cookie. */
+  readonly isAnonymous?: boolean;
 }
 
 /** Whether an answer, or one of a batch, has a list `errors` that is not empty. */
@@ -39,7 +41,8 @@ export function meaningOfAnswer<M extends string>(
   if (answer.redirectedTo === undefined) return meaning;
   if (meaning === 'ok' && REFUSING_PAGE.test(answer.redirectedTo)) {
     const page = answer.redirectedTo.replaceAll(/=[^&]*/g, '=...');
-    const advice = 'test the body under ok or fail, or list the status of the redirect';
+    const login = answer.isAnonymous ? 'if it needs the cookie of a login, name that under after; or ' : '';
+    const advice = `${login}test the body under ok or fail, or list the status of the redirect`;
     throw unexplained(answer, `only after a redirect to ${page}, which may be a refusal: ${advice}`);
   }
   // A page that cannot be shown does not undo the request before it.

@@ -163,7 +163,11 @@ export class Addresses {
         }
         if (peer === undefined) {
           if (scheme === undefined || (LOCAL.test(host) && scheme.startsWith('http'))) return all;
-          this.#reader.note({ place }, `${this.#self.name}: ${what} names a host that is no service of the target`);
+          const advice = scheme.startsWith('http') ? '; if it is called, give it a stand-in under outside' : '';
+          this.#reader.note(
+            { place },
+            `${this.#self.name}: ${what} names a host that is no service of the target${advice}`,
+          );
           return all;
         }
         const address = this.#placeholder(peer, 'address', port);

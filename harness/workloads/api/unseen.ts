@@ -72,7 +72,9 @@ function fieldsOfQuery(sql: string, { requests, calls = {} }: Scene): readonly s
     const names = [...new Set(tables.flatMap((table) => table.split('.', 1)))];
     const path = [...steps.matchAll(/'([^']*)'/g)].map(([, step = '']) => step);
     const isAnswered = all.some(({ name, body }) => names.includes(name ?? '') && at(body, ...path) !== undefined);
-    return names.length === 0 || isAnswered ? [] : [answerClause(names, path)];
+    if (names.length === 0 || isAnswered) return [];
+    const ofCalls = `the field ${path.join('.')}, which is in the body of no call of ${names.join(' or ')}`;
+    return [names.every((name) => Object.hasOwn(calls, name)) ? ofCalls : answerClause(names, path)];
   });
 }
 
