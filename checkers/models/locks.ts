@@ -256,7 +256,10 @@ function fencedMutexOf(name: string, summary: string, isReentrant: boolean): Mod
       const token = tokenOf(operation);
       if (token !== undefined && (isOwn ? token !== last : token <= last)) return [];
       return reentrantMutex.step(holding, operation).map((next) => {
-        return { holding: next, last: token ?? last, isOwn: next !== null && (isOwn || token !== undefined) };
+        // A holder that never saw its token has still used one up.
+        const isSkipped = holding !== null && next === null && !isOwn && Number.isSafeInteger(last);
+        const highest = isSkipped ? last + 1 : (token ?? last);
+        return { holding: next, last: highest, isOwn: next !== null && (isOwn || token !== undefined) };
       });
     },
     key: ({ holding, last, isOwn }) => `${last}${isOwn ? '!' : ''} ${reentrantMutex.key(holding)}`,

@@ -140,6 +140,42 @@ const others: readonly (readonly [what: string, lines: string, valid: Judgement[
     '0 invoke acquire {:lock 1} | 0 ok acquire | 1 invoke acquire {:lock 2} | 1 ok acquire',
     'unknown',
   ],
+  [
+    'a drain in another order',
+    '0 invoke enqueue 1 | 0 ok enqueue 1 | 0 invoke enqueue 2 | 0 ok enqueue 2 | 1 invoke drain | 1 ok drain [2 1]',
+    'unknown',
+  ],
+  [
+    'a word for an empty queue',
+    '0 invoke enqueue 1 | 0 ok enqueue 1 | 0 invoke dequeue | 0 ok dequeue 1 | 0 invoke dequeue | 0 ok dequeue :empty',
+    'unknown',
+  ],
+  [
+    'the same word as a value',
+    '0 invoke enqueue :empty | 0 ok enqueue :empty | 0 invoke dequeue | 0 ok dequeue :empty',
+    true,
+  ],
+  [
+    'keys that only the answers name',
+    '0 invoke write [1 5] | 0 ok write [1 5] | 0 invoke write [2 6] | 0 ok write [2 6] | 0 invoke read | 0 ok read [1 5]',
+    'unknown',
+  ],
+  [
+    'a stale read with such keys',
+    '0 invoke write [1 5] | 0 ok write [1 5] | 0 invoke write [2 6] | 0 ok write [2 6] | 0 invoke write [1 7] | 0 ok write [1 7] | 0 invoke read | 0 ok read [1 5]',
+    false,
+  ],
+  ['times in two units', '0 invoke write 1 :time 1766700000 | 0 ok write 1 :time 1766700001000', 'unknown'],
+  [
+    'dates that differ by nanoseconds',
+    ['0 invoke write 1', '0 ok write 1', '1 invoke read', '1 ok read 7', '2 invoke write 7', '2 ok write 7']
+      .map(
+        (event, at) =>
+          `${event.replace(/read$/, 'read nil')} :time #inst "2026-01-01T00:00:00.00${at === 0 ? 0 : 1}00000${at}Z"`,
+      )
+      .join(' | '),
+    false,
+  ],
   ['a drain of nil', '0 invoke enqueue 1 | 0 ok enqueue 1 | 1 invoke drain | 1 ok drain nil', 'unknown'],
   ['a list that becomes nil', '0 invoke append 1 | 0 ok append 1 | 0 invoke read | 0 ok read nil', 'unknown'],
   [
@@ -285,7 +321,8 @@ describe('registers', () => {
 // Each choice of a form has a chance of 1 in 30 or more, so 400 files try each several times.
 test('no form of a history gets the opposite of its true verdict', async () => {
   const counts = { valid: 0, invalid: 0, unknown: 0, refused: 0 };
-  for (let seed = 1; seed <= 400; seed++) {
+  // The long run has found the last three.
+  for (const seed of [...Array(400).keys(), 2_247, 14_963, 42_702]) {
     const { verdict, problem } = await trial(seed);
     expect(problem).toBeUndefined();
     counts[verdict]++;

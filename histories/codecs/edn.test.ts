@@ -48,8 +48,8 @@ describe('edn', () => {
         // Without an add, the reads could belong to a register.
         fc.pre(call !== setCall || history.some(({ f }) => f === 'add'));
         fc.pre(call !== plainCall || history.some(({ f }) => f === 'tryAcquire'));
-        const { lineOf: _lines, facts: _facts, ...decoded } = decodeEdn(encodeEdn(history), 'x');
-        expect(decoded).toEqual({ history, warnings: [] });
+        const decoded = decodeEdn(encodeEdn(history), 'x');
+        expect([decoded.history, decoded.warnings]).toEqual([history, []]);
       }),
     );
   });

@@ -54,8 +54,11 @@ export function parseEdn(text: string, reader = new EdnReader()): Edn {
   return plain === undefined ? parseByLibrary(text) : plain;
 }
 
+/** The tag of a date with more digits than a Date keeps. Without it, the date stays a string. */
+const FINE_DATE = /#inst\s*(?="[\d:T-]+\.\d{4})/g;
+
 function parseByLibrary(text: string): Edn {
-  const value = parseEDNString(fixNumbers(text), {
+  const value = parseEDNString(fixNumbers(text).replace(FINE_DATE, ''), {
     mapAs: 'map',
     setAs: 'set',
     listAs: 'array',

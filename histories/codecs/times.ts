@@ -50,8 +50,8 @@ export function unitOfField(name: string): number | undefined {
   return UNITS.find(([unit]) => unit.test(last))?.[1];
 }
 
-/** The years 2001 to 2100, and one year, in seconds. */
-const [FIRST_EPOCH, LAST_EPOCH, YEAR] = [1e9, 4.1e9, 3.2e7];
+/** The years 2001 to 2100, one year and one day, in seconds. */
+const [FIRST_EPOCH, LAST_EPOCH, YEAR, DAY] = [1e9, 4.1e9, 3.2e7, 86_400];
 
 /** Gets all times of a file, and then converts each. */
 export class Clock {
@@ -65,6 +65,13 @@ export class Clock {
     if (instant < this.#earliest) this.#earliest = instant;
     if (instant > this.#latest) this.#latest = instant;
     if (typeof instant === 'number' && !Number.isInteger(instant)) this.#hasFractions = true;
+  }
+
+  /** Whether the earliest and the latest time are of the same day, but in different units since 1970. */
+  get hasMixedUnits(): boolean {
+    const [earliest, latest] = [Number(this.#earliest), Number(this.#latest)];
+    const units = [1, 1e3, 1e6].find((one) => earliest >= FIRST_EPOCH * one && earliest <= LAST_EPOCH * one);
+    return units !== undefined && [1e3, 1e6, 1e9].some((more) => Math.abs(latest / more - earliest) < DAY * units);
   }
 
   /** Whole nanoseconds from 0 stay as they are. All other times are counted from the earliest one. */

@@ -32,21 +32,34 @@ function echoed(input: Json, field: string, rawValue: Edn): Completion {
   return { type: 'ok', value: isOther ? { ...(input as JsonObject), [field]: value } : input };
 }
 
-const container = (put: string, take: string): Dialect => ({
+/** Clients also answer so if a container is empty. */
+const EMPTY: ReadonlySet<Edn> = new Set([-1, false, '', 'empty', 'EMPTY', 'exhausted', 'none', 'None', 'null', 'nil']);
+
+/** `words` collects those of EMPTY that were put in, and so are values. */
+const container = (put: string, take: string, words = new Set<Edn>()): Dialect => ({
   fs: [put, take],
   input({ f, value: rawValue }) {
     if (f === take) return keyOnly(rawValue);
     const { keyed, value } = splitKey(rawValue);
+    if (EMPTY.has(value)) words.add(value);
     return { ...keyed, value: element(value) };
   },
-  ok({ f, value: rawValue }, input) {
+  ok({ f, value: rawValue, line }, input, guesses) {
     if (f === put) return echoed(input, 'value', rawValue);
     const { keyed, value } = splitKey(rawValue ?? null);
-    return { type: 'ok', value: { ...keyed, value: value === null ? null : element(value) } };
+    const isEmpty =
+      EMPTY.has(value) &&
+      !words.has(value) &&
+      guesses.choose({
+        name: 'taken',
+        subject: `the answer ${excerptOfEdn(value)} to the ${f} on line ${line}`,
+        meanings: { value: 'that is a value', empty: 'it means that nothing was there' },
+      }) === 'empty';
+    return { type: 'ok', value: { ...keyed, value: value === null || isEmpty ? null : element(value) } };
   },
 });
 
-export const containerDialects: readonly Dialect[] = [
+export const containerDialects = (): readonly Dialect[] => [
   container('enqueue', 'dequeue'),
   container('push', 'pop'),
   container('insert', 'poll'),
@@ -68,12 +81,14 @@ export function expandDrains(given: readonly RawEvent[], guesses: Guesses): read
     events.reduce((last, { process }) => (process === 'nemesis' ? last : Math.max(last, process)), 0) + 1;
   const unseen = countUnseen(events);
   const processesOf = new Map<RawEvent, readonly number[]>();
+  const ordered = orderedDrains(events, guesses);
   return events.flatMap((event): RawEvent[] => {
     if (event.f !== 'drain' || event.process === 'nemesis') return [event];
     const { error: _, ...plain } = event;
     const dequeue = { ...plain, f: 'dequeue', isFinal: true as const };
     if (event.type === 'invoke') {
       const completion = completions.get(event);
+      if (completion !== undefined && ordered.has(completion)) return [dequeue];
       const taken = (completion && elementsOf(completion)?.length) ?? unseen;
       const processes = Array.from({ length: completion?.type === 'fail' ? 0 : taken }, () => nextProcess++);
       if (completion !== undefined) processesOf.set(completion, processes);
@@ -88,11 +103,33 @@ export function expandDrains(given: readonly RawEvent[], guesses: Guesses): read
     }
     const { keyed } = splitKey(event.value);
     const withKey = (value: unknown): unknown => (keyed.key === undefined ? value : new Tuple(keyed.key, value));
+    if (ordered.has(event)) {
+      const next: RawEvent = { ...dequeue, type: 'invoke', value: withKey(null) };
+      return [...elements.flatMap((one) => [{ ...dequeue, value: withKey(one) }, next]), { ...next, type: 'ok' }];
+    }
     return [
       ...elements.map((element, i) => ({ ...dequeue, process: processes[i] as number, value: withKey(element) })),
       { ...dequeue, value: withKey(null) },
     ];
   });
+}
+
+/**
+ * The completions of the drains that become one dequeue after the other. That is exact only if no other client begins
+ * or ends an operation meanwhile, and a client may also have sorted the values.
+ */
+function orderedDrains(events: readonly RawEvent[], guesses: Guesses): ReadonlySet<RawEvent> {
+  const alone = events
+    .filter(({ process }) => process !== 'nemesis')
+    .filter((one, at, all) => one.f === 'drain' && all[at - 1]?.process === one.process)
+    .filter((one) => (elementsOf(one)?.length ?? 0) > 1);
+  if (alone[0] === undefined) return new Set();
+  const meaning = guesses.choose({
+    name: 'drain-order',
+    subject: `the order of the values in the drain on line ${alone[0].line}`,
+    meanings: { any: 'that order means nothing', dequeued: 'they were dequeued in that order' },
+  });
+  return new Set(meaning === 'dequeued' ? alone : []);
 }
 
 /** A drain that keeps another value than a list has an unknown outcome. */

@@ -4,6 +4,7 @@
  * independent keys, and nil without. So if a read was called with nil and returned `[1 2]`, it returned a vector.
  */
 
+import type { Guesses } from '../doubts.ts';
 import type { Edn, RawEvent } from '../edn.ts';
 
 /** The value of an operation on an independent key. */
@@ -102,6 +103,41 @@ export function withKeysInPairs(events: readonly RawEvent[]): readonly RawEvent[
     return { ...event, value: [key, type === 'ok' ? value : null] };
   });
   return isOtherPair ? events : paired;
+}
+
+/**
+ * A read that is called with nil returns a vector or a map. But if writes have different first elements, or different
+ * fields `key`, the client may also have chosen the key after the call. Expects that independent keys are marked.
+ */
+export function withKeysOfAnswers(events: readonly RawEvent[], guesses: Guesses): readonly RawEvent[] {
+  const keyOf = (value: Edn): Edn => (value instanceof Map ? value.get('key') : isPair(value) ? value[0] : undefined);
+  const written = new Set<Edn>();
+  const calls = new Map<RawEvent['process'], RawEvent>();
+  const keys = new Map<RawEvent, Edn>();
+  for (const event of events) {
+    const { process, f, type, value } = event;
+    if (process === 'nemesis') continue;
+    if (f !== 'read' && f !== 'write') return events;
+    if (type === 'invoke') calls.set(process, event);
+    if (type !== (f === 'read' ? 'ok' : 'invoke') || (f === 'read' && value === null)) continue;
+    const key = keyOf(value);
+    if (key === undefined || typeof key === 'object') return events;
+    if (f === 'write') written.add(key);
+    keys.set(calls.get(process) ?? event, key);
+  }
+  if (written.size < 2) return events;
+  const meaning = guesses.choose({
+    name: 'values',
+    subject: 'whether each value names its key',
+    meanings: { whole: 'all values are those of one register', keyed: 'each value names its key' },
+    isStrictestFirst: true,
+  });
+  if (meaning === 'whole') return events;
+  return events.map((event) => {
+    if (event.type === 'invoke') calls.set(event.process, event);
+    const key = event.process === 'nemesis' ? undefined : keys.get(calls.get(event.process) ?? event);
+    return key === undefined ? event : { ...event, value: new Tuple(key, event.value ?? null) };
+  });
 }
 
 function looksKeyed({ f, value }: RawEvent): boolean {

@@ -8,7 +8,7 @@ import { Guesses } from '../doubts.ts';
 import type { Edn, RawEvent } from '../edn.ts';
 import { additionDialect, containerDialects, expandDrains } from './containers.ts';
 import { type Dialect, translatedDialect } from './dialect.ts';
-import { keyMarker, markKeyTuples, withKeysInPairs } from './independent-keys.ts';
+import { keyMarker, markKeyTuples, withKeysInPairs, withKeysOfAnswers } from './independent-keys.ts';
 import { isKafka, translateKafka } from './kafka.ts';
 import { lockDialect } from './locks.ts';
 import { echoDialect, hasOwnCalls, idDialect, isOwnVocabulary, jsonDialect } from './plain.ts';
@@ -53,7 +53,8 @@ export function recognise(
   const isBroadcast = events.some(({ f }) => f === 'broadcast');
   events = learn(renameGetAndPut(learn(renameBroadcast(events)), model));
   if (hasKeyInValue(events)) events = events.map(keyMover());
-  events = learn(renameWritesToSet(expandDrains(markKeyTuples(withKeysInPairs(events)), guesses), model));
+  events = withKeysOfAnswers(markKeyTuples(withKeysInPairs(events)), guesses);
+  events = learn(renameWritesToSet(expandDrains(events, guesses), model));
   return { events, dialects: dialectsFor(events, isBroadcast ? 'g-set' : model, guesses), facts };
 }
 
@@ -99,6 +100,8 @@ export function recogniseBySample(
   const move =
     hasKeyInValue(sample) && sample.some(({ key }) => key !== undefined) ? keyMover() : (event: RawEvent) => event;
   const mark = keyMarker(sample.map(move));
+  if (mark === undefined && sample.some(({ f, value }) => f === 'write' && typeof value === 'object' && value !== null))
+    return undefined;
   return { dialects, facts, prepare: mark === undefined ? move : (event) => mark(move(event)) };
 }
 
@@ -121,7 +124,7 @@ function dialectsFor(events: readonly RawEvent[], model: string | undefined, gue
   const dialects = [
     ...sharedFunctions(events, model),
     transactionDialect(events),
-    ...containerDialects,
+    ...containerDialects(),
     idDialect,
     lockDialect(events, guesses),
     echoDialect,

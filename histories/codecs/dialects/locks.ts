@@ -87,11 +87,15 @@ function namingOf(events: readonly RawEvent[]): Naming {
   const tokens = events.flatMap(({ value }) => fieldOf(value, TOKEN_FIELDS) ?? []);
   return {
     owners: new Set(events.map(({ value }) => fieldOf(value, ownerFields))),
-    hasRequestIds: uids.size > 0 || tokens.length > 0,
+    hasRequestIds: uids.size > 0 || tokens.length > 0 || isUnanswered(events),
     ownerFields,
     hasTokens: !events.some(hasNoFence) || tokens.some((token) => token !== NO_TOKEN),
   };
 }
+
+/** If nothing succeeded, no map shows that the names are those of requests. */
+const isUnanswered = (events: readonly RawEvent[]): boolean =>
+  events.some(({ type }) => type !== 'invoke') && events.every(({ type }) => type !== 'ok');
 
 const hasNoFence = ({ f, value }: RawEvent): boolean => f === 'acquire' && fieldOf(value, ['fence']) === NO_TOKEN;
 
@@ -148,7 +152,7 @@ function ownersOf(events: readonly RawEvent[], naming: Naming, threads: number):
   const ownerOf = new Map<RawEvent, number | string>();
   const calls = new Map<RawEvent['process'], RawEvent>();
   const lastOwners = new Map<number, number | string>();
-  /** By thread: acquires that only a later name can release. */
+  /** By thread: calls of unknown outcome, which may take effect under a later name. */
   const waiting = new Map<number, RawEvent[]>();
   const named = new Set<RawEvent['process']>();
   for (const event of events) {
@@ -161,11 +165,12 @@ function ownersOf(events: readonly RawEvent[], naming: Naming, threads: number):
     if (given !== undefined) {
       named.add(process);
       lastOwners.set(thread, given);
-      for (const acquire of waiting.get(thread)?.splice(0) ?? []) ownerOf.set(acquire, given);
+      for (const open of waiting.get(thread)?.splice(0) ?? []) ownerOf.set(open, given);
     }
     const owner = lastOwners.get(thread);
     if (owner !== undefined) ownerOf.set(call, owner);
-    if (type === 'info' && call.f === 'acquire' && !named.has(process)) addTo(waiting, thread, call);
+    const needsName = owner === undefined || (call.f === 'acquire' && !named.has(process));
+    if (type === 'info' && needsName) addTo(waiting, thread, call);
   }
   return ownerOf;
 }

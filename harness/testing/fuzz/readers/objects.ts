@@ -120,9 +120,9 @@ function isLegal(kind: Kind, calls: readonly Call[], clients: number): boolean {
     left.some((call) => {
       if (left.some((other) => other.outcome === 'ok' && other.end < call.start)) return false;
       const others = left.filter((other) => other !== call);
-      // A lock may skip fences.
+      // A lock may skip fences, and may begin with any.
       const isFree = call.f === 'acquire' && state.length <= 1;
-      const skips = isFree ? [0, 1, 2, 3, 4, 5] : [0];
+      const skips = isFree ? [0, 1, 2, 3, 4, 5, 6, 7, 8] : [0];
       return skips.some((skip) => {
         const [next, result] = step(kind, isFree ? [(state[0] ?? 0) + skip] : state, call, clients);
         return (call.result === undefined || `${result}` === `${call.result}`) && fits(next, others);
@@ -130,7 +130,7 @@ function isLegal(kind: Kind, calls: readonly Call[], clients: number): boolean {
     });
   return ['a', 'b'].every((key) =>
     fits(
-      [],
+      kind === 'lock' ? [-2] : [],
       calls.filter((call) => call.key === key && call.outcome !== 'fail'),
     ),
   );
