@@ -30,6 +30,10 @@ export function cellOf(text: string): Cell {
 const BLOCK_BITS = 12;
 const IN_BLOCK = 2 ** BLOCK_BITS - 1;
 const MAX_COLUMNS = 1_000;
+const IN_SECOND = /^(\d{4}-.{5}[T ]\d\d:\d\d:\d\d)\.(\d{1,9})([Z +-].*)?$/;
+/** The nanoseconds in the last digit of a fraction, by its length. */
+const FRACTION_NS = [1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1];
+const MAX_SECONDS = 10_000;
 
 export class Column {
   readonly name: string;
@@ -75,6 +79,9 @@ export class Table {
   /** The first line with a time that is a date. */
   dateLine: number | undefined;
   #numberLine: number | undefined;
+  /** Dates are kept as nanoseconds since the first one, because numbers are faster than bigints. */
+  #origin: bigint | undefined;
+  readonly #seconds = new Map<string, number>();
   readonly #chosen: { [R in Role]?: string };
   readonly #times = new Map<number, string>();
   readonly #lines = new Column('');
@@ -125,7 +132,27 @@ export class Table {
     this.set(position, typeof cell === 'number' || cell === undefined ? cell : this.#parse(position, cell));
   }
 
+  /** Parses the second of a date only once for all its fractions. Undefined for other forms. */
+  #inKnownSecond(text: string): number | undefined {
+    const found = IN_SECOND.exec(text);
+    if (found === null || this.#origin === undefined) return undefined;
+    const [fraction = '', zone = ''] = [found[2], found[3]];
+    const name = found[1] + zone;
+    let second = this.#seconds.get(name);
+    if (second === undefined) {
+      const time = parseTime(name);
+      if (typeof time !== 'bigint') return undefined;
+      second = Number(time - this.#origin);
+      if (this.#seconds.size === MAX_SECONDS) this.#seconds.clear();
+      this.#seconds.set(name, second);
+    }
+    const time = second + Number(fraction) * (FRACTION_NS[fraction.length] as number);
+    return Number.isSafeInteger(second) && Number.isSafeInteger(time) ? time : undefined;
+  }
+
   #parse(position: number, cell: Json): Instant | undefined {
+    const known = typeof cell === 'string' ? this.#inKnownSecond(cell) : undefined;
+    if (known !== undefined) return known;
     const time = parseTime(cell);
     const line = this.lineOf(this.length - 1);
     const text = typeof cell === 'string' ? cell.trim() : '';
@@ -142,13 +169,15 @@ export class Table {
     if (text.includes(':')) {
       if (text.startsWith('0001')) return undefined;
       this.dateLine ??= line;
-    } else if (/^\d(?:[.,]\d{1,6})?E\+[1-9]\d$/.test(text)) {
-      throw malformed(this.file, line, `the time ${text} was rounded by a spreadsheet: export it with all its digits`);
-    } else {
-      if (time > 0 && this.#times.get(position) !== 'duration') this.#numberLine ??= line;
-      if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(text)) this.#grouped ??= { line, text };
-      else this.#hasFractions ||= /[.,]/.test(text);
+      this.#origin ??= BigInt(time);
+      return parseTime(BigInt(time) - this.#origin);
     }
+    if (/^\d(?:[.,]\d{1,6})?E\+[1-9]\d$/.test(text)) {
+      throw malformed(this.file, line, `the time ${text} was rounded by a spreadsheet: export it with all its digits`);
+    }
+    if (time > 0 && this.#times.get(position) !== 'duration') this.#numberLine ??= line;
+    if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(text)) this.#grouped ??= { line, text };
+    else this.#hasFractions ||= /[.,]/.test(text);
     return time;
   }
 

@@ -84,6 +84,23 @@ describe('the same history', () => {
   });
 });
 
+test('orders dates to the nanosecond, across zones and years', () => {
+  const dates = [
+    '2020-01-01T00:00:00.000000001Z',
+    '2020-01-01T00:00:00.000000002Z',
+    '2026-03-01T11:00:00.99+01:00',
+    '2026-03-01T10:00:00.999999999Z',
+    '2026-03-01T10:00:01Z',
+    '2026-03-01 09:00:01.000000001 -0100',
+  ];
+  for (const rows of [[...dates.entries()], [...dates.entries()].reverse()]) {
+    const history = historyOf(
+      `op,value,start,end\n${rows.map(([at, date]) => `put,${at},${date},${date}\n`).join('')}`,
+    );
+    expect(history.map(({ value }) => value)).toEqual(dates.flatMap((_, value) => [{ value }, { value }]));
+  }
+});
+
 test('reads the spans of OpenTelemetry whose attributes are named', () => {
   const span = (name: string, start: number, attributes: object[], status = {}) => ({
     name,

@@ -62,7 +62,7 @@ export class Timeline {
     for (let row = 0; row < table.length; row++) {
       let [from, to] = [start.at(row) as Instant | undefined, end.at(row) as Instant | undefined];
       if (from === undefined) throw cells.expected(`a time as ${start.name}`, from, row);
-      const isUnset = to === -1 ? from >= 0 : to === 0 && from > 0 && of.end !== undefined;
+      const isUnset = of.end === undefined ? to === -1 : !isDate && (to === -1 ? from >= 0 : to === 0 && from > 0);
       if (isUnset || (to !== undefined && (to === LONGEST_SAFE || (to > LONGEST_SAFE && to >= NEVER)))) to = undefined;
       if (isMixed) {
         from = inNanoseconds(from, startUnit);
