@@ -37,7 +37,7 @@ export type Op<V extends Vocabulary = Vocabulary> = {
         readonly type: 'ok';
         readonly f: F;
         readonly value: V[F]['output'];
-        /** The node through which the answer came: `answeredBy` of the client, or else its node. For programs, messages show it. */
+        /** The node through which the answer came: `answeredBy` of the client, if it knows. For programs, messages show it. */
         readonly node?: string;
       })
     | (OpBase & {

@@ -194,8 +194,9 @@ export interface SessionClient<V> {
   readonly invoke: (invocation: InvocationOf<V>) => Promise<OutputOf<V>>;
   close?(): unknown;
   /**
-   * The node that gave the last answer, which the history records and findings name. Default: `node` of the session. A
-   * client that may ask other nodes sets it, to `undefined` if it does not know.
+   * The node that gave the last answer, which the history records and findings name. Default: the node whose address
+   * the session has used, if it is only one. A driver that finds other nodes by itself sets it, to `undefined` if it does
+   * not know.
    */
   readonly answeredBy?: string | undefined;
 }

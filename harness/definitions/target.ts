@@ -5,7 +5,8 @@
 
 import { existsSync } from 'node:fs';
 import { namingServices } from '../../nemesis/named-families.ts';
-import type { AnyDefinition, SettingDefinition } from '../../targets/definition.ts';
+import type { AnyDefinition, Session, SettingDefinition } from '../../targets/definition.ts';
+import type { Endpoints, NodeId } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
 import { userProblem } from '../environments/launch/as-user.ts';
@@ -190,11 +191,10 @@ function clientOf(definition: AnyDefinition, opening: Opening, origin: Origin | 
     if (endpoints === undefined) throw new Error(`${definition.name} has no addresses`);
     return new HttpClient(endpoints, node, { definition, operations, timeoutMs });
   }
-  const open = () => definition.open?.(sessionOf(definition, opening));
   if (origin === undefined) {
     // Built-in clients open immediately, not at their first operation, because that would change the order of events in
     // the simulation. `close` is optional, as in definitions of users.
-    const client = open() as Pick<AnyClient, 'invoke'> & Partial<AnyClient>;
+    const client = definition.open?.(sessionOf(definition, opening)) as Pick<AnyClient, 'invoke'> & Partial<AnyClient>;
     return {
       invoke: (invocation) => client.invoke(invocation),
       close: () => client.close?.(),
@@ -203,7 +203,25 @@ function clientOf(definition: AnyDefinition, opening: Opening, origin: Origin | 
       },
     };
   }
-  return new UserClient(open, { owner: origin.source.file, code: origin.code, model: opening.model, node });
+  const asked = new Set<NodeId>();
+  const open = () => definition.open?.(watchedSession(definition, opening, asked));
+  return new UserClient(open, { owner: origin.source.file, code: origin.code, model: opening.model, asked });
+}
+
+/** `asked` gets the nodes whose addresses the session uses. It need not use that of its own node. */
+function watchedSession(definition: AnyDefinition, opening: Opening, asked: Set<NodeId>): Session {
+  const { endpoints } = opening;
+  if (endpoints === undefined) return sessionOf(definition, opening);
+  const route: Endpoints['route'] = (from, to, port) => {
+    asked.add(to);
+    return endpoints.route(from, to, port);
+  };
+  asked.clear();
+  const session = sessionOf(definition, { ...opening, endpoints: { ...endpoints, route } });
+  // Every session is made with the address `first`, which counts only when it is read.
+  const [first = opening.node] = asked;
+  asked.clear();
+  return Object.defineProperty(session, 'first', { get: () => session.addressOf(first) });
 }
 
 /** The simulation starts all nodes of a service, and an existing cluster has them all. */

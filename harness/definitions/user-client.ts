@@ -22,8 +22,8 @@ interface UserClientOptions {
   readonly code: UserCode | undefined;
   /** The model of the workload, which determines the type of every output. */
   readonly model: string | undefined;
-  /** The node that the session is opened for. */
-  readonly node?: string;
+  /** The nodes whose addresses the session has used so far. If it is only one, the answers come through it. */
+  readonly asked?: ReadonlySet<string>;
 }
 
 export class UserClient implements AnyClient {
@@ -47,7 +47,8 @@ export class UserClient implements AnyClient {
     let output: Json | undefined;
     try {
       output = await this.#call(() => session.invoke(invocation));
-      const node = 'answeredBy' in session ? session.answeredBy : this.#options.node;
+      const [only, other] = this.#options.asked ?? [];
+      const node = 'answeredBy' in session ? session.answeredBy : other === undefined && only;
       this.answeredBy = typeof node === 'string' ? node : undefined;
     } catch (error) {
       throw isDefect(error) ? this.#defect(error, String(error)) : error;

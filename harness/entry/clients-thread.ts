@@ -51,8 +51,10 @@ class Clients {
         this.#clients.set(client, this.#target.open(options));
         return undefined;
       }
-      case 'invoke':
-        return this.#clients.get(client)?.invoke({ f: call.f, value: call.value });
+      case 'invoke': {
+        const own = this.#clients.get(client);
+        return { output: await own?.invoke({ f: call.f, value: call.value }), node: own?.answeredBy };
+      }
       case 'close':
         await this.#clients.get(client)?.close();
         this.#clients.delete(client);

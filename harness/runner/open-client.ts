@@ -69,13 +69,12 @@ export function openClient(
     close: () => client.close(),
   };
   const user = recipe?.open(isolated, hostOf(test, cluster, name)) ?? isolated;
-  // The clients of programs choose their nodes, as the messages show. Shrinking reads this node as the client's contact.
   const isReal = isService(target) && cluster.openClient === undefined;
-  const contact = cluster.openClient === undefined ? movedTo : opening.node;
   return {
     invoke: (invocation) => user.invoke(invocation),
     get answeredBy() {
-      return isReal ? client.answeredBy : contact;
+      // Shrinking reads the node of a simulated client as its contact, so another one is left out. The messages show it.
+      return isReal || client.answeredBy === opening.node ? client.answeredBy : movedTo;
     },
     close() {
       const closing = user.close();

@@ -54,7 +54,7 @@ export function clientOf(incarnation: Incarnation, { node, timeoutMs, workload, 
       if (incarnation.host.paused) incarnation.handle(send);
       else send();
     });
-  return { invoke: (invocation) => workload.invoke(request, invocation), close: () => undefined };
+  return { invoke: (invocation) => workload.invoke(request, invocation), answeredBy: node, close: () => undefined };
 }
 
 /** Why a message does not answer the request with this `msg_id`. */

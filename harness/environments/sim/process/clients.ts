@@ -95,10 +95,15 @@ export class SimulatedClients {
     this.#clockOffsetsNs.set(id, clock.monotonic() - this.#main.incarnation.host.clock.monotonic());
     const call = (what: ClientCall): Promise<Json | undefined> => this.#call(what, host);
     const opened = call({ do: 'open', node, timeoutMs, ...(model === undefined ? {} : { model }) });
+    let answer: { readonly output?: Json; readonly node?: NodeId } | undefined;
     return {
       async invoke({ f, value }) {
         await opened;
-        return (await call({ do: 'invoke', f, value })) ?? null;
+        answer = (await call({ do: 'invoke', f, value })) as typeof answer;
+        return answer?.output ?? null;
+      },
+      get answeredBy() {
+        return answer?.node;
       },
       async close() {
         await call({ do: 'close' }).catch(() => undefined);

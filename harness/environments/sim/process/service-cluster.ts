@@ -254,7 +254,13 @@ export class ServiceCluster extends SimCluster {
       send: (request) => session.exchange(request),
       wallMs: () => this.hostOf(name).clock.wall(),
     });
-    return { invoke: (invocation) => client.invoke(invocation), close: () => session.close() };
+    return {
+      invoke: (invocation) => client.invoke(invocation),
+      get answeredBy() {
+        return client.answeredBy;
+      },
+      close: () => session.close(),
+    };
   }
 
   async isReady(): Promise<boolean> {

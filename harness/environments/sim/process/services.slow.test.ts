@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { execaNode } from 'execa';
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { openRun } from '../../../../histories/index.ts';
+import type { Op } from '../../../../histories/op.ts';
 import { storedCause } from '../../../explain/cause/stored-cause.ts';
 import { run, type TestOptions } from '../../../library/library.ts';
+import { runTest } from '../../../runner/run.ts';
 import { build } from '../../../testing/built.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { brief, endlessService, example, fileOf, logService } from '../../../testing/sim/process/services.ts';
@@ -23,6 +25,16 @@ const faults: TestOptions = { ...brief, timeLimitSeconds: 3, nemesisIntervalSeco
 test('finds stale reads of a replica', async () => {
   const result = await run(example('http-kv/target.yaml'), { ...brief, timeLimitSeconds: 3, nodes: 3, store });
   expect(result.checkers.linearizable).toMatchObject({ valid: false, because: expect.stringMatching(/^Stale read/) });
+});
+
+test.each([
+  ['http-kv/target.yaml', ['n1', 'n2', 'n3']],
+  ['http-kv/primary.ts', ['n1']],
+])('the history of %s names only nodes that its clients have asked: %j', async (name, expected) => {
+  const ops: Op[] = [];
+  const { plan } = await run(example(name), { ...brief, nodes: 3, store });
+  await runTest(plan, { store: null, onOp: (op) => ops.push(op) });
+  expect([...new Set(ops.flatMap((op) => (op.type === 'ok' && op.node) || []))].sort()).toEqual(expected);
 });
 
 test('finds writes that were acknowledged before they were durable', async () => {
