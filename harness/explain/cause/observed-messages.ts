@@ -37,6 +37,8 @@ export class Messages {
   readonly inner: readonly Message[];
   /** From this time on, messages or their bodies are missing. Infinite if all are stored. */
   readonly knownUntilNs: number;
+  /** False for the runs of programs and Node.js services, and for those of releases up to 0.2.0. */
+  readonly hasBodies: boolean;
   readonly #log: MessageLog;
   readonly #nodes: readonly string[];
   readonly #ofClients: readonly Message[];
@@ -47,6 +49,7 @@ export class Messages {
   constructor(log: MessageLog, nodes: readonly string[]) {
     this.#log = log;
     this.#nodes = nodes;
+    this.hasBodies = log.bodies !== undefined;
     const lines = log.bodies?.lines() ?? new Uint8Array();
     for (let end = lines.indexOf(LINE_FEED); end >= 0; end = lines.indexOf(LINE_FEED, end + 1))
       this.#starts.push(end + 1);

@@ -140,7 +140,7 @@ test.each<[string, (run: Run) => ReturnType<Run['told']>, RegExp]>([
     /n2 gets 2 messages \(copy and ranges\)/,
   ],
   ['later bodies are missing', (run) => run.told([0, 1], 4), /bodies of messages from here on are not stored/],
-  ['an older version stored no bodies', (run) => run.told([0, 1], 0), /bodies of messages from here on are not stored/],
+  ['the run has no bodies, and so no limit for them', (run) => run.told([0, 1], 0), /^(?!.*bodies).*n2 answers/s],
 ])('does not say that nobody sent a value if %s', (_name, tell, expected) => {
   const text = tell(lostElement()).texts.join('\n');
   expect(text).toMatch(expected);

@@ -340,8 +340,8 @@ class Search {
   }
 
   #noteMissingBodies(): void {
-    const { knownUntilNs: timeNs, inner } = this.#messages;
-    if (inner.length === 0 || this.#evidence.witness.every(({ toNs }) => toNs < timeNs)) return;
+    const { knownUntilNs: timeNs, inner, hasBodies } = this.#messages;
+    if (!hasBodies || inner.length === 0 || this.#evidence.witness.every(({ toNs }) => toNs < timeNs)) return;
     const text = `The bodies of messages from here on are not stored, so values are not followed further. A run keeps the first ${MAX_BODIES_MEGABYTES} MB.`;
     this.#notes.push({ timeNs, text });
   }
