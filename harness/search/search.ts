@@ -174,10 +174,14 @@ export const checkingOptions = ({ reproduction }: ReproductionPlan): CheckingOpt
 
 export const checkingOnly = ({ checker }: Failure): CheckingOptions => ({
   only: checker,
-  timeLimitMs: CHECK_TIME_LIMIT_MS,
+  memoryLimitBytes: CHECK_MEMORY_BYTES,
 });
 
-const CHECK_TIME_LIMIT_MS = 5_000;
+/**
+ * Ends a hard check of linearizability after the same work on every machine, which takes about five seconds. Without a
+ * time limit, `isolation` counts its steps.
+ */
+const CHECK_MEMORY_BYTES = 2 ** 27;
 
 interface Candidate {
   readonly best: ReproductionPlan;

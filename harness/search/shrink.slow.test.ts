@@ -4,7 +4,11 @@
  */
 
 import { expect, test } from 'vitest';
+import { checkLinearizable } from '../../checkers/linearizable/index.ts';
+import { casRegister } from '../../checkers/models/registers.ts';
+import { type Line, operationsFrom } from '../../checkers/testing/operations.ts';
 import { openRun } from '../../histories/index.ts';
+import type { RegisterOps } from '../../histories/vocabularies.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
@@ -12,6 +16,7 @@ import { failureOf } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { planWith, withStore } from '../testing/runner.ts';
 import { huntPlan } from './hunt.ts';
+import { checkingOnly } from './search.ts';
 import { shrink } from './shrink.ts';
 
 const shrunk = (plan: TestPlan, budget?: number) =>
@@ -56,4 +61,15 @@ test('returns the best result so far when the budget is used up', async () => {
 
 test('returns undefined if the run does not fail', async () => {
   expect(await shrunk(planWith({ timeLimitSeconds: 1 }))).toBeUndefined();
+});
+
+test('a candidate that is too hard to check is given up after a counted amount of work', async () => {
+  const hard = operationsFrom<RegisterOps>([
+    ...Array.from({ length: 30 }, (_, i): Line<RegisterOps> => ['write', { value: i }, { value: i }, 0, 10]),
+    ['read', {}, { value: -1 }, 11, 12],
+  ]);
+  const bounds = checkingOnly({ checker: 'linearizable', shape: 'stale-read', because: '' });
+  expect(await checkLinearizable(hard, casRegister, { ...bounds, algorithm: 'wgl' })).toMatchObject({
+    because: expect.stringContaining('memory limit of 128 MiB'),
+  });
 });
