@@ -82,6 +82,15 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
 });
 
 describe('the simulation', () => {
+  test('the steps tell an answer of lin-kv that the node has not waited for', async () => {
+    const node = NODE.replace('maelstrom-node', 'maelstrom-careless-log');
+    const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2';
+    const { out } = await sandbox.run(command(words).replace(NODE, node), { isExplained: true });
+    expect(out.replaceAll(/\s+/g, ' ')).toMatch(
+      /has answered offset .+ lin-kv gets cas .+ answers error \(code 22.+ gets error from lin-kv, and sends nothing\./,
+    );
+  });
+
   test('is chosen for Node.js, and a flood along a line has the messages of Maelstrom', async () => {
     const words = command('-w broadcast --node-count 4 --topology line --time-limit 5 --rate 20 --latency 10');
     const { code, out } = await sandbox.run(words);

@@ -25,7 +25,7 @@ import { TurnWords } from './turn-text.ts';
 import { isBlank, type Turn, Turns } from './turns.ts';
 import { type Violation, violationOf, witnessedIn } from './violation.ts';
 import { completed, type Step, stepsOf } from './wording.ts';
-import { lossesOfElement, type Sources, sourcesOf, sourcesOfElement } from './wrong-value.ts';
+import { lossesOfElement, type Sources, sourcesOf, sourcesOfElement, unheededAnswers } from './wrong-value.ts';
 
 export interface Cause {
   /** One sentence. */
@@ -147,10 +147,12 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
   const suspicion = suspicionOf(violation, needed, telling, passes ? undefined : RECENT_TURNS);
   const { required, state } = endingOf(violation, { events, needed }, telling);
   const culprit = events.find(({ operation }) => operation && operation.attempt.id === violation.culprit)?.operation;
-  const sources: Sources =
+  const found: Sources =
     losses.length > 0
       ? sourcesOfElement(losses, violation, telling)
       : sourcesOf(state === undefined ? culprit : undefined, violation, telling);
+  const involved = operations.filter(({ attempt }) => violation.operations.has(attempt.id));
+  const sources = { ...found, last: [...new Set([...found.last, ...unheededAnswers(involved, telling)])] };
   const candidates = choose({ required, needed, suspicion, sources }, telling);
   const proven = passes && (await provenAmong(candidates, { needed, suspicion, traced }, passes));
   const chosen = candidates.map((one) => (proven?.has(one) ? marked(one, { isNeeded: true }) : one));

@@ -53,6 +53,24 @@ export function sourcesOf(culprit: Operation | undefined, violation: Violation, 
   return { last, again: withValue, related: timer === undefined ? [first] : [first, timer] };
 }
 
+/** Of so many operations. */
+const MAX_UNHEEDED = 2;
+
+/**
+ * The turns in which a service such as `lin-kv` answers a node that has answered its client already, and the last one in
+ * which a node does nothing about it. They come after the violation, so no cause leads to them.
+ */
+export function unheededAnswers(operations: readonly Operation[], { traced }: Telling): readonly Turn[] {
+  if (traced.hasConnections) return [];
+  const { nodes } = traced.plan.reproduction;
+  const unheeded = operations.slice(-MAX_UNHEEDED).flatMap(({ attempt, decision, turns }) => {
+    const isService = (host: string): boolean => !nodes.includes(host) && host !== `c${attempt.process}`;
+    const after = [...turns].filter(({ id, host }) => host === decision?.host && id > decision.id);
+    return after.findLast(({ received, sent }) => received && isService(received.from) && sent.length === 0) ?? [];
+  });
+  return [...unheeded.flatMap(({ cause }) => cause ?? []), ...unheeded.slice(-1)];
+}
+
 /**
  * For an element that a read lacks: the first and the last lost message that had it. Those to the node that answered
  * the read count first.
