@@ -221,6 +221,7 @@ test('stores a cause with its run, and refuses a damaged file', async () => {
     const text = readFileSync(file, 'utf8');
     const stored: unknown = { ...JSON.parse(JSON.stringify(found)), checker: 'linearizable' };
     expect(storedCause({ path })).toMatchObject(stored as object);
+    expect(storedCause({ path })?.faults).toBe(sizeOf(plan.reproduction).faults);
     for (const [from, to, problem] of [
       ['"version": 1', '"version": 2', /cause\.json: expected version 1, got 2; harness shrink writes the file again/],
       ['"text":', '"words":', /cause\.json: expected the cause of a failure; the file was damaged or edited/],

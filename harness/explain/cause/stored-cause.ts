@@ -21,6 +21,8 @@ export interface StoredCause extends Cause {
   readonly checker: string;
   /** The size of the smallest run, from which the steps are. The end of a fault counts here, too. */
   readonly size: Size;
+  /** The number of its faults, without their ends. Missing in files of releases up to 0.2.0. */
+  readonly faults?: number;
   readonly madeWith?: MadeWith;
 }
 
@@ -34,6 +36,7 @@ export function storeCause(run: string, cause: Cause, { reproduction }: Reproduc
     version: CAUSE_VERSION,
     checker,
     size: { ...sizeOf(reproduction), faults: faultEventCount(reproduction) },
+    faults: sizeOf(reproduction).faults,
     ...cause,
     madeWith: harnessVersions(),
   };
@@ -87,6 +90,7 @@ const SHAPE: Shape = {
   kind: 'text?',
   symptom: 'text',
   untold: 'number?',
+  faults: 'number?',
   'focus?': { step: 'number', node: 'text', atNs: 'number' },
   size: { operations: 'number', faults: 'number', messages: 'number' },
   steps: [

@@ -6,7 +6,7 @@
  */
 import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { Episode } from '../../../histories/episodes.ts';
-import { type FaultPhase, stepOf } from '../../../histories/faults.ts';
+import { stepOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
@@ -160,7 +160,7 @@ export const isScripted = (op: Op): op is Op & { readonly process: number } =>
   op.process !== 'nemesis' && !isSentOnce(op.value);
 
 /** A fault that changes counts again, because it hits other nodes then. */
-const ENDS: ReadonlySet<FaultPhase> = new Set(['stop', 'heal']);
+export const countsAsFault = ({ f }: { readonly f: string }): boolean => !['stop', 'heal'].includes(stepOf(f).phase);
 
 /** The entries of the script that begin, change or end a fault, and the kills of episodes. */
 export const faultEventCount = ({ faults, episodes = [] }: Reproduction): number =>
@@ -170,7 +170,7 @@ export function sizeOf(reproduction: Reproduction): Size {
   const { operations, faults, messages, nodes, untilMs } = reproduction;
   return {
     operations: operations.length,
-    faults: faultEventCount({ ...reproduction, faults: faults.filter(({ f }) => !ENDS.has(stepOf(f).phase)) }),
+    faults: faultEventCount({ ...reproduction, faults: faults.filter(countsAsFault) }),
     messages: messages.length,
     nodes: nodes.length,
     clients: new Set(operations.map(({ client }) => client)).size,

@@ -114,7 +114,8 @@ function sizeText({ smallest, isReplayed }: ReportedCause): string {
   if (smallest === undefined) return 'Real processes: one recorded run';
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
-  return `${isReplayed ? 'One replay' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}, ${part(size.faults, whole.faults, 'fault events')}`;
+  const faults = size.faults === undefined ? '' : `, ${part(size.faults, whole.faults, 'faults')}`;
+  return `${isReplayed ? 'One replay' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
 }
 
 /** The left and right arrow keys go from step to step, also if nothing has the focus. */

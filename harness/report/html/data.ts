@@ -46,7 +46,7 @@ export interface ReportedCause extends Cause {
 
 /** The simulation tells the cause with the smallest run that fails. `whole` is the size of the recorded run. */
 interface SmallestRun {
-  readonly size: Pick<StoredCause['size'], 'operations' | 'faults'>;
+  readonly size: { readonly operations: number; readonly faults: StoredCause['faults'] };
   readonly whole: { readonly operations: number; readonly faults: number };
 }
 

@@ -22,6 +22,7 @@ import { type StoredCause, storedCause } from '../../explain/cause/stored-cause.
 import { decidedFaults } from '../../explain/faults.ts';
 import { numberOf, storedVerdicts, textOf } from '../../explain/stored-verdicts.ts';
 import { type Story, secondsText, storyOf } from '../../explain/story.ts';
+import { countsAsFault } from '../../plan/reproduction/reproduction.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
 import { reportedTested } from './tested.ts';
@@ -104,7 +105,8 @@ interface Told {
 function reportedCause({ run, story, stored, history, changes, messages }: Told): ReportedCause | undefined {
   if (stored !== undefined) {
     const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
-    return { ...stored, smallest: { size: stored.size, whole: { operations, faults: decisionsIn(history).length } } };
+    const whole = { operations, faults: decisionsIn(history).filter(countsAsFault).length };
+    return { ...stored, smallest: { size: { operations: stored.size.operations, faults: stored.faults }, whole } };
   }
   // The cause of a simulated run is searched with more runs, which show more.
   if (run.plan.env === 'sim') return undefined;
