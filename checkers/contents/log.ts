@@ -151,7 +151,8 @@ function withAffected(verdict: Violation, { acknowledged, appends, polls }: Part
   }
   const replaced = acknowledged.filter((one) => {
     const now = last.get(one.output.offset);
-    return now !== undefined && now.value !== one.input.value && precedes(one, now.by) && placesOf(one) === 1;
+    // Of two appends with one offset, only a poll shows which one the log has kept.
+    return now?.by.f === 'poll' && now.value !== one.input.value && precedes(one, now.by) && placesOf(one) === 1;
   });
   return affecting(verdict, 'lost', idsOf(replaced));
 }

@@ -1,5 +1,6 @@
 /** Turns the isolation levels of a history into a verdict about one of them. */
 import type { Json } from '../../harness/core/json.ts';
+import { number } from '../../harness/core/wording.ts';
 import { kindNamed } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
@@ -40,8 +41,10 @@ export function verdictOf(
   const facts = { anomaly: anomaly.name, level, ...(missing && { missingCommit: missing.id }) };
   const loss = missing === undefined ? [] : [`This looks like a lost commit: ${missing.sentence}`];
   const finding = { ...verdict.finding, facts };
-  const { cycle } = anomaly;
-  if (cycle === undefined) return { ...verdict, finding: { ...finding, details: loss } };
+  const { cycle, count = 1 } = anomaly;
+  // Cycles are searched only until the first one, so they have no count.
+  const size = count > 1 ? [`The history has at least ${number(count)} cases of this anomaly.`] : [];
+  if (cycle === undefined) return { ...verdict, finding: { ...finding, details: [...size, ...loss] } };
   const dependencies = cycle.map((step) => ({
     ...step,
     from: txnName({ id: step.from }),

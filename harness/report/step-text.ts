@@ -19,8 +19,8 @@ export function proofText({
 }): string {
   if (isReplayed) return 'These steps are from one replay, so it is not known whether each one is needed.';
   const marks = steps.some(({ isNeeded }) => isNeeded === true)
-    ? ' It does not fail without the operation, fault or received message of a step with *.'
+    ? ' This failure needs the operation, fault or received message of each step with *.'
     : '';
   const rest = untold ? ` It also needs ${untold} more of the events in reproduction.json.` : '';
-  return `These steps are from the smallest run that fails in this way, so times, nodes and values may differ from the whole run.${marks}${rest}`;
+  return `These steps are from the smallest run found that fails in this way, so times, nodes and values may differ from the whole run.${marks}${rest}`;
 }

@@ -125,9 +125,10 @@ test.each<[string, AnyChecker, Line[][], unknown]>([
   [
     'offsets are used again',
     logOffsets(),
-    [append(1, 1, 0), append(2, 2, 1), append(3, 3, 0), append(4, 4, 1)],
-    { how: 'lost', ids: [0, 2] },
+    [append(1, 1, 0), append(2, 2, 1), append(3, 3, 0), append(4, 4, 1), poll(5, 0, [[0, 1]]), poll(6, 1, [[1, 4]])],
+    { how: 'lost', ids: [2, 4] },
   ],
+  ['no poll shows which record an offset has kept', logOffsets(), [append(1, 1, 0), append(2, 2, 0)], undefined],
   [
     'totals differ from the given one',
     bankTotals({ accounts: [0], total: 5 }),
@@ -203,4 +204,10 @@ test('a stale read names the newest value, its node and the fault', async () => 
       ],
     },
   });
+});
+
+test('an anomaly that is counted has its number', async () => {
+  const invented = [3, 4, 5].map((seconds) => txn(seconds, 'n1', ['r', seconds, [99]]));
+  const [found] = await judge([isolation()], [...appends, ...invented]);
+  expect(found).toMatchObject({ details: ['The history has at least 3 cases of this anomaly.'] });
 });

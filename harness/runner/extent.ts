@@ -46,7 +46,9 @@ export function withExtent<T extends Found>(found: T, history: readonly Op[]): T
     const node = typeof one.process === 'number' ? ends.get(one.id)?.node : undefined;
     return node === undefined ? one : { ...one, node };
   });
-  const faults = faultsIn(history).filter(({ event }) => event.outcome !== undefined && !sentencesOf(event).isVoid);
+  const faults = faultsIn(history)
+    .filter(({ event }) => event.outcome !== undefined && !sentencesOf(event).isVoid)
+    .sort((a, b) => a.event.index - b.event.index);
   const { affected } = finding;
   const culprit = operations.findLast(({ role }) => role === 'culprit');
   const last = culprit && ends.get(culprit.id);
@@ -148,7 +150,7 @@ function periodOf(ends: readonly End[], faults: readonly Fault[]): Period {
 }
 
 const nextAfter = ({ index }: End, faults: readonly Fault[]): Fault | undefined =>
-  faults.filter(({ event }) => event.index > index).sort((a, b) => a.event.index - b.event.index)[0];
+  faults.find(({ event }) => event.index > index);
 
 /** Only those that had certainly taken effect, and had not begun to end. */
 const activeAt = ({ index, time }: Instant, faults: readonly Fault[]): readonly Fault[] =>
