@@ -113,8 +113,11 @@ class JsonEvents {
     const { line = 1 } = this.#first[0] ?? {};
     if (sample.length > 0 && (columns !== undefined || areRows(sample)))
       return new ObjectRows(sample, line, { file, model, columns });
-    if (sample.length > 0 && !sample.some(hasType))
-      throw malformed(file, line, `expected ${EVENT}, got an object without such a type; ${COLUMNS_ADVICE}`);
+    if (sample.length > 0 && !sample.some(hasType)) {
+      const type = sample[0]?.type;
+      const got = type === undefined ? 'an object without such a type' : `the type ${excerptOf(type)}`;
+      throw malformed(file, line, `expected ${EVENT}, got ${got}; ${COLUMNS_ADVICE}`);
+    }
     if (isOwnFormat(sample)) {
       const ops = new OpReader(file);
       return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };

@@ -25,6 +25,7 @@ export class Cells {
   readonly guesses: Guesses;
   readonly of: { [R in Role]?: Column | undefined };
   readonly #unread = new Set<Column>();
+  readonly #writtenWords = new Set<string>();
   readonly #statuses = new Map<Cell, Outcome>();
 
   constructor(table: Table, guesses: Guesses) {
@@ -109,13 +110,37 @@ export class Cells {
   datum(cell: Cell): Json {
     if (typeof cell !== 'string' || !this.table.isText) return cell ?? null;
     const text = cell.trim();
-    if (isEmpty(text)) return null;
-    if (text[0] !== '[' && text[0] !== '{') return wholeNumberIn(text);
+    if (isEmpty(text)) return this.#writtenWords.has(text) ? text : null;
+    if (text[0] !== '[' && text[0] !== '{') return this.#withoutZeros(wholeNumberIn(text));
     try {
       return parseEvent(text, this.table.file, 0);
     } catch {
       return text;
     }
+  }
+
+  /** `2.50` may be the number 2.5, or a name. */
+  #withoutZeros(value: Json): Json {
+    if (typeof value !== 'string' || !/^-?\d+[.,]\d*0$/.test(value)) return value;
+    const meaning = this.guesses.choose({
+      name: 'fractions',
+      subject: `the value ${value}`,
+      meanings: { numbers: 'zeros at the end of a fraction mean nothing', texts: 'values are compared as texts' },
+    });
+    return meaning === 'texts' ? value : wholeNumberIn(value.replace(/[.,]?0+$/, ''));
+  }
+
+  /** A word such as `none` or `NA` may be a value if it was written. Call this before `datum`. */
+  noteWritten(row: number): void {
+    const cell = this.of.value?.at(row);
+    if (typeof cell !== 'string' || !this.table.isText || !isEmpty(cell)) return;
+    if (/null|nil|^\\N$|^\s*$/i.test(cell)) return;
+    const meaning = this.guesses.choose({
+      name: 'words',
+      subject: `the value ${excerptOf(cell)} on line ${this.table.lineOf(row)}`,
+      meanings: { texts: 'it is a text', nil: 'it means no value' },
+    });
+    if (meaning === 'texts') this.#writtenWords.add(cell.trim());
   }
 
   /** What the columns for the status and the error say. Undefined if they say nothing. */

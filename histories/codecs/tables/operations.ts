@@ -47,6 +47,7 @@ export class Operations implements Translation {
       found === undefined &&
       cells.find((row) => this.#isRead(row) && this.#read?.at(row) === null) === undefined;
     this.isNilSeen = verbs.has('delete') || cells.find((row) => this.#isBareNil(row)) === undefined;
+    for (let row = 0; row < cells.table.length; row++) if (verbOf(row) === 'write') cells.noteWritten(row);
     this.#constantResult = this.#findConstantResult();
     this.#isFlagOfCas = verbs.has('cas') && this.#findFlagOfCas();
   }
