@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { attributedIn, expectNoneWrong, runSenders } from '../../../testing/explain/services.ts';
 
-test.each(['agent', 'socket', 'pipeline', 'websocket'])(
+test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
   'knows all messages of: %s',
   async (way) => {
     const { records, hash } = await runSenders(way);
@@ -14,7 +14,7 @@ test.each(['agent', 'socket', 'pipeline', 'websocket'])(
   60_000,
 );
 
-test.each(['forget', 'forget-others', 'limit', 'lock', 'debounce', 'interval', 'driver'])(
+test.each(['forget', 'forget-others', 'forget-refused', 'limit', 'lock', 'debounce', 'interval', 'driver'])(
   'does not guess if one request sends for others: %s',
   async (way) => {
     expect(expectNoneWrong(attributedIn((await runSenders(way)).records))).toBeLessThan(1);

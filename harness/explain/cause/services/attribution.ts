@@ -24,6 +24,7 @@ export class Attribution {
   /** The exchange that each request has come from. */
   readonly #incoming = new Map<RequestKey, Exchange>();
   readonly #outgoing = new Map<RequestKey, Write[]>();
+  readonly #exchanges = new Map<Write, Exchange>();
   readonly #servers = new Set<number>();
   readonly #served = new Map<RequestKey, Set<RequestKey>>();
   readonly #doubts = new Map<Write, boolean>();
@@ -37,7 +38,9 @@ export class Attribution {
       const { handler, sent, received, from, statement } = exchange;
       if (received !== undefined && from !== HARNESS && !statement?.isPush) this.#servers.add(received.process);
       if (handler !== undefined) this.#incoming.set(handler, exchange);
-      if (sent?.context !== undefined) addTo(this.#outgoing, sent.context, sent);
+      if (sent?.context === undefined) continue;
+      addTo(this.#outgoing, sent.context, sent);
+      this.#exchanges.set(sent, exchange);
     }
     for (const [key, other] of this.#incoming) {
       if (other.received !== undefined) this.#arrivals.push({ key, other, received: other.received });
@@ -96,10 +99,18 @@ export class Attribution {
     }
   }
 
+  /** A loop that works off a queue sends another message in each round. A retry sends the one that has failed. */
+  #isRetry(write: Write, earlier: Write): boolean {
+    const [again, first] = [this.#exchanges.get(write), this.#exchanges.get(earlier)];
+    return first !== undefined && hasFailed(first) && first.to === again?.to && first.text === again.text;
+  }
+
   #isDoubtful(write: Write, request: RequestKey, incoming: Exchange): boolean {
     const site = siteOf(write);
     const isLate = write.order > endOf(incoming);
-    const isRepeated = this.#writesOf(request).some((one) => one.order < write.order && siteOf(one) === site);
+    const isRepeated = this.#writesOf(request).some(
+      (one) => one.order < write.order && siteOf(one) === site && !this.#isRetry(write, one),
+    );
     const isRival = (key: RequestKey, { received }: Exchange): boolean =>
       key !== request && received?.process === write.process && received.order <= write.order;
     for (const key of this.#served.get(request) ?? []) {
@@ -121,6 +132,12 @@ export class Attribution {
 }
 
 const endOf = ({ answer }: Exchange): number => answer?.sent.order ?? Number.POSITIVE_INFINITY;
+
+/** The sender has got no answer, or an error. HTTP and SMTP both have their errors from 400 to 599. */
+function hasFailed({ answer, isPaired, statement }: Exchange): boolean {
+  if (answer === undefined) return isPaired;
+  return answer.isRead === false || (statement ? statement.result?.kind === 'error' : /^[45]\d\d\b/.test(answer.text));
+}
 
 /** Only the innermost lines count as one place, because the first round of a loop has other callers than the next. */
 const siteOf = ({ frames: [frame], verb = '' }: Write): string =>
