@@ -113,9 +113,7 @@ function actionsOf(
   ];
   const faults = statements.rows.length === 0 ? [] : faultRows(states, records, rows);
   const waits = waitRows(records, { attribution, rows, calls, requests: chosen });
-  const all = [...rows, ...(isPart ? nearRows(faults, rows) : faults), ...waits].sort(
-    (a, b) => a.at.order - b.at.order,
-  );
+  const all = [...rows, ...(isPart ? nearRows(faults, rows) : faults), ...waits].sort(byTime);
   const lines = new SourceLines();
   return {
     actions: all.slice(-MAX_ACTIONS).map(({ at, frames, ...row }) => {
@@ -133,6 +131,9 @@ function actionsOf(
       statements.omitted,
   };
 }
+
+/** Faults and the operations of real clients have no records, so `order` does not tell which of them came first. */
+const byTime = ({ at: a }: Row, { at: b }: Row): number => a.timeNs - b.timeNs || a.order - b.order;
 
 /** A crash or a pause explains why a node does not send its next statement. */
 function faultRows(
@@ -158,11 +159,11 @@ function faultRows(
 
 /** The faults of the nodes that act, until the last row. The next one of each node may be why nothing follows. */
 function nearRows(faults: readonly Row[], rows: readonly Row[]): readonly Row[] {
-  const last = Math.max(...rows.map(({ at }) => at.order));
+  const isAfter = (fault: Row): boolean => rows.every((row) => byTime(fault, row) > 0);
   const nodes = new Set(rows.flatMap(({ node, statement }) => [node, statement?.database]));
   const own = faults.filter(({ node }) => nodes.has(node));
-  const isNext = (fault: Row): boolean => own.find(({ node, at }) => node === fault.node && at.order > last) === fault;
-  return own.filter((fault) => fault.at.order < last || isNext(fault));
+  const isNext = (fault: Row): boolean => own.find((one) => one.node === fault.node && isAfter(one)) === fault;
+  return own.filter((fault) => !isAfter(fault) || isNext(fault));
 }
 
 /** Whether the message may have been sent for one of the requests: in its context, or while it was open. */
