@@ -44,6 +44,7 @@ export function readPostgres(sent: Buffer, answered: Buffer): Conversation {
   const session = new Session(answers);
   try {
     if (!isEncrypted) for (const frame of frames) session.read(frame);
+    session.end();
     return {
       system: 'postgres',
       statements: session.statements,
@@ -79,6 +80,10 @@ class Session {
   #start: number | undefined;
   /** The statements since the last Sync. */
   #batch: WireStatement[] = [];
+  /** Those of them that the server has answered at the last Flush, and that only Sync will commit. */
+  #flushed: WireStatement[] = [];
+  /** Where the last Flush ends. */
+  #flushEnd = 0;
   /** The error after which the server skips messages. `sql` is set until a statement has got it as its result. */
   #failure: { readonly frames: readonly Frame[]; sql: string | undefined } | undefined;
   /** The server ignores Sync while it waits for the data of COPY. */
@@ -100,9 +105,18 @@ class Session {
     else if (type === 'D') this.#describe(fields);
     else if (type === 'E') this.#execute(fields.text(), frame);
     else if (type === 'C') this.#step('3', '');
+    else if (type === 'H') this.#flush(frame);
     else if (type === 'S') this.#sync(frame);
     else if (type === 'F') this.#take('Z');
     else if (type === 'c' || type === 'f') this.#isCopying = false;
+  }
+
+  /** The client has sent nothing more, so the server rolls back what waits for Sync. */
+  end(): void {
+    for (const statement of this.#flushed) {
+      const { result } = statement;
+      if (result) statement.result = { ...result, text: `${result.text} (never committed)`.trim(), wide: undefined };
+    }
   }
 
   /** The answers up to one of these types. Undefined if it never came. A fatal error is the last of all. */
@@ -191,6 +205,12 @@ class Session {
     failure.sql = undefined;
   }
 
+  #flush({ end }: Frame): void {
+    const isUncommitted = (one: WireStatement): boolean => one.end > this.#flushEnd && one.transaction === undefined;
+    this.#flushed = this.#failure === undefined ? this.#batch.filter(isUncommitted) : [];
+    this.#flushEnd = end;
+  }
+
   #sync(frame: Frame): void {
     if (this.#isCopying) return;
     const { sql, frames: failed } = this.#failure ?? {};
@@ -205,6 +225,10 @@ class Session {
       const { text } = resultOf([error], { sql: last.sql ?? '', verb: last.verb, columns: [] });
       last.result = { ...last.result, text: `${last.result.text}; then ${text}`, kind: 'error', end: error.end };
     }
+    // The gate sends Flush and holds Sync. Other connections read the old rows until then, so the statement ends here.
+    const end = frames?.at(-1)?.end;
+    for (const statement of frame.start === this.#flushEnd ? this.#flushed : [])
+      statement.result = statement.result && end !== undefined ? { ...statement.result, end } : undefined;
     if (this.#batch.length > 1) for (const statement of this.#batch) statement.isBatched = true;
     this.#ready(frames);
   }
@@ -212,7 +236,7 @@ class Session {
   /** The server tells whether a transaction is open. That also covers several statements in one query. */
   #ready(frames: readonly Frame[] | undefined): void {
     const [last, status] = [this.#batch.at(-1), frames?.at(-1)];
-    [this.#batch, this.#start] = [[], undefined];
+    [this.#batch, this.#flushed, this.#start] = [[], [], undefined];
     if (status?.type !== 'Z' || last === undefined) return;
     const isOpen = status.body.toString() !== 'I';
     if (isOpen && !this.#isInTransaction) this.#transactions++;
