@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { TestPlan } from '../plan/plan.ts';
+import { campaignSummary } from '../report/campaign/summary.ts';
+import { styleOf } from '../report/layout.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import type { Campaign } from './campaign.ts';
 import { driveCampaign } from './drive.ts';
@@ -217,4 +219,11 @@ test('a short campaign names the faults without an effect, and misses no partiti
   const combined = paused.map((one) => ({ ...one, bit: ['compound'] }));
   expect(totalsWith('3', combined).notTried).toEqual(['kill']);
   expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: ['kill'], toothless: ['kill'] });
+});
+
+test('the summary of a campaign without a run says nothing about the effect of faults', () => {
+  const idle = campaign({ entries: entriesOf({ target: ['raft'], nemesis: ['pause'] }, () => '') });
+  const report = { campaign: idle, totals: totalsOf(idle, []), findings: [], causes: [], refusals: [] };
+  const interrupted = { ...report, directory: folder, interrupted: true, resume: 'harness campaign --resume' };
+  expect(campaignSummary(interrupted, { style: styleOf(false), width: 80 })).toMatch(/^Not tried +nemesis pause$/m);
 });

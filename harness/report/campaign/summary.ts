@@ -57,9 +57,10 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
   ].join('\n');
 }
 
-function untriedLines({ toothless, notTried, notReached }: Totals, canvas: Canvas): readonly string[] {
+function untriedLines({ runs, toothless, notTried, notReached }: Totals, canvas: Canvas): readonly string[] {
   const hasIdleNemeses = notTried.length > 0 && toothless.length === 0;
-  const missed = [...(hasIdleNemeses ? [`nemesis ${listed(notTried)} (no effect in any run)`] : []), ...notReached];
+  const why = runs === 0 ? '' : ' (not drawn, or without effect)';
+  const missed = [...(hasIdleNemeses ? [`nemesis ${listed(notTried)}${why}`] : []), ...notReached];
   return [
     ...(toothless.length === 0 ? [] : [labelled('No effect', listed(toothless), canvas)]),
     ...(missed.length === 0 ? [] : [labelled('Not tried', missed.join('; '), canvas)]),
