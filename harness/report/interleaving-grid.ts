@@ -19,7 +19,7 @@ export interface Grid {
     /** `api.mjs:15 < api.mjs:30`, or empty. */
     readonly source: string;
   }[];
-  /** The lines of code that the rows name. */
+  /** Each line of code that the rows name. */
   readonly code: readonly { readonly place: string; readonly text: string }[];
   readonly notes: readonly string[];
 }
@@ -58,9 +58,7 @@ export function gridOf({ actions, omitted, others }: Interleaving): Grid {
     );
   const isLarge = new Set(actions.flatMap(({ source }) => source.map(placeOf))).size > MANY_LINES;
   const sources = isLarge ? withCallersOnce(actions) : actions.map(({ source }) => source);
-  const lines = sources
-    .flatMap((source) => source.filter((line, at) => !isLarge || at === 0 || line.package === undefined))
-    .sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
+  const lines = sources.flat().sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
   const folder = commonFolder(lines.filter((line) => line.package === undefined).map(({ file }) => file));
   const code = new Map(lines.map((line) => [placeOf(line), line.code ?? '']));
   const hidden = [
@@ -89,7 +87,7 @@ export function gridOf({ actions, omitted, others }: Interleaving): Grid {
   };
 }
 
-/** With more lines of code, callers are listed once, and the code of those in packages is left out. */
+/** With more lines of code, the same callers are listed once. */
 const MANY_LINES = 12;
 
 const placeOf = ({ file, line }: SourceLine): string => `${file}:${line}`;

@@ -49,12 +49,12 @@ test('a random token is cut to its start, unless another one begins alike', () =
   expect(rows.map(({ text }) => text)).toEqual(['GET /uoPmaFZ3…', 'key=uoPmaFZ3…', ...texts.slice(2)]);
 });
 
-test('a large application has its callers once, and only the code of the lines that act', () => {
+test('a large application has the same callers once, and the code of all', () => {
   const lineOf = (line: number) => ({ file: 'node_modules/shop/a.js', line, code: `code ${line}`, package: 'shop' });
   const actions = [1, 2, 3, 4, 5, 6, 7, 1].map((at) => ({
     ...call(1, 'c0', 'GET'),
     source: [at, at + 50].map(lineOf),
   }));
   const { rows, code } = gridOf({ actions, omitted: 0 });
-  expect([rows[0]?.source, rows[7]?.source, code.length]).toEqual(['shop a.js:1 < a.js:51', 'shop a.js:1', 7]);
+  expect([rows[0]?.source, rows[7]?.source, code.length]).toEqual(['shop a.js:1 < a.js:51', 'shop a.js:1', 14]);
 });

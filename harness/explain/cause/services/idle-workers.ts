@@ -17,7 +17,7 @@ export interface LastWork {
   readonly node: NodeId;
   readonly timeNs: number;
   readonly text: string;
-  /** From when it did nothing else than its last kind of statement. */
+  /** When it sent the statement after which only periodic ones came. */
   readonly idleNs?: number;
 }
 
@@ -44,14 +44,9 @@ export function lastWorkIn({ records, plan, states }: Pick<Trace, 'records' | 'p
     const end = state?.up === false ? 'is down' : `has ${connectionsText(node, until)}`;
     if (last === undefined) return { node, timeNs: endNs, text: `${node} has sent no statement, and ${end}.` };
     const { timeNs } = sentOf(last);
-    // A periodic check can hide that the worker has stopped asking for jobs.
-    const other = own.findLast((one) => kindOf(one) !== kindOf(last));
-    const since =
-      other === undefined || other === own.at(-2)
-        ? ''
-        : ` It has sent no other kind since ${statementText(other)} at ${instant(sentOf(other).timeNs)}.`;
+    const stop = stopIn(own, last);
     const sent = `${node} sends its last statement to ${last.exchange.to}: ${statementText(last)}.`;
-    const idleNs = other === undefined || since === '' ? timeNs : sentOf(other).timeNs;
+    const idleNs = stop?.timeNs ?? timeNs;
     // A connection that was never made again is one of those that it had while it worked.
     const earlier = `has ${connectionsText(
       node,
@@ -59,8 +54,20 @@ export function lastWorkIn({ records, plan, states }: Pick<Trace, 'records' | 'p
     )}`;
     const change =
       state?.up === false || earlier === end ? '' : ` At ${instant(idleNs)} it ${earlier.replace('has', 'had')}.`;
-    return { node, timeNs, idleNs, text: `${sent}${since}${change} At the end it ${end}.` };
+    return { node, timeNs, idleNs, text: `${sent}${stop?.text ?? ''}${change} At the end it ${end}.` };
   });
+}
+
+/** Periodic checks can hide that a worker has stopped asking for jobs. */
+function stopIn(own: readonly Told[], last: Told): Pick<LastWork, 'timeNs' | 'text'> | undefined {
+  const lastOfKinds = new Set(new Map(own.map((one) => [kindOf(one), one])).values());
+  const others = own.filter((one) => one !== last && lastOfKinds.has(one));
+  const open = others.findLast(({ exchange }) => exchange.answer?.isRead !== true);
+  const other = open ?? others.at(-1);
+  if (other === undefined || (open === undefined && other === own.at(-2))) return undefined;
+  const { timeNs } = sentOf(other);
+  const start = other === others.at(-1) ? 'It has sent no other kind since' : 'It never repeats';
+  return { timeNs, text: ` ${start} ${statementText(other)} at ${instant(timeNs)}.` };
 }
 
 function statementText({ exchange: { text, answer } }: Told): string {

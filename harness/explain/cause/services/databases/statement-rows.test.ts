@@ -165,10 +165,14 @@ test('a worker that has stopped asking for jobs has fewer connections than befor
   waiting.send(command('BLPOP', 'jobs', '0'), 1);
   run.timeNs += 1e6;
   waiting.close();
-  for (const _ of [1, 2]) other.send(command('GET', 'stalled'), 2);
+  for (const verb of ['GET', 'TTL', 'GET', 'TTL']) {
+    other.send(command(verb, 'stalled'), 2);
+    other.answer(Buffer.from(':0\r\n'));
+  }
   const plan = { reproduction: { nodes: ['worker'] } } as unknown as Trace['plan'];
   const [work] = lastWorkIn({ records: run.records, plan, states: [] }, run.timeNs);
   expect(work?.idleNs).toBe(1e6);
+  expect(work?.text).toContain('It never repeats BLPOP jobs 0 -> no answer at 0.001 s.');
   expect(work?.text).toMatch(
     /At 0\.001 s it had 2 connections open to db\. At the end it has 1 connection open to db\.$/,
   );
