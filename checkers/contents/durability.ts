@@ -73,16 +73,22 @@ function provenBy(reads: readonly WrongRead[], earlier: readonly WrongRead[], hi
     const lacking = earlier.filter(
       ({ is, writes }) => is === 'lost' && writes.some(({ call }) => isLost.has(call.index)),
     );
-    return withAdvice(
-      affecting(lost, 'lost', ids, { ...more, lackedBy: lacking.map(({ call }) => call.index) }),
-      LATER,
-    );
+    const verdict = affecting(lost, 'lost', ids, { ...more, lackedBy: lacking.map(({ call }) => call.index) });
+    return hasVanished(new Set(more.foundBy), lacking, history) ? verdict : withAdvice(verdict, LATER);
   }
   const [kept] = reads.filter(({ is }) => is === 'refused').sort(byFirstWrite);
   if (kept === undefined) return undefined;
   const because = `A refused transaction is still there after the recovery. ${storyOf(kept, history)}`;
   const elements = kept.writes.map(({ value }) => value);
   return provenOnKey('unwritten-value', because, { history, key: kept.key, calls: [kept.call], elements });
+}
+
+/** A node that has shown a commit and lacks it in the end is not just late. */
+function hasVanished(foundBy: ReadonlySet<number>, lacking: readonly Read[], history: History): boolean {
+  const nodeOf = ({ end }: Read) => (end.type === 'ok' ? end.node : undefined);
+  const nodes = new Set(lacking.map(nodeOf));
+  for (const read of readsIn(history)) if (foundBy.has(read.call.index) && nodes.has(nodeOf(read))) return true;
+  return false;
 }
 
 /** A register may have had the value from the start. */

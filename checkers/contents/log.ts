@@ -373,7 +373,9 @@ function truncatedRecord(
     const lost = acknowledged.filter((one) => one.output.offset >= end.input.from && precedes(one, end));
     const verdict = violation('lost-element', because, describeLogOperation, record.by, end);
     const lackedBy = idsOf(ends.filter(({ input }) => input.from === end.input.from));
-    return withAdvice(affecting(verdict, 'lost', idsOf(lost), { lackedBy }), LATER);
+    const found = affecting(verdict, 'lost', idsOf(lost), { lackedBy });
+    // A record that was polled and has vanished is not on its way.
+    return [...polled].some((offset) => offset >= end.input.from) ? found : withAdvice(found, LATER);
   }
   const unread = records.find(({ offset }) => !polled.has(offset));
   if (unread === undefined) return undefined;

@@ -1,6 +1,9 @@
 /** Tests the checker of set contents on small histories that it must accept or refuse. */
-import { judges, type Line } from '../testing/contents.ts';
-import { setElements } from './set.ts';
+import { expect, test } from 'vitest';
+import type { Op } from '../../histories/op.ts';
+import type { GrowOnlySetOps } from '../../histories/vocabularies.ts';
+import { historyOf, judges, type Line } from '../testing/contents.ts';
+import { setElements, setElementsWith } from './set.ts';
 
 const add = (ms: number, element: number | string, end: object | 'fail' | 'info' = {}): Line => [
   ms,
@@ -91,3 +94,24 @@ judges('a set', setElements, [
   ['no read at the end', 'unknown', 'The set was not read at the end', [add(0, 1), read(2, [1]), add(4, 2)]],
   ['nothing was acknowledged', 'unknown', 'No add was acknowledged', [add(0, 1, 'info'), read(2, [])]],
 ]);
+
+const check = (lines: readonly Line[], checker = setElements) =>
+  checker.check(historyOf(lines) as unknown as Op<GrowOnlySetOps>[], new AbortController().signal);
+
+test('counts the elements that any final read lacks, and shows the first one', async () => {
+  const lines = [add(0, 1), add(2, 2), add(4, 3), read(6, [2, 3], 1), read(8, [1, 3], 2), read(10, [1, 2, 3], 3)];
+  expect(await check(lines, setElementsWith(new Set([6, 8, 10])))).toMatchObject({
+    because: expect.stringMatching(/^2 of 3 acknowledged elements are lost\. Element 1 .* client 1's read/),
+    finding: { affected: { ids: [0, 2], lackedBy: [6, 8] } },
+  });
+});
+
+test.each([
+  ['no lost element was ever read', [], true],
+  ['a later lost element was read and has vanished', [2], false],
+])('advises to wait longer, or not, if %s', async (_name, seen, isAdvised) => {
+  const verdict = await check([add(0, 1), add(2, 2), read(4, seen), add(6, 3), read(8, [3]), read(10, [3])]);
+  const because = verdict.valid === false ? verdict.because : '';
+  expect(because).toMatch(/^2 of 3 /);
+  expect(because.includes('raise --recovery')).toBe(isAdvised);
+});

@@ -15,6 +15,7 @@ import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { gSet } from '../models/sets.ts';
 import { scalarText } from '../models/texts.ts';
+import { outOfRange } from '../out-of-range.ts';
 import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
@@ -153,47 +154,66 @@ function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read
   // Of reads at the same instant, only that of the same process counts, which need not be the first or the last one.
   const readOf = (element: Element, fits: (other: Read) => boolean): Read | undefined =>
     set.reads.find((other) => fits(other) && other.output.elements.includes(element));
-  // The latest first, because it shows how long the element was missing.
-  for (const read of final.toReversed()) {
+  const foundBy = (read: Read): ((element: Element) => boolean) => {
     const elements = new Set(read.output.elements);
     const isMarked = set.isMarked(read);
-    const isFound = (element: Element): boolean => {
+    return (element) => {
       if (isMarked) return elements.has(element);
       const last = lastReadOf.get(element);
       if (elements.has(element) || (last !== undefined && precedes(read, last))) return true;
       return last?.callTime === read.returnTime && readOf(element, (other) => precedes(read, other)) !== undefined;
     };
-    const lacks = `but client ${read.process}'s read at ${returned(read)} lacks it.`;
-    const missing = acknowledged.filter(({ input }) => !isFound(input.element));
-    const [add] = missing;
-    if (add !== undefined) {
-      const { element } = add.input;
-      const gone = new Set(missing.map(({ input }) => input.element));
-      const total = new Set(acknowledged.map(({ input }) => input.element)).size;
-      const size =
-        gone.size === 1 ? '' : `${number(gone.size)} of ${number(total)} acknowledged elements${set.of} are lost. `;
-      const lost = `${size}Element ${scalarText(element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
-      const found = violation('lost-element', `${lost}, ${lacks}`, gSet.describe, add, read);
-      const verdict = affecting(found, 'lost', idsOf(missing), readsOf(gone, set.reads, final));
-      return isMarked || firstReadOf.has(element) || final.length === 1 ? verdict : withAdvice(verdict, LATER);
+  };
+  // The latest first, because it shows how long the element was missing.
+  for (const read of final.toReversed()) {
+    const isFound = foundBy(read);
+    if (acknowledged.some(({ input }) => !isFound(input.element))) {
+      // Each node may lack other elements.
+      const ends = [read, ...lastOfEachClient(final).toReversed()].map((one) => ({ read: one, has: foundBy(one) }));
+      const losses = acknowledged.flatMap((add) => {
+        const end = ends.find(({ has }) => !has(add.input.element));
+        return end === undefined ? [] : { add, read: end.read };
+      });
+      return lostAdds(set, losses, final);
     }
     for (const [element, first] of firstReadOf) {
       if (isFound(element) || first.returnTime > read.callTime) continue;
       const earlier = precedes(first, read) ? first : readOf(element, (other) => precedes(other, read));
       if (earlier === undefined) continue;
+      const add = set.adds.get(element)?.[0];
       const lost = `Element ${scalarText(element)}${set.of} is lost: client ${earlier.process} had read it at ${returned(earlier)}`;
-      return violation('lost-element', `${lost}, ${lacks}`, gSet.describe, set.adds.get(element)?.[0], earlier, read);
+      return violation('lost-element', `${lost}, ${lacks(read)}`, gSet.describe, add, earlier, read);
     }
   }
   return undefined;
 }
 
+const lacks = (read: Read): string => `but client ${read.process}'s read at ${returned(read)} lacks it.`;
+
+/** Each loss is an acknowledged add, and a read at the end that lacks its element. The first one is the witness. */
+function lostAdds(set: ReadSet, losses: readonly { add: Add; read: Read }[], final: readonly Read[]): Violation {
+  const { add, read } = losses[0] ?? outOfRange();
+  const missing = losses.map((loss) => loss.add);
+  const gone = new Set(missing.map(({ input }) => input.element));
+  const total = new Set(set.acknowledged.map(({ input }) => input.element)).size;
+  const size =
+    gone.size === 1 ? '' : `${number(gone.size)} of ${number(total)} acknowledged elements${set.of} are lost. `;
+  const lost = `${size}Element ${scalarText(add.input.element)}${set.of} is lost: its add was acknowledged to client ${add.process} at ${returned(add)}`;
+  const found = violation('lost-element', `${lost}, ${lacks(read)}`, gSet.describe, add, read);
+  const reads = readsOf(gone, set.reads, final);
+  const verdict = affecting(found, 'lost', idsOf(missing), reads);
+  // An element that was read and has vanished is not on its way.
+  return set.isMarked(read) || reads.foundBy.length > 0 || final.length === 1 ? verdict : withAdvice(verdict, LATER);
+}
+
+const lastOfEachClient = (reads: readonly Read[]): readonly Read[] =>
+  [...new Map(reads.map((read) => [read.process, read])).values()].sort((a, b) => a.id - b.id);
+
 /** A read that lacks an element does not count if a later read of the same client has all. */
 function readsOf(lost: ReadonlySet<Element>, reads: readonly Read[], final: readonly Read[]) {
   const found = ({ output }: Read): number => new Set(output.elements.filter((one) => lost.has(one))).size;
-  const last = [...new Map(final.map((read) => [read.process, read])).values()];
   return {
-    lackedBy: idsOf(last.filter((read) => found(read) < lost.size)),
+    lackedBy: idsOf(lastOfEachClient(final).filter((read) => found(read) < lost.size)),
     foundBy: idsOf(reads.filter((read) => found(read) > 0)),
   };
 }
