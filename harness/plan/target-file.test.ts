@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loadTargetFile } from '../definitions/loaded.ts';
+import { storedTarget } from '../definitions/maelstrom-program.ts';
 import { scriptedPlan } from '../testing/reproduction.ts';
 import { loadTargetOfPlan, storeReproduction } from './target-file.ts';
 
@@ -63,4 +64,22 @@ test('names the path if no file fits', async () => {
   await expect(load('outside/relative.json', 'outside')).rejects.toThrow(
     /relative.json: cannot load the target file of this run: .*services\/seats\/target.yaml/,
   );
+});
+
+test('a reproduction of a Maelstrom program needs the program, but not the store', async () => {
+  for (const file of ['a/sys/kv.mjs', 'a/kv.conf', 'c/sys/kv.mjs', 'c/kv.conf']) write(file, '');
+  const request = { bin: 'sys/kv.mjs', parameters: ['local', 'kv.conf'], workload: 'lin-kv', nodeNames: ['x', 'y'] };
+  const target = await storedTarget(request, 'runs/first', at('a'));
+  const plan = { ...scriptedPlan(), target: target.name, ...(target.file && { targetFile: target.file }) };
+  storeReproduction(at('a/runs/first/reproduction.json'), { plan, target });
+  const text = readFileSync(at('a/runs/first/reproduction.json'), 'utf8');
+  write('c/sent.json', text);
+  expect((await load('c/sent.json', 'c')).own?.data).toMatchObject({
+    command: ['node', '../sys/kv.mjs', 'local', at('c/kv.conf')],
+    workloads: ['lin-kv'],
+    nodeNames: ['x', 'y'],
+  });
+  await expect(load('c/sent.json', 'outside')).rejects.toThrow(/sys\/kv\.mjs does not exist/);
+  write('c/sent.json', text.replace('./sys/kv.mjs', '../a/sys/kv.mjs'));
+  await expect(load('c/sent.json', 'c')).rejects.toThrow(/is outside the working directory/);
 });

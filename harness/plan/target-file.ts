@@ -1,13 +1,14 @@
 /** Connects stored plans with their target files: writes where the file is, and finds and loads it again. */
 
-import { isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type JsonObject, type OpenedRun, planFile } from '../../histories/index.ts';
-import { writeReproduction } from '../../histories/runs/opened-run.ts';
+import { DEFAULT_STORE, writeReproduction } from '../../histories/runs/opened-run.ts';
 import { filesNamed, type Places, placesOf } from '../../histories/runs/places.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Versions } from '../core/versions.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
+import type { MaelstromFile } from '../definitions/maelstrom-file.ts';
 import { withVersions } from './made-with.ts';
 import type { ReproductionPlan } from './plan.ts';
 import { formatReproduction } from './reproduction/reproduction.ts';
@@ -21,7 +22,8 @@ export function storeReproduction(
   answers?: Versions,
 ): void {
   const { location } = target;
-  const targetFile = plan.targetFile && location && { ...plan.targetFile, ...placesOf(location, file) };
+  const targetFile = plan.targetFile &&
+    location && { ...plan.targetFile, ...placesOf(location, file), ...programOf(target, location) };
   writeReproduction(
     file,
     formatReproduction({
@@ -30,6 +32,22 @@ export function storeReproduction(
       ...(answers && { answers }),
     }),
   );
+}
+
+/** The arguments of `harness maelstrom test`, if that command has written the target file. Paths begin where it ran. */
+function programOf({ name, file, data }: Target, location: string) {
+  if (file === undefined || basename(location) !== `${name}.${file.sha256.slice(0, 8)}.json`) return undefined;
+  const { command, workloads, nodeNames } = data as MaelstromFile;
+  const [bin = '', ...parameters] = command.slice(command[0] === 'node' ? 1 : 0);
+  const cwd = file.path.startsWith('./') ? location.slice(0, 2 - file.path.length) : process.cwd();
+  return {
+    program: {
+      bin: pathFrom(cwd, resolve(dirname(location), bin)),
+      parameters: parameters.map((word) => (isAbsolute(word) ? pathFrom(cwd, word) : word)),
+      workload: workloads[0],
+      ...(nodeNames && { nodeNames }),
+    },
+  };
 }
 
 export interface OwnTarget {
@@ -71,12 +89,18 @@ async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
   const asTyped = resolve(cwd, stored.path);
   const files = filesNamed({ path: stored.path, ...placesIn(plan) }, origin);
   const candidates = origin.prefersCwd && files.includes(asTyped) ? [] : files;
+  const refuse = (error: unknown): never => {
+    throw error instanceof UserError
+      ? new UserError(`${holder}: cannot load the target file of this run: ${error.message}`)
+      : error;
+  };
+  const { program } = plan.targetFile as JsonObject;
+  if (program !== undefined && files.length === 0 && !origin.prefersCwd) {
+    const { restoredTarget } = await import('../definitions/maelstrom-program.ts');
+    return { own: await restoredTarget(program, DEFAULT_STORE, cwd).catch(refuse) };
+  }
   const loadAt = (file: string): Promise<Target> =>
-    loadTargetFile(file === asTyped ? stored.path : pathFrom(cwd, file), cwd).catch((error: unknown) => {
-      throw error instanceof UserError
-        ? new UserError(`${holder}: cannot load the target file of this run: ${error.message}`)
-        : error;
-    });
+    loadTargetFile(file === asTyped ? stored.path : pathFrom(cwd, file), cwd).catch(refuse);
   let own: Target | undefined;
   // Many projects have a target.yaml, so the name of the target must fit, too.
   for (const file of candidates) {

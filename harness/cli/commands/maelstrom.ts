@@ -170,7 +170,8 @@ const nodeCountOf = (values: Values): number | undefined => values.wholeNumber('
 async function targetFrom({ values, positionals }: Input, store: string, cwd: string): Promise<Target> {
   const bin = values.text('bin');
   if (bin === undefined) throw new UserError('--bin is missing: name the program that each node runs');
-  const { namedNodes, storedTarget } = await import('../maelstrom-program.ts');
+  const { namedNodes } = await import('../maelstrom-nodes.ts');
+  const { storedTarget } = await import('../../definitions/maelstrom-program.ts');
   const hasCount = nodeCountOf(values) !== undefined;
   const nodeNames = namedNodes(values, cwd) ?? (hasCount ? undefined : MAELSTROM_DEFAULTS.nodeNames);
   return storedTarget({ bin, parameters: positionals, workload: workloadFrom(values).name, nodeNames }, store, cwd);

@@ -197,7 +197,9 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Looks at the project of a service: its scripts, tools, packages and working directory.
   /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
   // Checks the program of `harness maelstrom test`, and writes its target file.
-  /^harness\/cli\/maelstrom-program\.ts$/,
+  /^harness\/definitions\/maelstrom-program\.ts$/,
+  // Reads the file of `--nodes-file`.
+  /^harness\/cli\/maelstrom-nodes\.ts$/,
   // Examples find the programs of their service themselves, as users do.
   /^examples\//,
   // Runs `harness check` in a thread, whose full heap does not abort the process.

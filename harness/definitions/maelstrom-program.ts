@@ -1,23 +1,38 @@
 /**
- * Checks the program and the node names of `harness maelstrom test`, and writes the target file through which other
- * commands find them.
+ * Checks the program of `harness maelstrom test`, and writes the target file through which other commands find it. That
+ * file stays in the store, so a reproduction has what is needed to write it again.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { basename, extname, join, relative, resolve } from 'node:path';
+import { z } from 'zod';
 import type { Target } from '../../targets/target.ts';
-import { UserError } from '../core/errors.ts';
+import { excerptOf, UserError } from '../core/errors.ts';
 import { shellWord } from '../core/wording.ts';
-import { loadTargetFile } from '../definitions/loaded.ts';
-import { type MaelstromFile, nodeNamesProblem, withFullPath } from '../definitions/maelstrom-file.ts';
 import { isExecutable } from '../environments/executables.ts';
-import type { Values } from './config.ts';
+import { loadTargetFile } from './loaded.ts';
+import { type MaelstromFile, withFullPath } from './maelstrom-file.ts';
 
-interface ProgramRequest {
-  readonly bin: string;
-  readonly parameters: readonly string[];
-  readonly workload: string;
-  readonly nodeNames: readonly string[] | undefined;
+const requestSchema = z.object({
+  bin: z.string(),
+  parameters: z.array(z.string()).readonly(),
+  workload: z.string(),
+  nodeNames: z.array(z.string()).readonly().optional(),
+});
+
+type ProgramRequest = z.infer<typeof requestSchema>;
+
+/** Writes the target file of a reproduction again. It may be from a stranger, so it starts only a program of the project. */
+export async function restoredTarget(program: unknown, store: string, cwd: string): Promise<Target> {
+  const { data: request } = requestSchema.safeParse(program);
+  if (request === undefined)
+    throw new UserError(`expected targetFile.program to have bin, parameters and workload, got ${excerptOf(program)}`);
+  if (relative(cwd, resolve(cwd, request.bin)).startsWith('..')) {
+    throw new UserError(
+      `its program ${request.bin} is outside the working directory: copy it here, and correct targetFile.program.bin`,
+    );
+  }
+  return storedTarget(request, store, cwd);
 }
 
 /** The name of the file depends on its content, so it never changes under a stored run. */
@@ -49,39 +64,6 @@ export async function storedTarget(request: ProgramRequest, store: string, cwd: 
   }
   const path = relative(cwd, file);
   return loadTargetFile(path.startsWith('..') ? file : `./${path}`, cwd);
-}
-
-/** As in Jepsen, the names of three flags add up in this order. Undefined if none of them is given. */
-export function namedNodes(values: Values, cwd: string): readonly string[] | undefined {
-  const file = values.text('nodes-file');
-  const given = Object.entries({
-    '--nodes-file': file === undefined ? [] : namesIn(file, cwd),
-    '--nodes': values.commaList('nodes'),
-    '--node': [...values.list('node'), ...values.list('n')],
-  }).filter(([, some]) => some.length > 0);
-  if (given.length === 0) return undefined;
-  const [flags, names] = [given.map(([flag]) => flag), given.flatMap(([, some]) => some)];
-  if (values.has('node-count')) throw new UserError(`--node-count and ${flags[0]} both name the nodes: give only one`);
-  if (/^\d+$/.test(names.join()))
-    throw new UserError(`${flags[0]} takes names here, as in Maelstrom: write --node-count ${names}`);
-  const problem = nodeNamesProblem(names);
-  if (problem !== undefined) throw new UserError(`${flags.join(' and ')}: ${problem}`);
-  return names;
-}
-
-function namesIn(file: string, cwd: string): readonly string[] {
-  let text: string;
-  try {
-    text = readFileSync(resolve(cwd, file), 'utf8').trim();
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    throw new UserError(`--nodes-file ${file} cannot be read (${code}): give a file with one name on each line`);
-  }
-  if (text === '') throw new UserError(`--nodes-file ${file} names no node: write one name on each line`);
-  return text
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '');
 }
 
 /** A JavaScript file needs neither a first line that names Node.js, nor the permission to execute it. */
