@@ -128,6 +128,21 @@ describe('Markdown', () => {
     expect(escaped(text)).toBe(markdown);
   });
 
+  test('keeps the lines of what a node has printed, as code', () => {
+    const output = 'Its standard error:\n  Traceback:\n    ``` @a\nIts standard output:\n  {"a_b": 1}';
+    const failed = { ...story, headline: 'It failed.\n  at f (a.js)', sentences: [output] };
+    expect(markdownOf({ story: failed, plan: 'p', replay: undefined })).toContain(
+      [
+        '**It failed.**',
+        '```text\nat f (a.js)\n```',
+        'Its standard error:',
+        '````text\nTraceback:\n  ``` @a\n````',
+        'Its standard output:',
+        '```text\n{"a_b": 1}\n```',
+      ].join('\n\n'),
+    );
+  });
+
   test('has versions, nodes and the reproduction', () => {
     const madeWith = { package: '0.2.0', node: '22.1.0', servers: { etcd: '3.4.23' }, code: { 'a_b.js': 'ff' } };
     const witness = [{ ...story.witness[0], node: 'n2' }];

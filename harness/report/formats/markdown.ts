@@ -31,12 +31,14 @@ const MAX_REPRODUCTION_LENGTH = 30_000;
 
 export function markdownOf({ story, cause, plan, replay, madeWith, reproduction }: Summary): string {
   const { headline, sentences, witness, around, missing } = story;
+  const [title = '', ...below] = headline.split('\n');
   return [
     `### ${verdictWord(story)}`,
     escaped(plan),
     madeWith === undefined ? '' : versionsMarkdown(madeWith),
-    `**${escaped(headline)}**`,
-    ...sentences.map(escaped),
+    `**${escaped(title)}**`,
+    ...blocksOf(below),
+    ...sentences.flatMap((text) => (text.includes('\n') ? blocksOf(text.split('\n')) : escaped(text))),
     cause === undefined ? '' : causeMarkdown(cause.cause === headline ? { ...cause, cause: '' } : cause),
     // A shrunk run has other clients, keys and times.
     cause === undefined || cause.isRecorded || witness.length === 0 ? '' : '**The witness in the whole run:**',
@@ -56,6 +58,17 @@ export function markdownOf({ story, cause, plan, replay, madeWith, reproduction 
     .filter((block) => block !== '')
     .join('\n\n')
     .concat('\n');
+}
+
+/** Output of a program, or a stack, as code. A line such as `The end of its standard error:` introduces a block. */
+function blocksOf(lines: readonly string[]): readonly string[] {
+  return printable(lines.join('\n'))
+    .split(/^(\S.*:)$/m)
+    .map((part, at) => {
+      if (at % 2 === 1) return escaped(part);
+      const code = part.replace(/^\n+/, '').trimEnd();
+      return code === '' ? '' : fenced(/^ ?\S/m.test(code) ? code : code.replaceAll(/^ {2}/gm, ''), 'text');
+    });
 }
 
 const RECORDED = 'The steps are those of the recorded run, so it is not known whether each one is needed.';
