@@ -93,7 +93,7 @@ test.each([
   ['pbft-f-prepares-suffice', [/^n4 gets prePrepare .+ sends prepare .+ plus commit .+ Now n4 prepared/]],
   [
     'quorum-tombstone-collected-early',
-    [/remove on key 11\. .+ n1 does not receive it\.$/, /sends digests.+This repeats \d+ times/],
+    [/remove on key 11\. .+ n\d (?:sends|has sent) \w+ to n1 \(lost\)\.$/, /sends digests.+This repeats \d+ times/],
   ],
 ])('tells the events of %s in their order', async (name, patterns) => {
   let texts = (await causeOf(regression(name)))?.steps.map(wholeText) ?? [];

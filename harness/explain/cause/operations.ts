@@ -103,8 +103,7 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
       : decision && telling.words.reception(decision, { isOfOperation: true });
   const hasDetail = reception !== undefined && !telling.traced.hasConnections;
   const texts = endTexts(attempt, phrase, answer, hasDetail ? reception.text : undefined);
-  const rest =
-    missing.length === 0 ? '' : ` ${joinNames(missing)} ${missing.length === 1 ? 'does' : 'do'} not receive it.`;
+  const rest = { whole: lossText(lost, 'sends', telling), end: lossText(lost, 'has sent', telling) };
   const chain = turns.chainTo(last).filter(({ timeNs }) => timeNs > fromNs);
   const told = {
     node: answer?.node,
@@ -121,12 +120,36 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
       const text = endTexts(attempt, phrase, answer, after)[part];
       return briefing.operation(
         attempt,
-        `${part === 'whole' ? start : ''}${text}.${/\(\d+ of \d+/.test(after ?? '') ? '' : rest}`,
+        `${part === 'whole' ? start : ''}${text}.${/\(\d+ of \d+/.test(after ?? '') ? '' : rest[part]}`,
       );
     };
-  const end = { ...told, attempt, timeNs: toNs, place: endPlace, text: `${texts.end}.${rest}`, brief: briefOf('end') };
-  const whole = { ...begin, ...told, untilNs: toNs, text: `${start}${texts.whole}.${rest}`, brief: briefOf('whole') };
+  const end = {
+    ...told,
+    attempt,
+    timeNs: toNs,
+    place: endPlace,
+    text: `${texts.end}.${rest.end}`,
+    brief: briefOf('end'),
+  };
+  const whole = {
+    ...begin,
+    ...told,
+    untilNs: toNs,
+    text: `${start}${texts.whole}.${rest.whole}`,
+    brief: briefOf('whole'),
+  };
   return { ...known, answer, decision, whole, halves: [{ ...begin, begins: `c${process}` }, end] };
+}
+
+/** Names the lost message, unless it has no name or a step of its own. */
+function lossText(lost: readonly TracedMessage[], verb: string, { traced, words }: Telling): string {
+  const [first] = lost;
+  if (first === undefined) return '';
+  const receivers = joinNames(lost.map(({ to }) => to));
+  const isNamed = !traced.hasConnections && lost.every((one) => one.name === first.name && !words.isWanted(one));
+  return isNamed && first.name !== undefined
+    ? ` ${first.from} ${verb} ${first.name} to ${receivers} (lost).`
+    : ` ${receivers} ${lost.length === 1 ? 'does' : 'do'} not receive it.`;
 }
 
 /** `whole` continues the request. `reception` is the message that made the node answer, or that ended the operation. */

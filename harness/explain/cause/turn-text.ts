@@ -44,6 +44,10 @@ export class TurnWords {
     this.#values = values;
   }
 
+  isWanted(message: TracedMessage): boolean {
+    return this.#wanted.includes(message);
+  }
+
   /** Continues `n2 and n3`: `get prepare (ballot 1) from n1, sync a write, and send promise (ballot 1) to n1` */
   deeds(group: readonly [Turn, ...Turn[]]): Told {
     const [turn] = group;
@@ -145,7 +149,7 @@ export class TurnWords {
   sentGroups(messages: readonly TracedMessage[]): readonly Group[] {
     const { nodes } = this.#traced.plan.reproduction;
     const isAnswer = ([{ to }]: Group): number => (nodes.includes(to) ? 0 : 1);
-    const rank = (group: Group): number => (group.some((one) => this.#wanted.includes(one)) ? 2 : isAnswer(group));
+    const rank = (group: Group): number => (group.some((one) => this.isWanted(one)) ? 2 : isAnswer(group));
     return groupsOf(messages)
       .toSorted((a, b) => rank(b) - rank(a))
       .slice(0, SENT_LENGTHS.length);

@@ -231,6 +231,8 @@ function operationProblems(span: Span, nextNs: number, hasEnd: boolean): readonl
   for (const other of hostsIn(/\. (\S.*) do(?:es)? not receive it/.exec(rest)?.[1] ?? ''))
     if (run.messages.some((one) => one.from === node && one.to === other && isIn(before, one.sentNs) && !one.isDropped))
       problems.push(`${other} receives messages of ${node}`);
+  const [, sender = '', loss] = /\. (n\d+) (?:sends|has sent) (\w+ to .+ \(lost\))\./.exec(rest) ?? [];
+  if (loss !== undefined) problems.push(...sendingProblems({ ...span, fromNs: beganNs }, sender, `sends ${loss}`));
   const [, name, receivers] = new RegExp(`answers to (\\w+), sent to (${HOSTS})`).exec(rest) ?? [];
   if (name !== undefined)
     problems.push(
