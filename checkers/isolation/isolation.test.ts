@@ -330,3 +330,12 @@ test('names the element in which two long lists differ, because their middle is 
     expect.stringContaining('Element 10 is 11 in the first, and 10 in the second.'),
   );
 });
+
+test('a stale read has only the writer and the reader, whatever ran between them', () => {
+  const between = [2, 3, 4, 5, 6, 7].map((value) => [[0, [['append', 'y', value]]] as const]);
+  const history = historyOf([[0, [['append', 'x', 1]]]], ...between, [[1, [['r', 'x', []]]]]);
+  const { anomalies } = checkTransactions(history);
+  expect(anomalies.map(({ name, transactions }) => [name, transactions.toSorted()])).toEqual([
+    ['G-single-item-realtime', [0, 14]],
+  ]);
+});

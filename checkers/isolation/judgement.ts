@@ -4,6 +4,7 @@ import { Budget, stepsOfSearch, unlessGivenUp } from './budget.ts';
 import { explainCycle } from './explanation.ts';
 import { nameOfCycle, type Step } from './graph.ts';
 import { ANOMALIES, type AnomalyName, implies, LevelFindings, type LevelName, type Levels } from './levels.ts';
+import { withoutDetours } from './real-time.ts';
 import { explainRefutation, type Finding } from './refutation.ts';
 import { levelOf, type Rule, rulesOut, type Shape, STRICT, timings } from './rules.ts';
 
@@ -148,7 +149,7 @@ class Judgement {
 
   #findingOf(cycle: readonly Step[]): Finding {
     const { inferred, txns } = this.#analysis;
-    return { name: nameOfCycle(cycle) as AnomalyName, ...explainCycle(cycle, inferred, txns) };
+    return { name: nameOfCycle(cycle) as AnomalyName, ...explainCycle(withoutDetours(cycle, txns), inferred, txns) };
   }
 
   /** One for each name. */

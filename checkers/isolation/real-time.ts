@@ -1,6 +1,6 @@
 /** The dependencies that follow from real time, and from the order in which each client ran its transactions. */
 import { intAt, outOfRange } from '../out-of-range.ts';
-import { type DependencyGraph, PROCESS, REALTIME } from './graph.ts';
+import { type DependencyGraph, nameOfCycle, PROCESS, REALTIME, type Step } from './graph.ts';
 import { COMMITTED, type Transactions } from './transactions.ts';
 
 /**
@@ -41,3 +41,31 @@ export function addSessions(graph: DependencyGraph, txns: Transactions, isCommit
     if (txns.outcomes[txn] === COMMITTED) last.set(process, txn);
   }
 }
+
+/**
+ * Leaves out the transactions that a cycle needs only to pass the time. The graph joins only neighbours in a session, and
+ * a chain of hubs looks long, so its shortest cycle may have some. The name of the cycle stays.
+ */
+export function withoutDetours(cycle: readonly Step[], txns: Transactions): readonly Step[] {
+  const name = nameOfCycle(cycle);
+  const relation = name.endsWith('-realtime') ? REALTIME : name.endsWith('-process') ? PROCESS : undefined;
+  if (relation === undefined || cycle.length > MAX_SHORTENED) return cycle;
+  const rankOf = (events: Int32Array, txn: number): number => txns.ranks[intAt(events, txn)] ?? outOfRange();
+  const isBefore = (from: number, to: number): boolean =>
+    txns.outcomes[from] === COMMITTED &&
+    (relation === REALTIME
+      ? rankOf(txns.returns, from) < rankOf(txns.calls, to)
+      : from < to && txns.processes[from] === txns.processes[to]);
+  for (let skipped = cycle.length - 1; skipped > 1; skipped--) {
+    for (const [at, { from }] of cycle.entries()) {
+      const rest = [...cycle.slice(at), ...cycle.slice(0, at)].slice(skipped);
+      const to = (rest[0] ?? outOfRange()).from;
+      const shorter = [{ from, to, relation, write: -1, shownBy: -1, isSupposed: false }, ...rest];
+      if (isBefore(from, to) && nameOfCycle(shorter) === name) return withoutDetours(shorter, txns);
+    }
+  }
+  return cycle;
+}
+
+/** The work grows with the third power of the length. */
+const MAX_SHORTENED = 50;
