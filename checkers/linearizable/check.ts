@@ -1,7 +1,7 @@
 /**
  * Checks operations against a model. Splits them into parts, one for each key, and tries the polynomial algorithms on
  * each part. Searches the parts that are left in rounds with growing budgets, so that one hard part does not use up the
- * time of the others. The first illegal part ends the check. Runs in a browser too, because the caller passes the
+ * time of the others. The first illegal part decides the check. Runs in a browser too, because the caller passes the
  * compiled core.
  */
 
@@ -18,6 +18,7 @@ import type { Explanation, Part, Witness } from './explanation.ts';
 import { HistoryParts } from './history-parts.ts';
 import { violationOf } from './kinds/index.ts';
 import { type Interrupter, Limits } from './limits.ts';
+import { earliestViolation } from './other-keys.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
 import { modelError } from './states.ts';
@@ -219,7 +220,10 @@ async function checkWith<V extends Vocabulary, S>(
       const answer = stopped ?? checker.decideByAlgorithm() ?? (await checker.search(budget, isLast));
       if (answer.answer === 'illegal') {
         const why = await checker.explain(answer, explain);
-        return builder.illegal(answer.by, violationOf(why, explain ? checker.part.operations : [], model));
+        if (!explain) return builder.illegal(answer.by, violationOf(why, [], model));
+        const later = round === 0 ? parts : undecided.map(({ part }) => part);
+        const open = { parts: openParts(nextRound, later, i + 1), count: builder.openParts - 1, total: parts.length };
+        return builder.illegal(answer.by, await earliestViolation({ part: checker.part, why }, open, checkerOptions));
       }
       if (answer.answer === 'out-of-budget') nextRound.push(checker);
       else if (answer.answer === 'gave-up') builder.addUndecided(checker, answer.reason);
@@ -232,6 +236,16 @@ async function checkWith<V extends Vocabulary, S>(
   }
   for (const checker of undecided) builder.addUndecided(checker, `not decided after ${maxRounds} rounds`);
   return builder.build();
+}
+
+/** A generator, because the operations of a part may be made only when it is asked for. */
+function* openParts<V extends Vocabulary>(
+  postponed: readonly { readonly part: Part<V> }[],
+  later: readonly Part<V>[] | HistoryParts<V>,
+  from: number,
+): Generator<Part<V>> {
+  for (const { part } of postponed) yield part;
+  for (let i = from; i < later.length; i++) yield later.at(i) as Part<V>;
 }
 
 /** Adds the results of the parts that worker threads searched. Returns the first illegal one. */
@@ -321,6 +335,11 @@ class ResultBuilder {
     this.#parts = parts;
     this.#limits = limits;
     this.#onProgress = onProgress;
+  }
+
+  /** The number of parts that are not known to be legal. */
+  get openParts(): number {
+    return this.#parts - this.#linearizations.length;
   }
 
   addLegal<V extends Vocabulary>({ key, operations }: Part<V>, by: string, order: readonly number[]): void {

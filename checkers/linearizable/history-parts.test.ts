@@ -5,6 +5,7 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { arbitraryHistory, type Call } from '../../histories/testing/arbitrary.ts';
 import { modelFor } from '../models/index.ts';
+import { historyOf, type Line } from '../testing/contents.ts';
 import { checkHistory, checkLinearizable } from './index.ts';
 import { withFailedWrite } from './kinds/index.ts';
 
@@ -36,4 +37,22 @@ test.each([
     { numRuns: 200, examples: [[READ_OF_FAILED_WRITE]] },
   );
   expect(seen).toEqual(new Set(verdicts));
+});
+
+test.each([
+  [2, '2 of 3 keys have a violation.', 2],
+  [5_001, 'At least 2 of 3 keys have a violation.', undefined],
+])('shows the key that went wrong first, with %i operations on the last key', async (length, sentence, failingKeys) => {
+  const history = historyOf([
+    [0, 0, 'write', { key: 0, value: 1 }, {}],
+    [2, 0, 'write', { key: 1, value: 1 }, {}],
+    [4, 0, 'write', { key: 1, value: 2 }, {}],
+    [6, 0, 'read', { key: 1 }, { value: 1 }],
+    [8, 0, 'read', { key: 0 }, { value: 7 }],
+    ...Array.from({ length }, (_, at): Line => [10 + 2 * at, 0, 'write', { key: 2, value: at }, {}]),
+  ]);
+  const result = await checkHistory(history, modelFor('register'));
+  const { kind, details, facts } = result.valid === false ? result.finding : expect.unreachable();
+  expect([kind, details.at(-1), facts.failingKeys]).toEqual(['stale-read', sentence, failingKeys]);
+  expect(facts).toMatchObject({ key: 1, laterKind: 'unwritten-value' });
 });

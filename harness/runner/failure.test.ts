@@ -55,3 +55,9 @@ test('uses the first checker that found a violation, or the requested one', () =
   expect(failureOf(verdicts, 'c')?.checker).toBe('c');
   expect(failureOf(verdicts, 'a')).toBeUndefined();
 });
+
+test('a failure is still there if another key has gone wrong earlier', () => {
+  const checker = invalid('stale-read', 'Something is wrong.', { facts: { laterKind: 'unwritten-value' } });
+  const failsWith = (shape: string) => failsAs({ checker }, { checker: 'checker', shape, because: 'It is wrong.' });
+  expect(['stale-read', 'unwritten-value', 'lost-update'].map(failsWith)).toEqual([true, true, false]);
+});

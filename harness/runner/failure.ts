@@ -19,7 +19,13 @@ export function failureOf(checkers: Verdicts, requestedChecker?: string): Failur
 
 export function failsAs(checkers: Verdicts, failure: Failure): boolean {
   const found = failureOf(checkers, failure.checker);
-  return found !== undefined && isSameFailure(found, failure);
+  if (found === undefined) return false;
+  const verdict = checkers[failure.checker];
+  // The finding shows the key that went wrong first. The failure may be that of another key.
+  const later = verdict?.valid === false ? verdict.finding?.facts.laterKind : undefined;
+  return (
+    isSameFailure(found, failure) || (typeof later === 'string' && isSameFailure({ ...found, shape: later }, failure))
+  );
 }
 
 /** Whether only the final reads of a run prove this failure: before them, the element may just be late. */
