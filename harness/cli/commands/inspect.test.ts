@@ -33,6 +33,12 @@ describe('harness inspect', () => {
     expect(Math.max(...wide.out.split('\n').map((line) => line.length))).toBeGreaterThan(100);
     const { result } = await sandbox.json(`inspect latest ${store}`);
     expect(result).toMatchObject({ verdict: false, headline: expect.any(String), witness: expect.any(Array) });
+    const file = sandbox.path('store', 'latest', 'results.json');
+    const size = { affected: { how: 'lost', ids: [2] }, extent: { count: 1, sentences: [] } };
+    const results = JSON.parse(readFileSync(file, 'utf8'));
+    for (const { finding = {} } of Object.values<{ finding?: object }>(results.checkers)) Object.assign(finding, size);
+    writeFileSync(file, JSON.stringify(results));
+    expect((await sandbox.json(`inspect latest --no-shrink ${store}`)).result).toMatchObject(size);
   });
 
   test('refuses a missing run, checker or version in one sentence', async () => {

@@ -5,6 +5,7 @@ import { causeOfRun } from '../../actions/explain.ts';
 import type { Json } from '../../core/json.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
+import { storedVerdicts } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { page } from '../../report/terminal/page.ts';
 import type { Command, Session } from '../command.ts';
@@ -53,7 +54,15 @@ export const inspect: Command = {
     const story = { ...told, next: withDebugStep(told.next, run, cause) };
     const about = { run: run.path, plan: planLine(run), pictureWidth: pictureWidth(session) };
     session.print(page({ story, cause, ...about, isVerbose: values.isOn('verbose') }, session));
-    session.printJson({ run: run.path, ...story, ...(cause && causeFields(cause)) } as unknown as Json);
+    const { affected, extent } =
+      storedVerdicts(run.results).find(({ checker }) => checker === told.checker)?.finding ?? {};
+    session.printJson({
+      run: run.path,
+      ...story,
+      ...(affected && { affected }),
+      ...(extent && { extent }),
+      ...(cause && causeFields(cause)),
+    } as unknown as Json);
     // Success means that the run was explained, also if the run is invalid.
     return EXIT.valid;
   },
