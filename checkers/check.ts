@@ -21,7 +21,7 @@ export type LibraryOptions = Pick<
   'algorithm' | 'signal' | 'timeLimitMs' | 'memoryLimitBytes' | 'onProgress'
 >;
 
-/** Judges a history. Throws if the events cannot be paired, or do not have the values of a built-in model. */
+/** Judges a history. Throws if the events cannot be paired, or lack a field that a built-in model reads. */
 export async function checkWithCore<V extends Vocabulary, S>(
   core: Core,
   history: CheckableHistory<V>,
@@ -29,23 +29,11 @@ export async function checkWithCore<V extends Vocabulary, S>(
   options: LibraryOptions & Pick<CheckOptions, 'interrupter'> = {},
 ): Promise<LinearizabilityResult> {
   const operations = isPaired(history) ? history : operationsOf(history);
-  if (isBuiltIn(model))
-    assertUnderstood(isPaired(history) ? eventsOf(history) : (history as readonly Op[]), model.name);
+  if (isBuiltIn(model)) assertUnderstood(operations as readonly Operation[], model.name);
   return checkOperations(isBuiltIn(model) ? withEqualValuesShared(operations) : operations, model, {
     ...options,
     core,
   });
-}
-
-/** Each operation as its two events, one operation after the other. */
-function eventsOf<V extends Vocabulary>(operations: readonly Operation<V>[]): readonly Op[] {
-  const events: Op[] = [];
-  for (const one of operations) {
-    const { id: index, f } = one;
-    events.push({ index, time: 0, process: 0, type: 'invoke', f, value: one.input });
-    if (one.outcome === 'ok') events.push({ index, time: 0, process: 0, type: 'ok', f, value: one.output });
-  }
-  return events;
 }
 
 /** Built-in models compare values with `===`, but the search compares states by their contents. */

@@ -16,7 +16,7 @@ import { stats } from './stats.ts';
 /**
  * Judges a history against a model: `await check(history, models['cas-register'])`. The history consists of events or
  * paired operations. The result names the algorithm that decided, and explains a violation. Throws if the events
- * cannot be paired, or if a built-in model does not understand a value.
+ * cannot be paired, or if a field that a built-in model reads is missing or has the wrong type.
  */
 export async function check<V extends Vocabulary, S>(
   history: CheckableHistory<V>,

@@ -1,10 +1,12 @@
 /** Tests the checker as a library, through the entries for Node and for browsers. */
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import type { Json } from '../harness/core/json.ts';
 import type { Op } from '../histories/op.ts';
 import type { RegisterOps } from '../histories/vocabularies.ts';
 import { check as checkInBrowser, loadCore } from './browser.ts';
 import { check, models } from './index.ts';
+import { modelFor } from './models/index.ts';
 import { expectNoNode } from './testing/imports.ts';
 
 const wrote = (index: number, process: number, type: 'invoke' | 'ok', value: number): Op<RegisterOps> => ({
@@ -36,6 +38,52 @@ describe('check', () => {
 
   test('refuses events that cannot be paired', async () => {
     await expect(check(stale.slice(1), models['cas-register'])).rejects.toThrow(/never invoked/);
+  });
+
+  type Call = readonly [f: string, input: Json, output: Json, type?: 'ok' | 'fail'];
+  const judged = (model: string, ...calls: readonly Call[]) =>
+    check(
+      calls.flatMap(([f, input, output, type = 'ok'], at): Op[] => [
+        { index: 2 * at, time: 2 * at, process: 0, type: 'invoke', f, value: input },
+        { index: 2 * at + 1, time: 2 * at + 1, process: 0, type, f, value: output },
+      ]),
+      modelFor(model),
+    );
+
+  test.each<readonly [string, string, Call, (value: number) => Call]>([
+    [
+      'other fields',
+      'register',
+      ['write', { value: 1, at: 5 }, { value: 1, at: 6, node: 'n1' }],
+      (value) => ['read', { level: 'ONE' }, { value, node: 'n2' }],
+    ],
+    ['an empty answer', 'register', ['write', { value: 1 }, null], (value) => ['read', { value: null }, { value }]],
+    ['no key in answers', 'register', ['write', { key: 1, value: 1 }, {}], (value) => ['read', { key: 1 }, { value }]],
+    ['fractions', 'counter', ['add', { delta: 0.5 }, {}], (value) => ['read', {}, { value: value / 2 }]],
+    ['a failed call', 'counter', ['add', null, null, 'fail'], (value) => ['read', {}, { value: value - 1 }]],
+    [
+      'no owner in answers',
+      'fenced-lock',
+      ['acquire', { owner: 'a' }, { token: 1 }],
+      (token) => ['release', { owner: 'a', token }, { released: true }],
+    ],
+  ])('judges a history with %s', async (_, model, first, second) => {
+    expect((await judged(model, first, second(1))).valid).toBe(true);
+    expect((await judged(model, first, second(2))).valid).toBe(false);
+  });
+
+  test.each<readonly [Call, string]>([
+    [['cas', { from: null, to: 1 }, { from: null, to: 1 }], 'the field applied of the output is missing'],
+    [['cas', { from: null, to: 1 }, { applied: 'no' }], 'the field applied of the output has the wrong type'],
+    [['read', {}, 4], 'the field value of the output is missing'],
+    [['write', 4, 4], 'the field value of the input is missing'],
+    [['read', {}, { key: 'x', value: null }], 'expected no key'],
+  ])('refuses %j', async (call, problem) => {
+    await expect(judged('cas-register', call)).rejects.toThrow(problem);
+  });
+
+  test('leaves an operation that the model lacks undecided', async () => {
+    expect((await judged('register', ['increment', {}, {}])).valid).toBe('unknown');
   });
 
   test('accepts a loaded core in a browser', async () => {

@@ -3,10 +3,10 @@
  * trust the types of their histories, so this must come before them.
  */
 import { excerptOf, UserError } from '../harness/core/errors.ts';
-import { isObject, type Json } from '../harness/core/json.ts';
-import type { Op } from './op.ts';
+import { isObject, type Json, objectOf } from '../harness/core/json.ts';
+import type { Op, Operation } from './op.ts';
 import { serviceShapes } from './service-shapes.ts';
-import type { ShapePair } from './shape.ts';
+import type { Shape, ShapePair } from './shape.ts';
 import { shapes, shapesOfModel } from './shapes.ts';
 import { canonical } from './values.ts';
 
@@ -24,10 +24,47 @@ export function misfitOf(history: readonly Op[], vocabulary: string, user: strin
   return known === undefined ? undefined : firstMisfit(history, known, user);
 }
 
-/** Throws a UserError for the first event that a built-in model would misread. Accepts everything for other models. */
-export function assertUnderstood(history: readonly Op[], model: string): void {
-  const misfit = misfitOf(history, model, `model ${model}`) ?? changedArgument(history);
-  if (misfit !== undefined) throw new UserError(`op ${misfit.index}: ${misfit.problem}`);
+/**
+ * Throws a UserError for the first operation that a built-in model would misread. Programs may pass more than files:
+ * other fields, fractions, and answers that do not repeat their arguments. No model reads those.
+ */
+export function assertUnderstood(operations: readonly Operation[], model: string): void {
+  const readers = new Map(Object.entries(shapesOfModel(model) ?? {}).map(([f, pair]) => [f, problemFinder(pair)]));
+  for (const operation of operations) {
+    const problem = readers.get(operation.f)?.(operation);
+    if (problem !== undefined) throw new UserError(`op ${operation.id}: ${operation.f} of model ${model}: ${problem}`);
+  }
+}
+
+function problemFinder({ input: call, output: answer }: ShapePair): (operation: Operation) => string | undefined {
+  const { fields } = call;
+  if (fields === undefined) {
+    return (one) => {
+      const steps = one.outcome === 'ok' ? one.output : one.input;
+      if (Array.isArray(steps) && steps.every(Array.isArray)) return undefined;
+      return `expected a list of [f, key, value], got ${excerptOf(steps)}`;
+    };
+  }
+  const asked = Object.entries(fields).filter(([name]) => name !== 'key');
+  const answered = Object.entries(answer.fields ?? {}).filter(([name]) => !Object.hasOwn(fields, name));
+  return (one) => {
+    const problem = wrongField(one.input, asked, 'input');
+    if (problem !== undefined || one.outcome !== 'ok') return problem;
+    const [key, other] = [objectOf(one.input).key, objectOf(one.output).key];
+    if (other !== key && other != null && canonical(other) !== canonical(key))
+      return `expected ${key === undefined ? 'no key' : `the key ${excerptOf(key)}`}, as in the invocation, got ${excerptOf(other)}`;
+    return wrongField(one.output, answered, 'output');
+  };
+}
+
+function wrongField(value: Json, fields: readonly (readonly [string, Shape])[], side: string): string | undefined {
+  const object = objectOf(value);
+  for (const [name, fits] of fields) {
+    const field = object[name];
+    if (fits(field) || (typeof field === 'number' && Number.isFinite(field) && fits(1))) continue;
+    return `the field ${name} of the ${side} ${field === undefined ? 'is missing' : 'has the wrong type'} in ${excerptOf(value)}`;
+  }
+  return undefined;
 }
 
 function firstMisfit(history: readonly Op[], known: Shapes, user: string): Misfit | undefined {

@@ -9,6 +9,8 @@ import type { Vocabulary } from './op.ts';
 export type Shape = ((value: Json | undefined) => boolean) & {
   /** For objects: names the first field that is wrong. */
   readonly complaintAbout?: (value: Json | undefined) => string | undefined;
+  /** For objects: the shape of each field. */
+  readonly fields?: { readonly [field: string]: Shape };
 };
 
 /** The shapes of input and output for each function of a vocabulary. */
@@ -64,5 +66,5 @@ export function object(fields: { readonly [field: string]: Shape }): Shape {
     const [wrong] = shapes.find(([field, fits]) => !fits(value[field])) ?? [];
     return wrong && `the field ${wrong} ${value[wrong] === undefined ? 'is missing' : 'has the wrong type'}`;
   };
-  return Object.assign(isValid, { complaintAbout });
+  return Object.assign(isValid, { complaintAbout, fields });
 }

@@ -17,6 +17,7 @@ import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
 import { assertUnderstood } from '../../histories/misfit.ts';
 import type { Op } from '../../histories/op.ts';
+import { operationsOf } from '../../histories/operations.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { needsLeader } from '../../nemesis/victims.ts';
@@ -263,9 +264,9 @@ export interface JudgedHistory {
   readonly witness?: Json;
 }
 
-/** Judges a history for linearizability. The model is given by name. Throws if it does not understand a value. */
+/** Judges a history for linearizability. The model is given by name. Throws if it would misread a value. */
 export async function judgeHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
-  assertUnderstood(history, options.model);
+  assertUnderstood(operationsOf(history), options.model);
   return judgeFittingHistory(withSharedValues(history), options);
 }
 

@@ -168,7 +168,7 @@ function tenuresOf(operations: readonly Operation<FencedLockOps>[], timeline: Ti
       openAcquires.push(i);
       continue;
     }
-    const { token, owner } = operation.output;
+    const [{ token }, { owner }] = [operation.output, operation.input];
     if (token === null) continue;
     const other = byToken.get(token);
     if (other) return illegal(`Token ${token} was handed out twice.`, [other.acquire, i]);

@@ -13,7 +13,7 @@ import { rejudgeRun } from '../../actions/check/judge-run.ts';
 import type { Choices, Judgement } from '../../actions/check/judgement.ts';
 import { UserError } from '../../core/errors.ts';
 import type { JsonObject } from '../../core/json.ts';
-import { judgeHistory } from '../../runner/judge.ts';
+import { judgeFittingHistory } from '../../runner/judge.ts';
 import { CHECKER_FLAGS, choicesOf, columnsOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
 import { type Checked, checkMany } from '../check-many.ts';
 import type { Command, Session } from '../command.ts';
@@ -177,5 +177,5 @@ async function judgeSource(
   if (model === undefined || isAsFile) return judgeFile({ ...choices, name, history, isNilSeen: true, judging });
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return { source: name, ...(await judgeHistory(withSharedValues(history), { ...judging, model })) };
+  return { source: name, ...(await judgeFittingHistory(withSharedValues(history), { ...judging, model })) };
 }
