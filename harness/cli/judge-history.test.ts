@@ -124,7 +124,15 @@ const heldTwice = `${hazelcast(0, 'acquire', 1, 'a', 5)} | ${hazelcast(0, 'acqui
 const releasedBlindly = `${heldOnce} | 1 invoke acquire 3 | 1 info acquire 3 | ${hazelcast(3, 'release', 4, 'b')}`;
 const twoPermits = `${hazelcast(0, 'acquire', 1, 'a')} | ${hazelcast(1, 'acquire', 2, 'b')}`;
 
+const bankRead = (balances: string): string => `0 invoke read | 0 ok read ${balances}`;
+const moved = `${bankRead('{0 5, 1 5}')} | 0 invoke transfer {:from 0 :to 1 :amount 5} | 0 ok transfer`;
+
 const others: readonly (readonly [what: string, lines: string, valid: Judgement['valid'], model?: string])[] = [
+  ['a bank that is read as nil', `${moved} | ${bankRead('nil')}`, 'unknown'],
+  ['the same as a bank', `${moved} | ${bankRead('nil')}`, 'unknown', 'bank'],
+  ['a read of a bank without an empty account', `${moved} | ${bankRead('{1 10}')}`, true],
+  ['a read of a bank without a full account', `${moved} | ${bankRead('{0 0}')}`, 'unknown'],
+  ['the same if reads may ask for some accounts', `${moved} | ${bankRead('{0 0}')}`, true, 'bank'],
   ['fences of Hazelcast', `${heldOnce} | ${hazelcast(1, 'acquire', 3, 'b', 6)}`, true],
   ['a fence of Hazelcast that falls', `${heldOnce} | ${hazelcast(1, 'acquire', 3, 'b', 4)}`, false],
   ['a release of a fence that nobody saw', releasedBlindly, true],
@@ -316,6 +324,19 @@ describe('registers', () => {
     expect(await judge(lines, 'cas-register:{"1":5,"2":6}')).toMatchObject({ valid: true });
     expect(await judge(lines, 'cas-register:5')).toMatchObject({ valid: false });
   });
+});
+
+test.each([
+  ['write', ':value 1 :error true', 'unknown'],
+  ['write', ':value 1 :exception true', 'unknown'],
+  ['write', ':value 1 :error :not-found', 'unknown'],
+  ['write', ':value 1 :message "OK" :success true', true],
+  ['read', ':value nil :error :not-found', true],
+  ['read', ':value nil :result 200', 'unknown'],
+])('an ok %s with %s is %s', async (f, fields, valid) => {
+  const text = `{:process 0 :type :invoke :f :${f} :value ${f === 'read' ? 'nil' : 1}} {:process 0 :type :ok :f :${f} ${fields}}`;
+  const file = { ...decodeHistory(text, 'x.edn'), name: 'x.edn', model: undefined, nil: undefined };
+  expect((await judgeFile({ ...file, judging: { signal } })).valid).toBe(valid);
 });
 
 // Each choice of a form has a chance of 1 in 30 or more, so 400 files try each several times.

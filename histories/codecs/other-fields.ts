@@ -22,6 +22,7 @@ const ROLES: readonly (readonly [name: RegExp, role: Role])[] = [
 const SUCCESS = /^(?:true|ok|success|20[014])$/i;
 /** Clients give this reason for a read that found nothing. */
 const NOT_FOUND = /not.?found|no.?node|not.?exist/i;
+const WRITES: ReadonlySet<string> = new Set('write cas put append add enqueue push insert transfer'.split(' '));
 const MOST_FIELDS = 1_000;
 /** Stands for a vector or a map, which can be neither a key nor a time. */
 const COLLECTION = Symbol('collection');
@@ -64,11 +65,12 @@ export class OtherFields {
   }
 
   add(event: RawEvent, others: ReadonlyMap<string, Edn> | undefined): void {
-    const { process, type, time, error } = event;
+    const { process, type, f, time, error } = event;
     if (process === 'nemesis') return;
     this.#hasTimes ||= time !== undefined;
     if (others !== undefined) for (const [name, value] of others) this.#add(event, name, value);
-    if (type === 'ok' && error !== undefined && !NOT_FOUND.test(error)) this.#add(event, 'error', error);
+    if (type === 'ok' && error !== undefined && (WRITES.has(f) || !NOT_FOUND.test(error)))
+      this.#add(event, 'error', error);
     this.#events++;
     if (type === 'invoke') this.#calls++;
   }
@@ -89,8 +91,9 @@ export class OtherFields {
       if (column.ids.size < column.ids.add(value).size) return;
     }
     if (type === 'fail' && (role === 'reason' || role === 'outcome')) return;
-    if (type === 'ok' && role !== 'other' && (own !== undefined || name !== 'result') && SUCCESS.test(String(value)))
-      return;
+    // `error: true` confirms nothing, and `result: 200` may be what was read.
+    const mayConfirm = role === 'reason' ? String(value) !== 'true' : name !== 'result' || own != null;
+    if (type === 'ok' && role !== 'other' && mayConfirm && SUCCESS.test(String(value))) return;
     column.line = line;
   }
 
