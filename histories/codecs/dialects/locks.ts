@@ -2,8 +2,8 @@
  * Dialect for locks and semaphores: `:acquire` and `:release`, usually without a value. The owner is the process, or
  * the `:client`, `:owner` or `:uid` in a map, as in the Hazelcast tests; sometimes only the completion names it.
  * `:fence` or `:token` is the token of a fenced lock. A whole number, or `:permits`, is the number of permits of a
- * semaphore, unless it is the `:uid` that Hazelcast's test gives to each request. Refusals have the type `:fail` and did not happen. If all values are maps with the fields of this harness's
- * own vocabulary, they are used unchanged.
+ * semaphore, unless it is the `:uid` that Hazelcast's test gives to each request. Refusals have the type `:fail` and did
+ * not happen. If all values are maps with the fields of this harness's own vocabulary, they are used unchanged.
  */
 
 import { stringifyJson } from '../../../harness/core/json.ts';
@@ -177,7 +177,7 @@ function ownersOf(events: readonly RawEvent[], naming: Naming, threads: number):
 
 /**
  * Finds the token of each release: the one that it names, or that of the last acquire by its owner. Empty if a release
- * may give up a token that nobody saw.
+ * may give up a token that nobody saw, or one of a later acquire.
  */
 function tokensOfReleases(events: readonly RawEvent[], naming: Naming, ownerOf: Owners): ReadonlyMap<RawEvent, number> {
   const tokenOf = new Map<RawEvent, number>();
@@ -186,6 +186,8 @@ function tokensOfReleases(events: readonly RawEvent[], naming: Naming, ownerOf: 
   /** Holders whose last acquire has an unknown outcome, and their releases. */
   const [uncertain, blind] = [new Set<string>(), new Set<RawEvent>()];
   const named = new Set<RawEvent>();
+  /** Releases without a token that may still take effect, with their holders. */
+  const pending = new Map<RawEvent, string>();
   for (const event of events) {
     const { process, type, f, value } = event;
     if (type === 'invoke') calls.set(process, event);
@@ -193,7 +195,10 @@ function tokensOfReleases(events: readonly RawEvent[], naming: Naming, ownerOf: 
     if (call === undefined) continue;
     const { token } = readableLock(value, naming) ?? {};
     const holder = `${stringifyJson(readableLock(call.value, naming)?.keyed.key)} ${ownerOf.get(call) ?? process}`;
+    if (type === 'ok' || type === 'fail') pending.delete(call);
     if (f === 'acquire') {
+      if (type === 'ok' || type === 'info')
+        for (const [release, by] of pending) if (by === holder && !named.has(release)) blind.add(release);
       if (type === 'info') uncertain.add(holder);
       if (type !== 'ok' || token === undefined) continue;
       lastToken.set(holder, token);
@@ -205,6 +210,7 @@ function tokensOfReleases(events: readonly RawEvent[], naming: Naming, ownerOf: 
     } else if (type === 'fail') blind.delete(call);
     else if (type === 'invoke') {
       tokenOf.set(call, lastToken.get(holder) ?? NO_TOKEN);
+      pending.set(call, holder);
       if (uncertain.has(holder)) blind.add(call);
     }
   }
