@@ -73,9 +73,7 @@ describe('check', () => {
   });
 
   test.each<readonly [Call, string]>([
-    [['cas', { from: null, to: 1 }, { from: null, to: 1 }], 'the field applied of the output is missing'],
     [['cas', { from: null, to: 1 }, { applied: 'no' }], 'the field applied of the output has the wrong type'],
-    [['read', {}, 4], 'the field value of the output is missing'],
     [['write', 4, 4], 'the field value of the input is missing'],
     [['read', {}, { key: 'x', value: null }], 'expected no key'],
   ])('refuses %j', async (call, problem) => {

@@ -28,12 +28,13 @@ function isReadOfNil(op: Op): op is Read {
   );
 }
 
-/** `empty` says what a read of nil has seen: `the register was unset`. */
-export const nilDoubt = (subject: string, empty: string): Doubt<NilReading> => ({
+const NOT_KNOWN = 'nil means that the value is not known, as in Knossos';
+
+/** For objects other than registers. `unknown` is the default, because a program may judge that reading alone. */
+export const nilDoubt = (subject: string): Doubt<NilReading> => ({
   name: 'nil',
   subject,
-  meanings: { seen: `nil means that ${empty}`, unknown: 'nil means that the value is not known, as in Knossos' },
-  isStrictestFirst: true,
+  meanings: { unknown: NOT_KNOWN, seen: 'nil means that nothing was there' },
 });
 
 type Doubtful = Pick<Decoded, 'history' | 'doubts'>;
@@ -43,7 +44,9 @@ export function withNilDoubt({ history, doubts = [] }: Doubtful, isSeen: boolean
   const reads = isSeen && assumed.nil === undefined ? 0 : history.reduce((sum, op) => sum + Number(isReadOfNil(op)), 0);
   if (reads === 0) return { history, doubts };
   const doubt = {
-    ...nilDoubt(reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`, 'the register was unset'),
+    ...nilDoubt(reads === 1 ? 'the read of nil' : `the ${reads} reads of nil`),
+    meanings: { seen: 'nil means that the register was unset', unknown: NOT_KNOWN },
+    isStrictestFirst: true,
     evidence: showsUnsetAsNil(history) ? NIL_WAS_SEEN : undefined,
   };
   const isIgnored = new Guesses(assumed).choose(doubt) === 'unknown';

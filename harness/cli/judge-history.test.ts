@@ -122,6 +122,7 @@ const hazelcast = (process: number, f: string, uid: number, client: string, fenc
 const heldOnce = `${hazelcast(0, 'acquire', 1, 'a', 5)} | ${hazelcast(0, 'release', 2, 'a')}`;
 const heldTwice = `${hazelcast(0, 'acquire', 1, 'a', 5)} | ${hazelcast(0, 'acquire', 2, 'a', 5)}`;
 const releasedBlindly = `${heldOnce} | 1 invoke acquire 3 | 1 info acquire 3 | ${hazelcast(3, 'release', 4, 'b')}`;
+const releasedLate = `${heldOnce} | 1 invoke release 3 | 1 info release 3 | ${hazelcast(3, 'acquire', 4, 'b', 6)} | ${hazelcast(0, 'acquire', 5, 'a', 7)}`;
 const twoPermits = `${hazelcast(0, 'acquire', 1, 'a')} | ${hazelcast(1, 'acquire', 2, 'b')}`;
 
 const bankRead = (balances: string): string => `0 invoke read | 0 ok read ${balances}`;
@@ -137,6 +138,8 @@ const others: readonly (readonly [what: string, lines: string, valid: Judgement[
   ['a fence of Hazelcast that falls', `${heldOnce} | ${hazelcast(1, 'acquire', 3, 'b', 4)}`, false],
   ['a release of a fence that nobody saw', releasedBlindly, true],
   ['the same as a fenced-lock', releasedBlindly, true, 'fenced-lock'],
+  ['a release that timed out, and may end a later tenure', releasedLate, true],
+  ['the same if it is named a fenced-lock', releasedLate, true, 'fenced-lock'],
   ['a holder that gets its fence again', heldTwice, 'unknown'],
   ['the same if that is allowed', heldTwice, true, 'reentrant-fenced-mutex'],
   ['the same if it is not', heldTwice, false, 'fenced-mutex'],
@@ -337,6 +340,15 @@ test.each([
   const text = `{:process 0 :type :invoke :f :${f} :value ${f === 'read' ? 'nil' : 1}} {:process 0 :type :ok :f :${f} ${fields}}`;
   const file = { ...decodeHistory(text, 'x.edn'), name: 'x.edn', model: undefined, nil: undefined };
   expect((await judgeFile({ ...file, judging: { signal } })).valid).toBe(valid);
+});
+
+test.each([
+  'add 1 | 0 ok add 1 | 0 invoke read | 0 ok read nil',
+  'enqueue 1 | 0 ok enqueue 1 | 0 invoke drain | 0 ok drain',
+])('decodeHistory does not make up an empty answer in: %s', (lines) => {
+  const { history, reread } = decodeHistory(ednOf(`0 invoke ${lines}`), 'x.edn');
+  expect(history.at(-1)?.type).not.toBe('ok');
+  expect(reread?.({ nil: 'seen' }).history.at(-1)?.type).toBe('ok');
 });
 
 // Each choice of a form has a chance of 1 in 30 or more, so 400 files try each several times.

@@ -422,8 +422,8 @@ test('the library compares vectors by their contents', async () => {
 });
 
 test.each([
-  ['cas', { from: null, to: 1 }, { from: null, to: 1 }, 'the field applied is missing'],
-  ['read', {}, 4, 'it is no object'],
+  ['cas', { from: null, to: 1 }, { from: null, to: 1 }, 'the field applied of the output is missing'],
+  ['read', {}, 4, 'the field value of the output is missing'],
   ['read', { key: 'a' }, { key: 'b', value: null }, 'as in the invocation'],
 ])('the library refuses a malformed %s: %#', async (f, input, output, says) => {
   const history = [

@@ -182,7 +182,6 @@ export const good: { readonly [file: string]: Expected } = {
       '0 add {"delta":5} -> {"delta":5} [0, 1]',
       '1 add {"delta":-2} -> ? [2, Infinity] (timeout)',
       '0 read {} -> {"value":3} [4, 5]',
-      '2 read {} -> {"value":0} [6, 7]',
     ],
   },
   'keyed-counter.edn': {
@@ -209,7 +208,6 @@ export const good: { readonly [file: string]: Expected } = {
     operations: [
       '0 add {"key":"k","element":"a"} -> {"key":"k","element":"a"} [0, 1]',
       '1 read {"key":"k"} -> {"key":"k","elements":["a"]} [2, 3]',
-      '1 read {"key":"k"} -> {"key":"k","elements":[]} [4, 5]',
     ],
   },
   'mutex.edn': {

@@ -141,7 +141,7 @@ function withElements(ok: RawEvent, guesses: Guesses): RawEvent {
     guesses.choose({ name: 'drain', subject, meanings: { unknown: 'it may have taken any values' }, isUnread: true });
     return ok;
   }
-  if (guesses.choose(nilDoubt(`the drain of nil on line ${ok.line}`, 'nothing was there')) === 'unknown') return ok;
+  if (guesses.choose(nilDoubt(`the drain of nil on line ${ok.line}`)) === 'unknown') return ok;
   return { ...ok, value: keyed.key === undefined ? [] : new Tuple(keyed.key, []) };
 }
 

@@ -96,7 +96,7 @@ export const elementsIn = (list: readonly Edn[]): readonly Element[] =>
 
 /** A completion with nil in place of the contents. Go writes an empty list so, and Knossos an unknown value. */
 export function readOfNil({ f, line }: RawEvent, empty: Json, guesses: Guesses): Completion {
-  const meaning = guesses.choose(nilDoubt(`the ${f} of nil on line ${line}`, 'nothing was there'));
+  const meaning = guesses.choose(nilDoubt(`the ${f} of nil on line ${line}`));
   return meaning === 'seen' ? { type: 'ok', value: empty } : { type: 'fail', error: unknownReadError };
 }
 
