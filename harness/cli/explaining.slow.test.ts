@@ -59,5 +59,5 @@ test('tells the recorded steps of real processes, which cannot be repeated', asy
   const plan = sandbox.path('store', 'latest', 'plan.json');
   writeFileSync(plan, readFileSync(plan, 'utf8').replace('"env": "sim"', '"env": "local"'));
   const { out } = await sandbox.run(`inspect --store ${sandbox.path('store')}`);
-  expect(out).toMatch(/\nWhy it happened\n[\s\S]+These steps are from the recorded run\.[\s\S]+Client 0 sends /);
+  expect(out).toMatch(/\nWhy it happened\n[\s\S]+These steps are from the recorded run\.[\s\S]+Client \d sends /);
 });

@@ -116,6 +116,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     around: 'Faults, leader changes and crashes in that time',
     next: 'Commands to go on with',
     missing: 'A sentence for each file of the run that cannot be read',
+    affected: 'All operations that the violation affects, if the checker can list them',
+    extent: 'The size, time and place of the violation',
     ...CAUSE,
   },
   debug: { node: 'The node that has stopped', timeNs: 'When it has stopped', port: 'The port for the debugger' },
