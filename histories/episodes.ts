@@ -50,6 +50,10 @@ export type TriedEpisodes = {
   readonly groups: readonly TriedGroup[];
   /** The number of groups that have not. */
   readonly groupsLeft: number;
+  /** The names of the first of these. */
+  readonly namesLeft?: readonly string[];
+  /** The time limit of real processes has ended the episodes. */
+  readonly isOutOfTime?: boolean;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */
   readonly obstacles: readonly string[];
   readonly serial?: ComparedEpisodes;

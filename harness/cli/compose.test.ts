@@ -371,6 +371,12 @@ test('a database that only the .env of a program names is replaced', async () =>
   expect(services.api.environment.DATABASE_URL).toMatch(/\{\{postgres\.(?:url|address)\}\}/);
 });
 
+test('Compose files with other names are offered', async () => {
+  write({ 'docker-compose-dev.yml': '', 'compose.prod.yaml': '' });
+  const { err } = await box.run('init');
+  expect(err.replaceAll(/\s+/g, ' ')).toContain('from compose.prod.yaml or docker-compose-dev.yml, name it');
+});
+
 describe('a start script', () => {
   const started = (script: string, lines = 'CMD ["/opt/start.sh"]', files: Texts = {}) =>
     init({

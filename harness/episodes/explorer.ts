@@ -32,6 +32,7 @@ const RACES: readonly { readonly size: number; readonly relation: Relation; read
   { size: 3, relation: 'same', round: 4 },
 ];
 const KILLS_ROUND = 2;
+const MAX_NAMES_LEFT = 10;
 /** After this share of the episodes, orders wait until all kills are tried. */
 const SHARE_OF_ORDERS = 2 / 3;
 /** The episodes of a group in its first round. */
@@ -41,6 +42,7 @@ const COST = { statements: 10, kill: 10 };
 
 /** One group in the rounds. */
 interface Line {
+  readonly name: string;
   readonly round: number;
   readonly kind: TriedGroup['kind'];
   isOpen(): boolean;
@@ -114,10 +116,13 @@ class Explorer {
       await this.#referee.afterRound();
     }
     const groups = lines.flatMap((line) => line.tried() ?? []);
+    const left = lines.filter((line) => line.tried() === undefined);
     const tried: TriedEpisodes = {
       episodes: this.#episodes,
       groups,
-      groupsLeft: lines.length - groups.length,
+      groupsLeft: left.length,
+      ...(left.length > 0 && { namesLeft: left.slice(0, MAX_NAMES_LEFT).map(({ name }) => name) }),
+      ...(this.#stage.isReal && this.#stage.isOver() && { isOutOfTime: true }),
       obstacles: [...this.#stage.gate.obstacles],
       ...(this.#serial && { serial: this.#serial.finish() }),
     };
@@ -215,7 +220,7 @@ class Explorer {
       return { name: group.name, kind: 'orders', tried, left, strayed, ...(reason !== undefined && { doubt: reason }) };
     };
     const isOpen = (): boolean => orders.left > 0 && !isStuck;
-    return { round, kind: 'orders', isOpen, play, tried: () => (hasBegun ? tried() : undefined) };
+    return { name: group.name, round, kind: 'orders', isOpen, play, tried: () => (hasBegun ? tried() : undefined) };
   }
 
   /** None if the request writes nothing. */
@@ -237,7 +242,16 @@ class Explorer {
         : { name: group.name, kind: 'kills', ...counts, left: kills.length };
     return kills.length === 0
       ? []
-      : [{ round: KILLS_ROUND, kind: 'kills', isOpen: () => kills.length > 0, play, tried }];
+      : [
+          {
+            name: `kills in ${group.name}`,
+            round: KILLS_ROUND,
+            kind: 'kills',
+            isOpen: () => kills.length > 0,
+            play,
+            tried,
+          },
+        ];
   }
 
   /** Makes fresh objects. Undefined if a request does not succeed. */

@@ -95,6 +95,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
     const typed = `test --target ${pathOf('examples/payments/repaired/target.yaml')} --seed 1 --nemesis kill`;
     const [few, one] = [await sandbox.json(`${typed} --episodes 6`), await sandbox.json(`${typed} --episodes 1`)];
     expect(few.result.tested?.episodes?.groups).toContainEqual(expect.objectContaining({ kind: 'kills', tried: 1 }));
+    expect(one.result.tested?.episodes?.namesLeft).toContain('refund and refund');
     expect([few.code, one.code, one.result.checkers.nemesis?.valid]).toEqual([0, 2, 'unknown']);
   });
 

@@ -27,7 +27,9 @@ const MAX_LINES = 12;
 
 /** One line for each group, such as `all 6 orders of pay and pay`, and then what was left out. */
 export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: true }): readonly string[] {
-  const { groups, groupsLeft, obstacles } = tried;
+  const { groups, groupsLeft, namesLeft = [], obstacles, isOutOfTime } = tried;
+  const more = namesLeft.length < groupsLeft ? '; ...' : '';
+  const names = namesLeft.length === 0 ? '' : `: ${namesLeft.join('; ')}${more}`;
   const complete = groups.filter((group) => isComplete(group, tried));
   // Those with a gap matter most, so they are never among the hidden ones while a complete one is shown.
   const hidden = [...groups.filter((group) => !complete.includes(group)), ...complete].slice(MAX_LINES);
@@ -36,10 +38,12 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
   return [
     ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
     ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
-    ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun`]),
+    ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun${names}`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
-    ...(hasGaps && hasAdvice ? ['harness test with a higher --episodes tries more'] : []),
+    ...(hasGaps && hasAdvice
+      ? [`harness test with a higher ${isOutOfTime ? '--time-limit' : '--episodes'} tries more`]
+      : []),
   ];
 }
 

@@ -3,7 +3,7 @@
  * works unchanged, so that the user can adapt it step by step to their own service. In a project with a Compose file, it
  * writes a target with the services of that file instead.
  */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { codeOf } from '../../../histories/runs/json-file.ts';
 import { UserError } from '../../core/errors.ts';
@@ -56,6 +56,9 @@ export const init: Command = {
       );
     }
     if (profiles.length > 0) throw new UserError('--profile needs a Compose file: name one with --compose');
+    const others = readdirSync(cwd).filter((name) => /^(?:docker-)?compose[\w.-]*\.ya?ml$/.test(name));
+    if (others.length > 0 && !values.isOn('example'))
+      session.warn(`to make a target from ${others.sort().join(' or ')}, name it: harness init FILE`);
     const runner = runnerOf(cwd);
     const folder = resolve(cwd, positional);
     const place = (name: string): string => `./${relative(cwd, join(folder, name))}`;
