@@ -27,7 +27,7 @@ async function json(words: string): Promise<StoredResult & Partial<CauseFields>>
 const withoutServers = reasonWithout('postgres', 'redis-server');
 const images = ['base', 'postgres', 'redis'].map((name) => `harness/${name}:local`);
 const IN_POSTGRES = [/^select from seats .*0 rows|^select from seats .*no rows/i, /^insert into seats/i] as const;
-const IN_REDIS = [/^LLEN .* 0$/, /^RPUSH /] as const;
+const IN_REDIS = [/^LLEN .* 0$/, /^MULTI.* RPUSH /] as const;
 
 describe.for([
   { where: 'local --fabric proxy', place: 'postgres', shown: IN_POSTGRES, reason: withoutServers },

@@ -97,7 +97,7 @@ test('the lost update of the README is replayed, shrunk to three requests, and e
   const stored = realpathSync(join(store, 'latest'));
   expect(await harness('replay', stored)).toContain('the history is identical');
   expect(await harness('shrink', stored)).toMatch(/operations +\d+ +3\n.*\nmessage events +0 +0\n/);
-  expect(await harness('inspect', stored)).toMatch(/Why it happened\s+Lost update/);
+  expect(await harness('inspect', stored)).toMatch(/Why it happened\s+In the shrunk run: Lost update/);
   const { actions = [] } = storedCause(openRun(stored))?.interleaving ?? {};
   // Both requests read the seat before one of them writes it.
   const methods = actions.filter(({ kind }) => kind === 'call').map(({ text }) => /GET|PUT/.exec(text)?.[0]);
