@@ -26,6 +26,7 @@ const BUNDLED = new Set([
   'msgpackr',
   'picocolors',
   'pure-rand',
+  'set-cookie-parser',
   'string-width',
   'tinypool',
   'wrap-ansi',

@@ -15,7 +15,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'answered-before-replication',
     'linearizable',
-    /^(?:Stale read|Lost update): client \d+ (?:read|replaced) .+, but .+ had been written .+ earlier\.$/,
+    /^Lost update: clients \d+ and \d+ both replaced .+ in key \d+, by \d+ and by \d+\.$/,
     /╞═+╡/,
   ],
   [

@@ -40,7 +40,7 @@ export const exportRun: Command = {
   },
   examples: [
     ['latest --out history.edn', 'Write a history for tools that read Jepsen, such as Knossos and Elle'],
-    ['latest --out bug.md', 'Write a bug report: versions, witness, steps, and the command that repeats the run'],
+    ['latest --out bug.md', 'Write a bug report, with versions, witness, steps and the replay command'],
     ['latest --format junit', 'Print JUnit XML for CI'],
     ['latest --plot witness --out failure.svg', 'Draw the violation'],
   ],

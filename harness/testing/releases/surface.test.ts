@@ -18,6 +18,7 @@ const ACCEPTED = [
   /^library > type (?:CodedTarget|TargetDefinition) > (?:files|ready|status) > /,
   /^library > type (?:TargetDefinition|OperatorDefinition) > \w+ > \(1\) > (?:nodesOf|urlOf) /,
   /^library > type AnyWorkload > \w+ > \(1\) > nodes /,
+  /^library > type Rule > never > \(1\) > (?:calls|allCalls) /,
   // The generic type of 85fa564 had these fields, too.
   / > invoke > \(1\) > (?:f|value) /,
   // 094d887 promises these fields to their readers. `planOf` and `runPool` fill them in.

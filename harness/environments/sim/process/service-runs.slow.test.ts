@@ -51,9 +51,9 @@ test('a seed gives the same run on every machine and version of Node.js', async 
   }
   expect(runs).toMatchInlineSnapshot(`
     [
-      "express 04fc476ec28a27dc",
-      "hono-ws 576c85c34150bc04",
-      "ioredis 1e592bd1ba4567a0",
+      "express 74f74ea772cc9c05",
+      "hono-ws f166a1c57322b480",
+      "ioredis c6419e884abdeaec",
     ]
   `);
 });
