@@ -30,6 +30,7 @@ const deletes = (name: string, last: string) => csv(`value,${name} | 0,set,1, | 
 const puts = (expected: number) => csv(`value,expected | 0,put,1, | 0,put,2,1 | 1,put,3,${expected}`);
 const bank = (last: number) =>
   csv(`from,to,amount,result | 0,read,,,,"[5,5]" | 0,transfer,0,1,2, | 0,read,,,,"[3,${last}]"`);
+const silent = csv('result | 0,acquire,true | 1,acquire, | 0,release,true');
 const transfer = '{:from 0 :to 1 :amount 2}';
 
 /** A text as the verdict is the name of the doubt that leaves it unknown. */
@@ -46,6 +47,13 @@ const cases: readonly Case[] = [
   ['a refusal of a free lock', csv('result | 0,acquire,false'), 'refusals'],
   ['a refused release of the holder', edn('0 acquire nil -> true | 0 release nil -> false'), 'refusals'],
   ['the OK and the nil of Redis', csv('result | 0,acquire,OK | 1,acquire,'), 'silent-acquire'],
+  ['an empty answer that is a grant', silent, false, { assumed: { 'silent-acquire': 'acquired' } }],
+  ['an empty answer that is a timeout', silent, true, { assumed: { 'silent-acquire': 'unknown' } }],
+  [
+    'empty answers of both kinds',
+    csv('result | 0,acquire, | 1,acquire, | 0,release,1 | 2,acquire,1'),
+    'silent-acquire',
+  ],
   ['a token and nil', edn('0 acquire nil -> 5 | 1 acquire nil -> nil'), 'silent-acquire'],
   ['a lock in the words of the harness', edn('0 acquire {:owner "a"} -> {:owner "a" :token 3}'), true],
   ['an answer about another element', edn('0 add 1 -> 1 | 0 contains 2 -> [1 false]'), 'answer'],

@@ -125,7 +125,7 @@ const AMBIGUOUS: readonly Row[] = [
   ['blank', 'a row of a write without a status, while others say `ok`', '`ok`, `unknown`'],
   ['refusals', '`false` as the answer of a lock', '`state`: it shows who had the lock; `failure`: it shows nothing'],
   ['acquire-zero', 'acquires that answer 1 or 0', '`refused`, `success`: what 0 means, unless the releases show it'],
-  ['silent-acquire', 'an acquire without an answer, while others have one', '`refused`, `acquired`'],
+  ['silent-acquire', 'an acquire without an answer, while others have one', '`refused`, `acquired`, `unknown`'],
   ['release-zero', 'releases that answer 0', '`refused`, `success`'],
   ['grants', 'acquires that answer other numbers; if they repeat, you must choose', '`tokens`, `ignored`'],
   ['object', 'locks of Hazelcast with the fence 0', '`semaphore`, `lock`'],

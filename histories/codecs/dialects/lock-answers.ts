@@ -78,8 +78,9 @@ export function withLockAnswers(
     else if (isFlag || isNumber || isAcknowledgement(answer)) changed.set(ok, { ...ok, value: call.value });
   }
   const grants = answers.some(({ ok, answer }) => ok.f === 'acquire' && (isWhole(answer) || isAcknowledgement(answer)));
-  if (grants && blanks[0] !== undefined && isNilRefusal(blanks[0], hasTokens, guesses))
-    for (const ok of blanks) changed.set(ok, refusal(ok, hasTokens, guesses));
+  const silence = grants && blanks[0] !== undefined ? meaningOfSilence(blanks[0], hasTokens, guesses) : 'acquired';
+  for (const ok of silence === 'acquired' ? [] : blanks)
+    changed.set(ok, silence === 'refused' ? refusal(ok, hasTokens, guesses) : { ...ok, type: 'info' });
   // A release is called with the token that it gives back.
   const namesToken = (event: RawEvent): boolean => event.f === 'release' && tokens.has(bareOf(event));
   return events.map((event) => {
@@ -136,16 +137,15 @@ function areTokens(numbers: readonly Answered[], guesses: Guesses): boolean {
   return meaning === 'tokens';
 }
 
-/** Redis answers SET NX with OK or with nil. */
-function isNilRefusal({ line }: RawEvent, hasTokens: boolean, guesses: Guesses): boolean {
-  const meaning = guesses.choose({
+/** Redis answers SET NX with OK or with nil. A table may also leave the cell empty after a timeout. */
+function meaningOfSilence({ line }: RawEvent, hasTokens: boolean, guesses: Guesses): string {
+  return guesses.choose({
     name: 'silent-acquire',
     subject: `the acquire on line ${line}, which has no answer as others do`,
-    meanings: { refused: 'it was refused', acquired: 'it got the lock' },
+    meanings: { refused: 'it was refused', acquired: 'it got the lock', unknown: 'it may have got the lock' },
     // No model has grants with and without a token, so the second meaning cannot be judged.
     isUnread: hasTokens,
   });
-  return meaning === 'refused';
 }
 
 /** A try may also fail while the lock is free, for example if it reaches no quorum. */

@@ -54,14 +54,17 @@ export function asJepsenEvents(cells: Cells, timeline: Timeline): Decoded {
   }
 }
 
-/** Finds the changes that lack the answer which others of their kind have. PHP prints `false` as the empty text. */
+/**
+ * Finds the changes that lack the answer which others of their kind have. PHP prints `false` as the empty text.
+ * `lock-answers.ts` decides this for an acquire, in all formats.
+ */
 function blanksIn(cells: Cells): (f: string, row: number) => boolean {
   const { op, result, applied } = cells.of;
   const answered = new Map<string, boolean>();
   const hasAnswer = (row: number): boolean =>
     !isEmpty(applied?.at(row)) || (!isEmpty(result?.at(row)) && outcomeNamed(result?.at(row)) === undefined);
   return (f, row) => {
-    if (WITHOUT_ARGUMENT.has(f) || !isEmpty(result?.at(row)) || hasAnswer(row)) return false;
+    if (WITHOUT_ARGUMENT.has(f) || f === 'acquire' || !isEmpty(result?.at(row)) || hasAnswer(row)) return false;
     const isOfKind = (at: number): boolean => String(op?.at(at)).trim().toLowerCase() === f;
     if (!answered.has(f)) answered.set(f, cells.find((at) => hasAnswer(at) && isOfKind(at)) !== undefined);
     return answered.get(f) === true;
