@@ -58,17 +58,18 @@ function withEqualValuesShared<V extends Vocabulary>(operations: readonly Operat
   })) as Operation<V>[];
 }
 
-/** The same for the values that transactions write and read. A list is read as its elements. */
+/** The same for the keys and values of transactions. A list is read as its elements. */
 function withStepsShared<V extends Vocabulary>(operations: readonly Operation<V>[]): readonly Operation<V>[] {
-  const isWritten = (step: Json): boolean => Array.isArray(step) && step[0] !== 'r' && isCollection(step[2]);
+  const needsSharing = (step: Json): boolean =>
+    Array.isArray(step) && (isCollection(step[1]) || (step[0] !== 'r' && isCollection(step[2])));
   const stepsOf = (value: Json): readonly Json[] => (Array.isArray(value) ? value : []);
-  if (!operations.some(({ input }) => Array.isArray(input) && input.some(isWritten))) return operations;
+  if (!operations.some(({ input }) => Array.isArray(input) && input.some(needsSharing))) return operations;
   const hasLists = operations.some(({ input }) => stepsOf(input).some((step) => stepsOf(step)[0] === 'append'));
   const share = valueSharer();
   const shared = (steps: Json): Json =>
     stepsOf(steps).map((step) => {
       const [f = null, key = null, value = null] = stepsOf(step);
-      return [f, key, hasLists && f === 'r' && Array.isArray(value) ? value.map(share) : share(value)];
+      return [f, share(key), hasLists && f === 'r' && Array.isArray(value) ? value.map(share) : share(value)];
     });
   return operations.map((one) => ({
     ...one,

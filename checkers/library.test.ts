@@ -147,6 +147,7 @@ describe('the events of a program', () => {
     ['Map', (value) => new Map([['x', value]])],
     ['Set', (value) => new Set([value])],
     ['ArrayBuffer', (value) => Uint8Array.of(value).buffer],
+    ['DataView', (value) => new DataView(Uint8Array.of(0, value).buffer, 1)],
     ['RegExp', (value) => new RegExp(`${value}`)],
   ])('may have %s as values', async (_, make) => {
     const reading = (value: number) =>
@@ -174,8 +175,37 @@ describe('the events of a program', () => {
     expect([await reading(1), await reading(2)]).toEqual([false, true]);
   });
 
-  test('are refused with values whose contents are hidden', async () => {
-    await expect(validOf(eventsOf([0, 0, 'write', { of: new WeakMap() }]))).rejects.toThrow('without visible contents');
+  const serial = (f: string, ...operations: readonly (readonly unknown[])[]) =>
+    operations
+      .flatMap(([input, output = input]) => [
+        ['invoke', input],
+        ['ok', output],
+      ])
+      .map(([type, value], index) => ({ index, time: index, process: 0, type, f, value })) as Op[];
+
+  test.each(['rw-register', 'multi-register'])('may have dates as the keys of %s', async (name) => {
+    const reading = async (value: number | null) => {
+      const events = serial(
+        'txn',
+        [[['w', new Date(1), 1]]],
+        [[['r', new Date(1), null]], [['r', new Date(1), value]]],
+      );
+      return (await check(events, modelFor(name))).valid;
+    };
+    expect([await reading(null), await reading(1)]).toEqual([false, true]);
+  });
+
+  const hidden = new WeakMap();
+  test.each([
+    ['register', 'write', { value: { of: hidden } }],
+    ['register', 'write', { value: new Set([hidden]) }],
+    ['register', 'write', { value: new Map([['x', hidden]]) }],
+    ['register', 'write', { key: hidden, value: 1 }],
+    ['rw-register', 'txn', [['w', 'x', hidden]]],
+    ['list-append', 'txn', [['append', hidden, 1]]],
+  ])('are refused with contents that are hidden: %s, %s %o', async (name, f, value) => {
+    await expect(check(serial(f, [value]), modelFor(name))).rejects.toThrow('without visible contents');
+    if (f === 'txn') expect(checkTransactions(serial(f, [value])).unknownBecause).toContain('without visible contents');
   });
 
   test.each([

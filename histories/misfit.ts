@@ -8,7 +8,7 @@ import type { Op, Operation } from './op.ts';
 import { serviceShapes } from './service-shapes.ts';
 import type { Shape, ShapePair } from './shape.ts';
 import { shapes, shapesOfModel } from './shapes.ts';
-import { canonical, isOpaque } from './values.ts';
+import { canonical, isOpaque, OPAQUE } from './values.ts';
 
 export interface Misfit {
   /** The index of the event. */
@@ -47,6 +47,7 @@ function problemFinder({ input: call, output: answer }: ShapePair): (operation: 
   if (fields === undefined) {
     return (one) => {
       const steps = one.outcome === 'ok' ? one.output : one.input;
+      if (isOpaque(steps)) return `a step has ${OPAQUE}`;
       if (Array.isArray(steps) && steps.every(Array.isArray)) return undefined;
       return `expected a list of [f, key, value], got ${excerptOf(steps)}`;
     };
@@ -54,9 +55,10 @@ function problemFinder({ input: call, output: answer }: ShapePair): (operation: 
   const asked = Object.entries(fields).filter(([name]) => name !== 'key');
   const answered = Object.entries(answer.fields ?? {}).filter(([name]) => !Object.hasOwn(fields, name));
   return (one) => {
-    const problem = wrongField(one.input, asked, 'input');
+    const { key } = objectOf(one.input);
+    const problem = isOpaque(key) ? `the key has ${OPAQUE}` : wrongField(one.input, asked, 'input');
     if (problem !== undefined || one.outcome !== 'ok') return problem;
-    const [key, other] = [objectOf(one.input).key, objectOf(one.output).key];
+    const other = objectOf(one.output).key;
     if (other !== key && other != null && canonical(other) !== canonical(key))
       return `expected ${key === undefined ? 'no key' : `the key ${excerptOf(key)}`}, as in the invocation, got ${excerptOf(other)}`;
     return wrongField(one.output, answered, 'output');
@@ -67,8 +69,7 @@ function wrongField(value: Json, fields: readonly (readonly [string, Shape])[], 
   const object = objectOf(value);
   for (const [name, fits] of fields) {
     const field = object[name];
-    if (isOpaque(field))
-      return `the field ${name} of the ${side} has an object without visible contents: pass plain values`;
+    if (isOpaque(field)) return `the field ${name} of the ${side} has ${OPAQUE}`;
     if (fits(field) || (typeof field === 'number' && Number.isFinite(field) && fits(1))) continue;
     return `the field ${name} of the ${side} ${field === undefined ? 'is missing' : 'has the wrong type'} in ${excerptOf(value)}`;
   }

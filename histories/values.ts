@@ -20,15 +20,20 @@ function hiddenContents(value: object): string | undefined {
   if (value instanceof Map || value instanceof Set)
     return `${value instanceof Map ? 'Map' : 'Set'}(${Array.from<Json, string>(value, canonical).sort().join(',')})`;
   if (value instanceof ArrayBuffer) return `ArrayBuffer(${new Uint8Array(value).join(',')})`;
+  if (value instanceof DataView)
+    return `DataView(${new Uint8Array(value.buffer, value.byteOffset, value.byteLength).join(',')})`;
   if ('toJSON' in value && typeof value.toJSON === 'function') return `(${canonical(value.toJSON())})`;
   const text = 'toString' in value ? String(value) : '';
   return text === '' || text.startsWith('[object ') ? undefined : `(${JSON.stringify(text)})`;
 }
 
+export const OPAQUE = 'an object without visible contents: pass plain values';
+
 /** Whether a value has an instance of a class that shows no contents, so that all of them would count as equal. */
 export function isOpaque(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
   if (Array.isArray(value)) return value.some(isOpaque);
+  if (value instanceof Map || value instanceof Set) return [...value].some(isOpaque);
   const fields = Object.values(value);
   if (fields.length > 0) return fields.some(isOpaque);
   return (value.constructor?.name ?? 'Object') !== 'Object' && hiddenContents(value) === undefined;

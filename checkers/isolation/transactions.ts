@@ -2,7 +2,7 @@
 import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../../histories/op.ts';
 import { ranksOf } from '../../histories/operations.ts';
-import { canonical } from '../../histories/values.ts';
+import { isOpaque, OPAQUE, valueSharer } from '../../histories/values.ts';
 import { type Key, LOST_ROW, type TxnValue, UNMATCHED_ROW } from '../../histories/vocabularies.ts';
 import { outOfRange } from '../out-of-range.ts';
 
@@ -107,7 +107,8 @@ const hasCollection = (op: MicroOp): boolean => isCollection(op[1]) || (op[0] !=
 
 /** Makes equal vectors and maps one object, because keys and values are compared with `===`. */
 class Collections {
-  readonly #known = new Map<string, unknown>();
+  readonly #share = valueSharer();
+  #isEmpty = true;
 
   inWrites(ops: readonly MicroOp[]): readonly MicroOp[] {
     if (!ops.some(hasCollection)) return ops;
@@ -121,7 +122,7 @@ class Collections {
         `The client has completed T${id} with a read that is no list. It must return all elements.`,
       );
     }
-    if (this.#known.size === 0) return ops;
+    if (this.#isEmpty) return ops;
     return ops.map(([f, key, value]) => {
       const isList = f === 'r' && kind !== 'register' && Array.isArray(value);
       return [f, key, isList ? value.map((element) => this.#shared(element)) : this.#shared(value)];
@@ -130,9 +131,9 @@ class Collections {
 
   #shared(value: unknown): unknown {
     if (!isCollection(value)) return value;
-    const name = canonical(value as Json);
-    if (!this.#known.has(name)) this.#known.set(name, value);
-    return this.#known.get(name);
+    if (isOpaque(value)) throw new Unjudgeable(`A transaction has ${OPAQUE}.`);
+    this.#isEmpty = false;
+    return this.#share(value as Json);
   }
 }
 
