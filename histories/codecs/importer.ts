@@ -23,7 +23,7 @@ import { type OtherClock, OtherFields } from './other-fields.ts';
 import type { PieceDecoder } from './pieces.ts';
 import { withPossibleKeys } from './possible-keys.ts';
 import { RepeatedValues } from './repeated-values.ts';
-import type { Instant } from './times.ts';
+import { type Instant, zoneGuard } from './times.ts';
 
 /** The last step of all decoders for Jepsen's formats, so that a run gives the same history in every format. */
 export class EventImporter {
@@ -33,6 +33,7 @@ export class EventImporter {
   readonly #table = new EventTable();
   readonly #extent = new Extent();
   readonly #fields: OtherFields;
+  readonly #guardZone: ReturnType<typeof zoneGuard>;
   #last: { readonly line: number; readonly text: string; readonly endings: Endings } | undefined;
 
   constructor(file: string, model: string | undefined, recogniser: Recogniser = recognise) {
@@ -40,10 +41,12 @@ export class EventImporter {
     this.#model = model;
     this.#recognise = recogniser;
     this.#fields = new OtherFields(file);
+    this.#guardZone = zoneGuard(file);
   }
 
   /** `others` are the fields that a RawEvent does not have. */
   readonly add = (event: RawEvent, others?: ReadonlyMap<string, Edn>): void => {
+    if (event.date !== undefined && event.process !== 'nemesis') this.#guardZone(event.date, event.line);
     this.#extent.add(event);
     this.#fields.add(event, others);
     this.#table.add(event);

@@ -7,7 +7,7 @@ import { type Guesses, kindOfField, unreadField, wordsOf } from './doubts.ts';
 import type { Edn, RawEvent } from './edn.ts';
 import { jointKey, type PossibleKey } from './possible-keys.ts';
 import { SharedIds } from './shared-ids.ts';
-import { parseTime, unitOfField } from './times.ts';
+import { isWrittenDate, parseTime, unitOfField, zoneGuard } from './times.ts';
 
 /** `counter`: it may number the events. `id`: harmless unless two operations have the same. */
 type Role = 'harmless' | 'clock' | 'counter' | 'id' | 'reason' | 'outcome' | 'possible-key' | 'run' | 'other';
@@ -158,6 +158,8 @@ export class OtherFields {
       if (meaning === 'time') [time, isCertain] = [column, true];
     }
     if (time === undefined && keys.length === 0) return {};
+    const guardZone = zoneGuard(this.#file);
+    for (const date of time?.values ?? []) if (isWrittenDate(date)) guardZone(date, time?.firstLine ?? 1);
     const clock = time && { name: time.name, unitNs: unitOfField(time.name), isCertain };
     return { complete: completer(time?.values, keys), ...(clock && { clock }) };
   }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { decodeHistory } from './index.ts';
 import { Clock, type Instant, parseTime, unitOfField } from './times.ts';
 
 const TEN = BigInt(Date.parse('2026-03-01T10:00:00Z')) * 1_000_000n;
@@ -43,4 +44,20 @@ test.each<readonly [string, readonly Instant[], readonly number[]]>([
   clock.unitNs = unitOfField(field);
   for (const instant of instants) clock.add(instant);
   expect(instants.map(clock.converter())).toEqual(nanoseconds);
+});
+
+test.each(['time', 'timestamp'])('events are refused if only some dates in %s have a zone', (field) => {
+  const read = (...times: readonly string[]) => {
+    const events = times.map((time, at) => ({
+      process: 0,
+      type: at ? 'ok' : 'invoke',
+      f: 'write',
+      value: 1,
+      [field]: time,
+    }));
+    return decodeHistory(events.map((event) => JSON.stringify(event)).join('\n'), 'f').history.length;
+  };
+  expect(() => read('2026-03-01T10:00:00Z', '2026-03-01T11:00:01')).toThrow(/^f:\d: expected a date with a zone/);
+  expect(read('2026-03-01T10:00:00Z', '2026-03-01T11:00:01+01:00')).toBe(2);
+  expect(read('2026-03-01T10:00:00', '2026-03-01T10:00:01')).toBe(2);
 });

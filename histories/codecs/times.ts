@@ -3,6 +3,8 @@
  * can be compared. Their unit shows only in the whole file, so a `Clock` turns them into nanoseconds at the end. The
  * unit changes the durations in an explanation, and never the order.
  */
+import { excerptOf } from '../../harness/core/errors.ts';
+import { malformed } from './decoded.ts';
 import { type Guesses, wordsOf } from './doubts.ts';
 
 /** In the unit of the file. A date is a bigint of nanoseconds since 1970. */
@@ -46,8 +48,24 @@ export function parseTime(value: unknown): Instant | undefined {
   return parseTime(text.length > 15 && /^[-+]?\d+$/.test(text) ? BigInt(text) : Number(text.replace(',', '.')));
 }
 
-/** Of a text that is a date. */
-export const hasZone = (date: string): boolean => /:\d\d(?:[.,]\d+)? ?[-+ZUG]/i.test(date);
+const hasZone = (date: string): boolean => /:\d\d(?:[.,]\d+)? ?[-+ZUG]/i.test(date);
+
+/** Of a value that is a time. */
+export const isWrittenDate = (time: unknown): time is string => typeof time === 'string' && time.includes(':');
+
+/**
+ * Returns a function that gets each date of a file, and refuses the file if only some have a zone. The others may be in
+ * the local time of their writer, which cannot be compared with a zone.
+ */
+export function zoneGuard(file: string): (date: string, line: number) => void {
+  let hasZones: boolean | undefined;
+  return (date, line) => {
+    hasZones ??= hasZone(date);
+    if (hasZones === hasZone(date)) return;
+    const expected = `expected a date ${hasZones ? 'with' : 'without'} a zone, like the first one, got ${excerptOf(date)}`;
+    throw malformed(file, line, `${expected}: give all dates a zone, or none`);
+  };
+}
 
 function parseDate(text: string): bigint | undefined {
   const found = DATE.exec(text) ?? DATE.exec(withIsoDay(text));

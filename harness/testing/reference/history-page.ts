@@ -41,7 +41,7 @@ const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
 
 const EVENTS = [
   'A process may have a name, except in `jsonl` and logs. Explanations use these names in their sentences. If no event has a process, a completion belongs to the open invocation of the same function.',
-  'A time is a number, digits in a string, or a date such as `2026-03-01T10:00:00.5Z`. A date without a zone is in UTC. The field is `time`, or has a name like `time_ns`, `timestamp` or `t`. Without times, or with -1, the order of the lines counts.',
+  'A time is a number, digits in a string, or a date such as `2026-03-01T10:00:00.5Z`. All dates of a file must have a zone, or none. The field is `time`, or has a name like `time_ns`, `timestamp` or `t`. Without times, or with -1, the order of the lines counts.',
   'The unit of times changes only the durations in explanations. It comes from the name of the field, or from the size of times since 1970. Otherwise whole numbers are nanoseconds, and fractions are seconds.',
   'A file is sorted by time if it lists one whole operation after the other, for example by client, or if its completions do not follow their invocations.',
   '`check` and `checkTransactions` of the library follow these rules if times go backwards. Where a file would need `--assume order`, their result is unknown.',

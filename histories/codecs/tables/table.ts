@@ -6,7 +6,7 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import { exactNumber } from '../../../harness/core/input.ts';
 import type { Json } from '../../../harness/core/json.ts';
 import { malformed } from '../decoded.ts';
-import { hasZone, type Instant, parseTime } from '../times.ts';
+import { type Instant, parseTime, zoneGuard } from '../times.ts';
 import { type Columns, isHeader, isTimeRole, positionsOf, type Role, requireColumns } from './columns.ts';
 
 /** Undefined if it is empty, or if the row lacks the field. */
@@ -81,7 +81,7 @@ export class Table {
   length = 0;
   /** The first line with a time that is a date. */
   dateLine: number | undefined;
-  #hasZones: boolean | undefined;
+  readonly #guardZone: ReturnType<typeof zoneGuard>;
   /** A row that was cut, so that its outcome is unknown. */
   lostRow: number | undefined;
   #numberLine: number | undefined;
@@ -98,6 +98,7 @@ export class Table {
 
   constructor({ file, line, names, columns = {}, isText = false, definesEmpty = false, model }: Setup) {
     this.file = file;
+    this.#guardZone = zoneGuard(file);
     this.isText = isText;
     this.definesEmpty = definesEmpty;
     this.model = model;
@@ -158,21 +159,13 @@ export class Table {
     if (second === undefined) {
       const time = parseTime(name);
       if (typeof time !== 'bigint') return undefined;
-      if (!name.startsWith('0001')) this.#noteZone(name);
+      if (!name.startsWith('0001')) this.#guardZone(name, this.lineOf(this.length - 1));
       second = Number(time - this.#origin);
       if (this.#seconds.size === MAX_SECONDS) this.#seconds.clear();
       this.#seconds.set(name, second);
     }
     const time = second + Number(fraction) * (FRACTION_NS[fraction.length] as number);
     return Number.isSafeInteger(second) && Number.isSafeInteger(time) ? time : undefined;
-  }
-
-  /** A date without a zone may be in the local time of its writer, which cannot be compared with a zone. */
-  #noteZone(date: string): void {
-    this.#hasZones ??= hasZone(date);
-    if (this.#hasZones === hasZone(date)) return;
-    const expected = `expected a date ${this.#hasZones ? 'with' : 'without'} a zone, as on line ${this.dateLine}`;
-    throw malformed(this.file, this.lineOf(this.length - 1), `${expected}: give all dates a zone, or none`);
   }
 
   #parse(position: number, cell: Json): Instant | undefined {
@@ -194,7 +187,7 @@ export class Table {
     if (text.includes(':')) {
       if (text.startsWith('0001')) return undefined;
       this.dateLine ??= line;
-      this.#noteZone(text);
+      this.#guardZone(text, line);
       this.#origin ??= BigInt(time);
       return parseTime(BigInt(time) - this.#origin);
     }
