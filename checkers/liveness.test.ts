@@ -247,6 +247,13 @@ test.each<[number, boolean | 'unknown']>([
     [2_000, tries * CONCURRENCY, 'invoke', 'release'],
     [2_100, tries * CONCURRENCY, 'ok', 'release'],
   ];
-  const history = historyFrom([healed, ...lost.flat(), ...served, over]);
-  expect(await liveness({ concurrency: CONCURRENCY }).check(history, signal)).toMatchObject({ valid });
+  // The refusals of another client are no violation, and do not make one of the attempt.
+  const refused: EventLine[] = [
+    [2_200, 1, 'invoke', 'acquire'],
+    [2_300, 1, 'fail', 'acquire'],
+  ];
+  for (const others of [[], refused]) {
+    const history = historyFrom([healed, ...lost.flat(), ...served, ...others, over]);
+    expect(await liveness({ concurrency: CONCURRENCY }).check(history, signal)).toMatchObject({ valid });
+  }
 });

@@ -75,7 +75,8 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionO
     if (attempts.some(({ succeeded, errors }) => succeeded === 0 && errors.every(isUnexplained) && errors.length > 0)) {
       return inDoubt(verdict, 'But the cluster has answered, and the answers were not understood (see exceptions).');
     }
-    if (attempts.every((one) => one.succeeded > 0 || wasGivenUp(one, attempts))) {
+    const hanging = attempts.filter(isHanging);
+    if (hanging.length > 0 && hanging.every((one) => wasGivenUp(one, attempts))) {
       return inDoubt(verdict, 'But each was tried only once, and its client was served afterwards.');
     }
     const lateNs = (history[healed]?.time ?? 0) + spanNs * LATE_SHARE;
@@ -167,8 +168,7 @@ function slowedDown(
   { timeoutSeconds, kindOf }: { readonly timeoutSeconds: number } & Pick<Counting, 'kindOf'>,
 ): string | undefined {
   const successes = successesIn(history, kindOf);
-  const hanging = attempts.filter((one) => one.succeeded === 0 && !isRefused(one));
-  for (const unserved of new Set(hanging.map(({ f }) => f))) {
+  for (const unserved of new Set(attempts.filter(isHanging).map(({ f }) => f))) {
     const last = successes.filter(({ kind }) => kind === unserved).slice(-LAST_SUCCESSES);
     if (last.length < LAST_SUCCESSES || fastestOf(last) < timeoutSeconds * SLOW_SHARE) continue;
     return (
@@ -219,7 +219,7 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
   const sum = (of: (one: Attempts) => number): number => attempts.reduce((total, one) => total + of(one), 0);
   const clients = new Set(attempts.map(({ thread }) => thread)).size;
   const unserved = attempts.filter(({ succeeded }) => succeeded === 0);
-  const [hanging, refused] = [unserved.filter((one) => !isRefused(one)), unserved.filter(isRefused)];
+  const [hanging, refused] = [attempts.filter(isHanging), unserved.filter(isRefused)];
   const [tried, succeeded] = [sum((one) => one.tried), sum((one) => one.succeeded)];
   const evidence = { clients, tried, succeeded, unserved: threadsOf(unserved).length };
   const unknown = (because: string): Verdict => ({ valid: 'unknown', because, evidence });
@@ -297,6 +297,7 @@ function attemptsAfter(events: readonly Op[], { concurrency, timeoutNsOf, kindOf
 }
 
 const isRefused = ({ tried, failed, refused }: Attempts): boolean => failed === tried && refused > 0;
+const isHanging = (attempts: Attempts): boolean => attempts.succeeded === 0 && !isRefused(attempts);
 const threadsOf = (attempts: readonly Attempts[]): readonly number[] => [
   ...new Set(attempts.map(({ thread }) => thread)),
 ];

@@ -3,7 +3,7 @@ import { randomOf } from '../core/random.ts';
 import { simulate } from '../generators/simulate.ts';
 import { reentrantLock } from './mutex.ts';
 
-test('a client whose acquire after the faults had no answer releases that lock, and acquires another', () => {
+test('a client whose acquire after the faults had no answer acquires another lock', () => {
   const generator = reentrantLock.finalGenerator({ keyCount: 1, nodes: 3, opsPerKey: 10, settings: {} });
   let calls = 0;
   const events = simulate({
@@ -14,5 +14,5 @@ test('a client whose acquire after the faults had no answer releases that lock, 
     maxOps: 10,
   });
   const ends = events.filter(({ type }) => type !== 'invoke').map(({ op, type }) => `${op.f} ${type}`);
-  expect(ends).toEqual(['acquire info', 'release ok', 'acquire ok', 'release ok']);
+  expect(ends).toEqual(['acquire info', 'acquire ok', 'release ok']);
 });

@@ -172,7 +172,6 @@ const replacedSoon = (locks: State['locks'], key: Key | undefined): State['locks
 interface FinalState {
   readonly attempt: number;
   readonly held: Held | undefined;
-  readonly wasAnswered: boolean;
   readonly isFinished: boolean;
   readonly notBefore: number;
 }
@@ -182,7 +181,7 @@ function finalLocks<V extends Vocabulary>({ acquire, release, read }: Dialect<V>
   return clients(
     eachThread(
       react<V, FinalState>(
-        { attempt: 0, held: undefined, wasAnswered: false, isFinished: false, notBefore: 0 },
+        { attempt: 0, held: undefined, isFinished: false, notBefore: 0 },
         {
           next(state, context, thread) {
             if (state.isFinished) return null;
@@ -196,11 +195,10 @@ function finalLocks<V extends Vocabulary>({ acquire, release, read }: Dialect<V>
             const lockEvent = read(event);
             if (lockEvent.type === 'invoke') return state;
             const isOk = lockEvent.type === 'ok';
-            // The release of a lock whose acquire had no answer does not show that acquires are served.
-            if (isOk && lockEvent.f === 'release' && state.wasAnswered) return { ...state, isFinished: true };
+            if (isOk && lockEvent.f === 'release') return { ...state, isFinished: true };
             const notBefore = isOk ? 0 : lockEvent.time + msToNs(RETRY_DELAY_MS);
-            const wasAnswered = state.wasAnswered || (isOk && lockEvent.f === 'acquire');
-            return { ...state, held: heldAfter(state.held, lockEvent), wasAnswered, notBefore };
+            // A lock whose acquire had no answer is left behind, because its release may rightly fail for ever.
+            return { ...state, held: isOk ? heldAfter(state.held, lockEvent) : state.held, notBefore };
           },
         },
       ),
