@@ -19,7 +19,7 @@ import {
   simulatedNumbers,
   usesAllMinutes,
 } from './campaign.ts';
-import { isRealTime } from './entry.ts';
+import { drawsVictims, isRealTime } from './entry.ts';
 import type { Journal } from './journal.ts';
 import { RealLane, type RealTask } from './real-lane.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
@@ -174,7 +174,8 @@ class CampaignDriver {
   #task(runNumber: RunNumber): CampaignTask {
     const { campaign } = this.#options.journal;
     const drawn = drawRun(campaign, runNumber);
-    return { plan: drawn.plan, runNumber, drawn, nemeses: campaign.entries[drawn.entry]?.nemeses ?? [] };
+    const { nemeses = [], draws } = campaign.entries[drawn.entry] ?? {};
+    return { plan: drawn.plan, runNumber, drawn, nemeses, ...(draws && { draws }) };
   }
 
   /**
@@ -202,10 +203,8 @@ class CampaignDriver {
     const { runNumber, drawn, stored } = finished.task;
     const done = { ...runNumber, drawn, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {
-      this.#record({
-        ...recordOf(done, outcomeWithAnyVictim(finished.outcome)),
-        ...(stored && { without: stored.without }),
-      });
+      const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
+      this.#record({ ...recordOf(done, outcome), ...(stored && { without: stored.without }) });
       return;
     }
     const { error } = finished;

@@ -3,7 +3,7 @@
  * the version of its draws, a stored journal fully describes its runs.
  */
 
-import { type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
+import { aimsAtLeader, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -52,7 +52,12 @@ export interface Entry extends Amounts {
   };
 }
 
-export const isFixed = ({ draws }: Entry, field: string): boolean => draws?.fixed.includes(field) === true;
+export const isFixed = ({ draws }: Pick<Entry, 'draws'>, field: string): boolean =>
+  draws?.fixed.includes(field) === true;
+
+/** Whether each shape that aims at the leader was drawn, and not named by the user. Without nemeses, plans are given. */
+export const drawsVictims = (entry: Pick<Entry, 'nemeses' | 'draws'>): boolean =>
+  entry.nemeses.length > 0 && !(isFixed(entry, 'nemeses') && entry.nemeses.some(aimsAtLeader));
 
 export const isRealTime = ({ env }: Pick<Entry, 'env'>): boolean => env !== DEFAULTS.env;
 

@@ -16,7 +16,7 @@ import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
 import type { DrawnRun } from './campaign.ts';
-import type { Entry } from './entry.ts';
+import { drawsVictims, type Entry } from './entry.ts';
 import { outcomeOf as kindOf } from './record.ts';
 
 /** Most real runs wait most of the time. The load of the machine decides how many of these places are used. */
@@ -24,7 +24,7 @@ const RUNS_PER_JOB = 8;
 /** Near the end of the time, this many runs in a row are passed over in search of one that is short enough. */
 const MOST_PASSED_OVER = 8;
 
-export interface RealTask extends Task {
+export interface RealTask extends Task, Pick<Entry, 'draws'> {
   readonly drawn: Pick<DrawnRun, 'entry' | 'way'>;
   /** The nemeses that are left out if the machine does not support them. */
   readonly nemeses: Entry['nemeses'];
@@ -167,20 +167,20 @@ export class RealRuns {
     this.#options = options;
   }
 
-  async run(drawn: TestPlan, { nemeses }: Pick<Entry, 'nemeses'>, runner: Runner = runTest): Promise<StoredRun> {
+  async run(drawn: TestPlan, entry: Pick<Entry, 'nemeses' | 'draws'>, runner: Runner = runTest): Promise<StoredRun> {
     const impossible = this.#impossibleFor(drawn);
     for (;;) {
       const without = namesIn(drawn).filter((name) => impossible.has(name));
       try {
         return {
-          ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner, nemeses.length > 0)),
+          ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner, drawsVictims(entry))),
           without,
         };
       } catch (error) {
         if (!(error instanceof ImpossibleNemeses)) throw error;
         for (const name of error.nemeses) impossible.add(name);
         // If every nemesis of the entry is unsupported, nothing that the user asked for would be tested.
-        if (nemeses.every((name) => impossible.has(name))) throw error;
+        if (entry.nemeses.every((name) => impossible.has(name))) throw error;
         this.#options.onImpossible?.(drawn.env, error.message);
       }
     }

@@ -8,6 +8,7 @@ import { familyOf } from '../../nemesis/decision.ts';
 import { WITHOUT_RULES } from '../episodes/serial/verdict.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
+import { hasMissedLeader } from '../runner/missed-leader.ts';
 import { LOST_WORKER, type RunOutcome } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
 import type { Way } from './ways.ts';
@@ -170,7 +171,8 @@ function causeOf({ valid, problems }: RunOutcome, [doubt]: Doubts): Cause | null
   return doubt === undefined ? null : { checker: doubt[0], shape: 'unknown', because: doubt[1].because };
 }
 
-function effectiveFamilies({ nemesis }: RunOutcome): readonly string[] {
+function effectiveFamilies({ nemesis, problems }: RunOutcome): readonly string[] {
+  if (hasMissedLeader(problems.nemesis)) return [];
   const effective = Object.entries(nemesis).filter(([, { bites }]) => bites > 0);
   return [...new Set(effective.map(([name]) => familyOf(name)))];
 }

@@ -74,15 +74,15 @@ test.each(['leader-down', 'disk:slow-sync+primaries'])('%s tests nothing if `sta
   expect(checkers.nemesis).toMatchObject({ valid: 'unknown', because: expect.stringContaining('hit random nodes') });
 });
 
-test.each(['kill:primaries', 'leader-down'])(
-  '%s is unknown without a leader, unless any victim will do',
-  async (name) => {
-    const { result } = await tinyRun(system('correct'), { nemesis: `${name}@0.2` });
-    expect(result).toMatchObject({
-      valid: 'unknown',
-      checkers: { nemesis: { because: expect.stringMatching(/^kill:primaries hit random nodes.* Add a status/) } },
-    });
-    const drawn = outcomeWithAnyVictim(outcomeWith(result));
-    expect([drawn.valid, drawn.problems, drawn.result?.valid]).toEqual([true, {}, true]);
-  },
-);
+test.each([
+  ['kill:primaries', true],
+  ['leader-down', 'unknown'],
+])('%s is unknown without a leader, and %s in a campaign that has drawn it', async (name, valid) => {
+  const { result } = await tinyRun(system('correct'), { nemesis: `${name}@0.2` });
+  expect(result).toMatchObject({
+    valid: 'unknown',
+    checkers: { nemesis: { because: expect.stringMatching(/^kill:primaries hit random nodes.* Add a status/) } },
+  });
+  const drawn = outcomeWithAnyVictim(outcomeWith(result));
+  expect([drawn.valid, 'nemesis' in drawn.problems, drawn.result?.valid]).toEqual([valid, valid !== true, valid]);
+});

@@ -44,6 +44,14 @@ test('a campaign of correct code is valid, fits on a screen, and appears in harn
   expect(drawn.out).toMatch(/quiet [^\n]+\nagain /);
 });
 
+test.each([
+  ['kill', false],
+  ['kill:primaries', true],
+])('a campaign with %s on a target without a leader has left kills untried: %s', async (nemesis, isUntried) => {
+  const { out } = await campaign(`--target epaxos --nemesis ${nemesis} --time-limit 4 --runs 3 --seed 1`);
+  expect(/^Not tried .*kill/m.test(out)).toBe(isUntried);
+});
+
 test('a failure is reported once, can be replayed, and is shrunk to a regression', async () => {
   const typed =
     '--target raft --bug answered-before-replication --nemesis partition,kill --nodes 3 --time-limit 5 --seed 3';
