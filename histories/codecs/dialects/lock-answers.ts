@@ -19,9 +19,16 @@ interface Answered {
 const bareOf = ({ value }: RawEvent): Edn => toNumber(splitKey(value ?? null).value);
 const isWhole = (value: Edn): boolean => Number.isSafeInteger(value) || typeof value === 'bigint';
 
-/** `blanks` are the acquires that completed with no more than they were called with. */
-function answersIn(events: readonly RawEvent[]): { answers: readonly Answered[]; blanks: readonly RawEvent[] } {
-  const [answers, blanks]: [Answered[], RawEvent[]] = [[], []];
+interface Answers {
+  readonly answers: readonly Answered[];
+  /** The acquires that completed with no more than they were called with. */
+  readonly blanks: readonly RawEvent[];
+  /** The values of the field `acquired`, in answers that are maps. */
+  readonly flags: ReadonlySet<Edn>;
+}
+
+function answersIn(events: readonly RawEvent[]): Answers {
+  const [answers, blanks, flags]: [Answered[], RawEvent[], Set<Edn>] = [[], [], new Set()];
   const calls = new Map<RawEvent['process'], RawEvent>();
   const last = new Map<string, Answered>();
   for (const event of events) {
@@ -36,14 +43,16 @@ function answersIn(events: readonly RawEvent[]): { answers: readonly Answered[];
     // A client may also release after a refusal, which is then refused, too.
     if (before?.ok.f === 'acquire' && f === 'release' && type === 'ok' && answer !== false) before.release = { answer };
     const asked = call && bareOf(call);
-    const isSameMap = answer instanceof Map && asked instanceof Map && answer.size === asked.size;
+    const isSameMap =
+      answer instanceof Map && asked instanceof Map && [...answer.keys()].every((name) => asked.has(name));
     if (f === 'acquire' && type === 'ok' && (answer === null || isSameMap)) blanks.push(event);
+    else if (f === 'acquire' && answer instanceof Map && answer.has('acquired')) flags.add(answer.get('acquired'));
     if (call !== undefined && value != null && typeof answer !== 'object' && answer !== asked) {
       answers.push({ call, ok: event, answer });
       last.set(holder, answers.at(-1) as Answered);
     }
   }
-  return { answers, blanks };
+  return { answers, blanks, flags };
 }
 
 export function withLockAnswers(
@@ -51,8 +60,9 @@ export function withLockAnswers(
   model: string | undefined,
   guesses: Guesses,
 ): readonly RawEvent[] {
-  const { answers, blanks } = answersIn(events);
-  if (answers.length === 0) return events;
+  const all = answersIn(events);
+  const { answers, blanks } = all;
+  if (answers.length === 0 && all.flags.size === 0) return events;
   const numbers = answers.filter(({ ok, answer }) => ok.f === 'acquire' && isWhole(answer));
   const isFenced = /fenced/.test(model ?? '');
   const areFlags = !isFenced && numbers.every(({ answer }) => answer === 0 || answer === 1);
@@ -77,8 +87,7 @@ export function withLockAnswers(
     else if (isToken) changed.set(ok, withFields(ok, { token: answer }));
     else if (isFlag || isNumber || isAcknowledgement(answer)) changed.set(ok, { ...ok, value: call.value });
   }
-  const grants = answers.some(({ ok, answer }) => ok.f === 'acquire' && (isWhole(answer) || isAcknowledgement(answer)));
-  const silence = grants && blanks[0] !== undefined ? meaningOfSilence(blanks[0], hasTokens, guesses) : 'acquired';
+  const silence = meaningOfSilence(all, hasTokens, guesses);
   for (const ok of silence === 'acquired' ? [] : blanks)
     changed.set(ok, silence === 'refused' ? refusal(ok, hasTokens, guesses) : { ...ok, type: 'info' });
   // A release is called with the token that it gives back.
@@ -138,11 +147,16 @@ function areTokens(numbers: readonly Answered[], guesses: Guesses): boolean {
 }
 
 /** Redis answers SET NX with OK or with nil. A table may also leave the cell empty after a timeout. */
-function meaningOfSilence({ line }: RawEvent, hasTokens: boolean, guesses: Guesses): string {
-  return guesses.choose({
+function meaningOfSilence({ answers, blanks: [blank], flags }: Answers, hasTokens: boolean, guesses: Guesses): string {
+  if (blank === undefined) return 'acquired';
+  const others = answers.flatMap(({ ok, answer }) => (ok.f === 'acquire' ? [answer] : []));
+  const grants = flags.has(true) || others.some((answer) => isWhole(answer) || isAcknowledgement(answer));
+  if (!grants && !flags.has(false) && !others.includes(false)) return 'acquired';
+  const meanings = { acquired: 'it got the lock', unknown: 'it may have got the lock' };
+  return guesses.choose<string>({
     name: 'silent-acquire',
-    subject: `the acquire on line ${line}, which has no answer as others do`,
-    meanings: { refused: 'it was refused', acquired: 'it got the lock', unknown: 'it may have got the lock' },
+    subject: `the acquire on line ${blank.line}, which has no answer as others do`,
+    meanings: grants ? { refused: 'it was refused', ...meanings } : meanings,
     // No model has grants with and without a token, so the second meaning cannot be judged.
     isUnread: hasTokens,
   });
