@@ -195,6 +195,18 @@ describe('the events of a program', () => {
     expect([await reading(null), await reading(1)]).toEqual([false, true]);
   });
 
+  test.each([
+    ['dates', () => new Date(1)],
+    ['vectors', () => [1, 2]],
+  ])('may have %s as the keys of kv', async (_, key) => {
+    const reading = async (value: string) => {
+      const events = serial('put', [{ key: key(), value: 'a' }], [{ key: key() }, { key: key(), value }]);
+      const history = events.map((op, at) => (at < 2 ? op : { ...op, f: 'get' }));
+      return (await check(history as Op[], modelFor('kv'))).valid;
+    };
+    expect([await reading(''), await reading('a')]).toEqual([false, true]);
+  });
+
   const hidden = new WeakMap();
   test.each([
     ['register', 'write', { value: { of: hidden } }],

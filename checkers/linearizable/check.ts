@@ -22,6 +22,7 @@ import { violationOf } from './kinds/index.ts';
 import { type Interrupter, Limits } from './limits.ts';
 import { earliestViolation } from './other-keys.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
+import { partKeys } from './part-keys.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
 import { modelError } from './states.ts';
 import { survey, UNSURVEYED } from './survey.ts';
@@ -287,10 +288,11 @@ function partsOf<V extends Vocabulary, S>(
   limits: Limits,
 ): readonly Part<V>[] | Error {
   if (!model.partition) return [{ key: undefined, operations }];
+  const partKey = partKeys(model);
   let current: Operation<V> | undefined;
   const keyOf = (operation: Operation<V>): string => {
     current = operation;
-    return model.partition?.(operation) ?? '';
+    return partKey(operation) ?? '';
   };
   try {
     return limits.callModel(() => split(operations, keyOf));

@@ -9,6 +9,7 @@ import type { Model } from '../models/model.ts';
 import { set } from '../models/sets.ts';
 import { intAt, outOfRange } from '../out-of-range.ts';
 import type { Part } from './explanation.ts';
+import { partKeys } from './part-keys.ts';
 
 const NO_PART = -1;
 
@@ -37,12 +38,13 @@ export class HistoryParts<V extends Vocabulary> {
 
   #split<S>(events: number, model: Model<V, S>): boolean {
     if (model.partition === undefined) return false;
+    const partKey = partKeys(model);
     const byKey = new Map<string, number>();
     const partAt = new Int32Array(events).fill(NO_PART);
     for (let at = 0; at < events; at++) {
       const operation = this.#pairing.invokedAt(at);
       if (operation === undefined) continue;
-      const key = model.fs.includes(operation.f) ? keyOf(model, operation) : undefined;
+      const key = model.fs.includes(operation.f) ? keyOf(partKey, operation) : undefined;
       if (key === undefined) return false;
       let part = byKey.get(key);
       if (part === undefined) {
@@ -82,9 +84,9 @@ export class HistoryParts<V extends Vocabulary> {
   }
 }
 
-function keyOf<V extends Vocabulary, S>(model: Model<V, S>, operation: Operation<V>): string | undefined {
+function keyOf<O>(partKey: (operation: O) => string | undefined, operation: O): string | undefined {
   try {
-    return model.partition?.(operation);
+    return partKey(operation);
   } catch {
     // The check of the plain operations meets the same error, and reports it.
     return undefined;
