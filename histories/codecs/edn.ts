@@ -12,7 +12,7 @@ import { malformed } from './decoded.ts';
 import { EdnReader, sortSet } from './edn-reader.ts';
 import { isNatural } from './jsonl.ts';
 import { isTooDeep, MAX_DEPTH, tooDeep } from './pieces.ts';
-import { type Instant, isWrittenDate, parseTime } from './times.ts';
+import { dateText, type Instant, parseTime } from './times.ts';
 
 /**
  * A parsed EDN value: a scalar, an array (for vectors, lists and sorted sets), a Map, or `{ tag, val }` for a tagged value.
@@ -162,7 +162,8 @@ export function toRawEvent(fields: EventFields, file: string, line: number, mark
   if (hasTime && time === undefined) throw wrong('time', 'a number, or a date like 2026-03-01T10:00:00.5Z');
   const event: { -readonly [Field in keyof RawEvent]: RawEvent[Field] } =
     time === undefined ? { line, process, type, f, value } : { line, process, type, f, value, time };
-  if (isWrittenDate(fields.time)) event.date = fields.time;
+  const date = dateText(fields.time);
+  if (date !== undefined) event.date = date;
   if (key !== undefined) event.key = key;
   if (typeof observed === 'boolean') event.isObserved = observed;
   if (process === UNNUMBERED && typeof given === 'string') event.processName = given;

@@ -7,7 +7,7 @@ import { type Guesses, kindOfField, unreadField, wordsOf } from './doubts.ts';
 import type { Edn, RawEvent } from './edn.ts';
 import { jointKey, type PossibleKey } from './possible-keys.ts';
 import { SharedIds } from './shared-ids.ts';
-import { isWrittenDate, parseTime, unitOfField, zoneGuard } from './times.ts';
+import { dateText, parseTime, unitOfField, zoneGuard } from './times.ts';
 
 /** `counter`: it may number the events. `id`: harmless unless two operations have the same. */
 type Role = 'harmless' | 'clock' | 'counter' | 'id' | 'reason' | 'outcome' | 'possible-key' | 'run' | 'other';
@@ -62,6 +62,8 @@ interface Meanings {
 export class OtherFields {
   readonly #file: string;
   readonly #columns = new Map<string, Column>();
+  /** The line of each event, as long as another field may have the times. */
+  readonly #lines: number[] = [];
   #events = 0;
   #calls = 0;
   #hasTimes = false;
@@ -77,6 +79,7 @@ export class OtherFields {
     if (others !== undefined) for (const [name, value] of others) this.#add(event, name, value);
     if (type === 'ok' && error !== undefined && (WRITES.has(f) || !NOT_FOUND.test(error)))
       this.#add(event, 'error', error);
+    if (!this.#hasTimes && this.#columns.size > 0) this.#lines.push(event.line);
     this.#events++;
     if (type === 'invoke') this.#calls++;
   }
@@ -159,7 +162,10 @@ export class OtherFields {
     }
     if (time === undefined && keys.length === 0) return {};
     const guardZone = zoneGuard(this.#file);
-    for (const date of time?.values ?? []) if (isWrittenDate(date)) guardZone(date, time?.firstLine ?? 1);
+    time?.values.forEach((value, at) => {
+      const date = dateText(value);
+      if (date !== undefined) guardZone(date, this.#lines[at] ?? 1);
+    });
     const clock = time && { name: time.name, unitNs: unitOfField(time.name), isCertain };
     return { complete: completer(time?.values, keys), ...(clock && { clock }) };
   }

@@ -57,7 +57,14 @@ test.each(['time', 'timestamp'])('events are refused if only some dates in %s ha
     }));
     return decodeHistory(events.map((event) => JSON.stringify(event)).join('\n'), 'f').history.length;
   };
-  expect(() => read('2026-03-01T10:00:00Z', '2026-03-01T11:00:01')).toThrow(/^f:\d: expected a date with a zone/);
+  expect(() => read('2026-03-01T10:00:00Z', '2026-03-01T11:00:01')).toThrow(/^f:2: expected a date with a zone/);
   expect(read('2026-03-01T10:00:00Z', '2026-03-01T11:00:01+01:00')).toBe(2);
   expect(read('2026-03-01T10:00:00', '2026-03-01T10:00:01')).toBe(2);
+});
+
+test.each(['time', 'timestamp'])('an #inst in %s counts as a date with a zone', (field) => {
+  const event = (type: string, time: string) => `{:process 0 :type :${type} :f :write :value 1 :${field} ${time}}\n`;
+  const read = (end: string) => decodeHistory(event('invoke', '#inst "2026-03-01T10:00:00Z"') + event('ok', end), 'f');
+  expect(() => read('"2026-03-01T11:00:01"')).toThrow(/^f:2: expected a date with a zone/);
+  expect(read('"2026-03-01T10:00:01Z"').history).toHaveLength(2);
 });

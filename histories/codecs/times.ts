@@ -50,8 +50,11 @@ export function parseTime(value: unknown): Instant | undefined {
 
 const hasZone = (date: string): boolean => /:\d\d(?:[.,]\d+)? ?[-+ZUG]/i.test(date);
 
-/** Of a value that is a time. */
-export const isWrittenDate = (time: unknown): time is string => typeof time === 'string' && time.includes(':');
+/** The text of a time that is a date. An `#inst` of EDN is parsed already, and is in UTC unless it names a zone. */
+export function dateText(time: unknown): string | undefined {
+  if (time instanceof Date) return time.toISOString();
+  return typeof time === 'string' && time.includes(':') ? time : undefined;
+}
 
 /**
  * Returns a function that gets each date of a file, and refuses the file if only some have a zone. The others may be in
