@@ -197,8 +197,9 @@ function finalLocks<V extends Vocabulary>({ acquire, release, read }: Dialect<V>
             const isOk = lockEvent.type === 'ok';
             if (isOk && lockEvent.f === 'release') return { ...state, isFinished: true };
             const notBefore = isOk ? 0 : lockEvent.time + msToNs(RETRY_DELAY_MS);
-            // A lock whose acquire had no answer is left behind, because its release may rightly fail for ever.
-            return { ...state, held: isOk ? heldAfter(state.held, lockEvent) : state.held, notBefore };
+            // After an unknown outcome the lock is left behind, because its release may rightly fail for ever.
+            const held = lockEvent.type === 'info' ? undefined : heldAfter(state.held, lockEvent);
+            return { ...state, held, notBefore };
           },
         },
       ),
