@@ -76,19 +76,26 @@ export class ReadBack {
     this.#retryAtNs = time + msToNs(RETRY_DELAY_MS);
   }
 
-  /** The same load, with a read in place of each operation on a due key. */
-  guard(load: Generator<Invocation>): Generator<Invocation> {
+  /**
+   * The same load, with a read in place of each operation on a due key. A load that waits for a free thread has chosen its
+   * key already. So after such a read it goes on from `undecided`, where it was before it waited, and chooses again.
+   */
+  guard(load: Generator<Invocation>, undecided = load): Generator<Invocation> {
     return {
       op: (context) => {
         this.#watchLeaders();
         const next = load.op(context);
         if (next === null) return null;
-        if (next.scheduled === 'pending' || this.#due.size === 0) return withRest(next, this.guard(next.rest));
+        if (next.scheduled === 'pending') return withRest(next, this.guard(next.rest, undecided));
+        if (this.#due.size === 0) return withRest(next, this.guard(next.rest));
         const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#isHeldBack(idOf(one)));
         if (read === undefined) return withRest(next, this.guard(next.rest));
-        return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(load) };
+        return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
       },
-      update: (context, event) => this.guard(load.update(context, event)),
+      update: (context, event) => {
+        const updated = load.update(context, event);
+        return this.guard(updated, undecided === load ? updated : undecided.update(context, event));
+      },
     };
   }
 
