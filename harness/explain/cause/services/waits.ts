@@ -76,7 +76,11 @@ export function waitRows(records: readonly ServiceRecord[], known: Known): reado
       (one) => one.client !== client && one.at.process === began.process && isBetween(one.at, began, ended),
     );
     if (!isOvertaken || isForMessage(began, ended, known)) return [];
-    const text = `${node} waits ${lengthOf(began, ended)}${isTimer ? ' for a timer' : ''}`;
+    const answered = attribution.incomingOf(began.context ?? '')?.answer?.sent;
+    const isLeftBehind = answered !== undefined && answered.order < ended.order;
+    // Such as the idle timer of a pool or a socket: the request does not await it, and no step follows it.
+    if (isLeftBehind && [...known.rows, ...files].every(({ at }) => at.order < ended.order)) return [];
+    const text = `${node} waits ${lengthOf(began, ended)}${isTimer ? ' for a timer' : ''}${isLeftBehind ? ' in the background' : ''}`;
     return [{ at: began, client, node, kind: 'wait', text, frames: began.frames }];
   });
   return [...files, ...others];
