@@ -29,6 +29,11 @@ test.each<readonly [readonly Json[], string]>([
   expect(answerForms(bodies.map(ok))).toEqual({ it: { [form]: bodies.length } });
 });
 
+test('a refused connection is told from a timeout', () => {
+  const history = [event({ type: 'fail', error: 'ECONNREFUSED' }), event({ type: 'info', error: 'timeout' })];
+  expect(answerForms(history)).toEqual({ it: { 'no answer (fail)': 1, 'no answer': 1 } });
+});
+
 test('a long answer that is not ok keeps its form, and the rarest forms are counted together', () => {
   const failed = (body: Json) => {
     const error = answerError(quoted({ status: 200, text: JSON.stringify(body, null, 2), body }));

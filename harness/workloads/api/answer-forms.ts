@@ -50,7 +50,7 @@ function formOfEvent(op: Op): string {
     return `${status} ${formOf(body)}`;
   }
   const answer = answerIn(op);
-  if (answer === undefined) return 'no answer';
+  if (answer === undefined) return op.type === 'fail' ? 'no answer (fail)' : 'no answer';
   const { form = formOf(parsedJson(answer.text) ?? answer.text) } = answer;
   return `${answer.status} ${form} (${op.type})`.replace('  ', ' ');
 }
