@@ -517,7 +517,7 @@ export const definitionSchema = strictFields({
   isolation: z
     .union([level, byName(level, LEVEL)], { error: `${LEVEL}, or one for each value of the setting isolation` })
     .optional(),
-  bugs: z.array(bug, 'expected a list of bugs').optional(),
+  bugs: z.array(bug, 'expected a list of bugs, each with a name and a rule').optional(),
   claims: z.array(claim, 'expected a list of claims').optional(),
   situations: byName(
     nonEmptyText,
