@@ -19,6 +19,8 @@ const HASHES: Record<number, string> = {
   // Only targets with migrations have other runs.
   5: '11040f52d63e502d',
   6: '3ba1af4a6abc7134',
+  // Only runs with reads after faults are different.
+  7: '3ba1af4a6abc7134',
 };
 
 test('the same version of the simulation gives the same runs', async () => {

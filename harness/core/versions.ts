@@ -8,7 +8,7 @@ import { isObject } from './json.ts';
 export const PACKAGE_VERSION = '0.3.0';
 
 /** Increase this number when a seed gives another run than before. simulation-version.test.ts notices that. */
-export const SIMULATION_VERSION = 6;
+export const SIMULATION_VERSION = 7;
 
 export type Versions = { readonly [name: string]: string };
 

@@ -53,7 +53,7 @@ test('a seed gives the same run on every machine and version of Node.js', async 
     [
       "express 74f74ea772cc9c05",
       "hono-ws f166a1c57322b480",
-      "ioredis c6419e884abdeaec",
+      "ioredis b873bae89d0a26fc",
     ]
   `);
 });
