@@ -1,8 +1,8 @@
 # The checks of .ci/run. What a part does before `is_full` belongs to the gate, and must depend neither on luck nor on the
 # speed of the machine. Commands without --seed take it from HARNESS_SEED.
 
-GATE_PARTS=(readme package suites processes containers browser)
-FULL_PARTS=(simulation versions soak fuzz)
+GATE_PARTS=(readme package suites processes containers)
+FULL_PARTS=(browser simulation versions soak fuzz)
 
 packages_of() {
   local faults='nftables iproute2 faketime util-linux procps python3'
@@ -43,14 +43,11 @@ lint_and_types() { step 'lint and types' npm run check; }
 installations() { step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}; }
 part_package() { side_by_side lint_and_types installations; }
 
-slow_suites() {
+part_suites() {
   local files=()
   is_full || mapfile -t files < <(grep '^[^#]' .ci/gate-suites)
   HARNESS_REQUIRE+=,servers${all:+,ssh} step 'slow suites' counted npm run test:slow -- "${files[@]}"
 }
-# The full run has these among its slow suites, and also with real processes. Alone, they would leave a core idle.
-pairs() { is_full || step 'pairs in the simulation' vitest harness/testing/pairs -t '^sim'; }
-part_suites() { side_by_side pairs slow_suites; }
 
 part_browser() {
   step 'reports in a browser' vitest harness/report/app/page.slow.test.ts checkers/browser.slow.test.ts

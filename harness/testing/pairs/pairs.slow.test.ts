@@ -1,6 +1,6 @@
 /**
- * The standing proof that VALID means tested: each pair in the simulation (`-t sim`, in the gate) and as real processes
- * (`-t local`, in the full run). At the end it prints the seeds that each mistake needed.
+ * The standing proof that VALID means tested: each pair in the simulation (`-t sim`) and as real processes
+ * (`-t local`). At the end it prints the seeds that each mistake needed.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
