@@ -1,18 +1,17 @@
 /**
  * Builds the pages of the harness. The page of a report is a single HTML file that contains its scripts and styles. Its
  * security policy blocks all other scripts and all network access. The page of `harness serve` has a separate script
- * and style, and the server sends its policy. Skips a page that is newer than its sources.
+ * and style, and the server sends its policy. Skips a page that is newer than the files it was built from.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { isNewerThan, replaceFile } from './build-files.mjs';
 
-/** Folders that both pages import code from. */
-const SHARED = ['harness/core', 'harness/report', 'harness/explain', 'histories', 'checkers'];
+const STYLES = ['harness/report/app', 'harness/serve/app'];
 const CORE = 'dist/checkers/linearizable/core.wasm';
 const DOCUMENT = 'index.html';
-const OTHER_SOURCES = ['package-lock.json', 'scripts/build-page.mjs', CORE];
+const OTHER_SOURCES = ['package-lock.json', 'tsconfig.json', 'scripts/build-page.mjs', CORE];
 
 export async function buildReportPage(root) {
   await buildPage(root, { from: 'harness/report/app', to: 'dist/harness/report/page.html' });
@@ -20,7 +19,7 @@ export async function buildReportPage(root) {
 
 async function buildPage(root, { from, to }) {
   const output = path.join(root, to);
-  if (isUpToDate(root, output, [from, ...SHARED])) return;
+  if (isUpToDate(root, output, from)) return;
   const { viteSingleFile } = await import('vite-plugin-singlefile');
   const outputs = await bundle(root, from, {
     define: { CORE_WASM: JSON.stringify(readFileSync(path.join(root, CORE), 'base64')) },
@@ -35,7 +34,7 @@ async function buildPage(root, { from, to }) {
 export async function buildServePage(root) {
   const [from, to] = ['harness/serve/app', 'dist/harness/serve/page'];
   const document = path.join(root, to, DOCUMENT);
-  if (isUpToDate(root, document, [from, 'harness/serve', ...SHARED])) return;
+  if (isUpToDate(root, document, from)) return;
   const outputs = await bundle(root, from, {
     base: '/assets/',
     build: {
@@ -56,6 +55,7 @@ async function bundle(root, from, options) {
     ...options,
     root: path.join(root, from),
     configFile: false,
+    plugins: [...(options.plugins ?? []), listingSources(root, from)],
     logLevel: 'warn',
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: { write: false, target: 'es2022', modulePreload: false, ...options.build },
@@ -85,13 +85,30 @@ function hashesOf(html, elements) {
   });
 }
 
-function isUpToDate(root, output, folders) {
-  const files = folders.flatMap((folder) => filesIn(path.join(root, folder)));
-  return isNewerThan(output, [...files, ...OTHER_SOURCES.map((file) => path.join(root, file))]);
+const sourceListOf = (root, from) => path.join(root, 'dist', `${from}.sources`);
+
+/** Lists the files that a page imports, so that an edit of any other file does not build it again. */
+const listingSources = (root, from) => ({
+  name: 'listing-sources',
+  generateBundle() {
+    const files = [...this.getModuleIds()].map((id) => id.replace(/\?.*/, '')).filter((file) => existsSync(file));
+    replaceFile(sourceListOf(root, from), files.map((file) => path.relative(root, file)).join('\n'));
+  },
+});
+
+function isUpToDate(root, output, from) {
+  if (!existsSync(sourceListOf(root, from))) return false;
+  const listed = [...readFileSync(sourceListOf(root, from), 'utf8').split('\n'), ...OTHER_SOURCES];
+  // Style sheets import each other without the bundler's modules.
+  const files = [
+    ...listed.map((file) => path.resolve(root, file)),
+    ...STYLES.flatMap((one) => styleSheetsIn(path.join(root, one))),
+  ];
+  return files.every((file) => existsSync(file)) && isNewerThan(output, files);
 }
 
-function filesIn(folder) {
+function styleSheetsIn(folder) {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && /\.(?:tsx?|css|html)$/.test(entry.name) && !entry.name.includes('.test.'))
+    .filter((entry) => entry.isFile() && entry.name.endsWith('.css'))
     .map((entry) => path.join(entry.parentPath, entry.name));
 }

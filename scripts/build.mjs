@@ -1,7 +1,8 @@
 /**
  * `npm run build`, also run by `npm ci`. Compiles TypeScript to dist/ and the checker's core to WebAssembly, builds the
  * pages, and bundles the command line. Each step skips outputs that are up to date, and prints only errors. Outputs are
- * replaced and not deleted first, because tests may be reading them.
+ * replaced and not deleted first, because tests may be reading them. `--declarations` also writes the types of the
+ * package, which take longer than all the rest.
  */
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,7 +17,11 @@ const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 // `npm ci` was not run yet, npx would keep a broken entry in its cache and never run harness again.
 if (process.env.npm_command === 'exec') process.exit(0);
 
-await Promise.all([buildDeclarations(root), buildPrograms()]);
+// `prepare` asks for declarations, because npm runs it for `npm pack` and for a git URL. The clone itself needs none.
+const isOwnInstall = process.env.npm_command === 'ci' && process.env.npm_config_local_prefix === root;
+const needsDeclarations = process.argv.includes('--declarations') && !isOwnInstall;
+
+await Promise.all([needsDeclarations && buildDeclarations(root), buildPrograms()]);
 
 async function buildPrograms() {
   await buildModules(root);

@@ -143,10 +143,12 @@ function fromGit() {
   const cwd = emptyProject('git');
   run(documented('README.md', 'npm install --save-dev git+', path.resolve(root)), { cwd });
   run(['npx', '--no-install', 'harness', 'test', '--nemesis', 'partition'], { cwd });
+  for (const file of ['solo.ts', 'checkers.ts']) writeFileSync(path.join(cwd, file), FILES[file]);
+  types(cwd);
 }
 
 /** Checks the types of this package (no `skipLibCheck`) without the optional packages and without the types of Node. */
-function types() {
+function types(cwd = project) {
   const include = ['*.ts', 'kv/*.ts'];
   for (const [module, moduleResolution] of [
     ['esnext', 'bundler'],
@@ -161,8 +163,8 @@ function types() {
       skipLibCheck: false,
       outDir: 'built',
     };
-    writeFileSync(path.join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, include }));
-    run([process.execPath, tsc]);
+    writeFileSync(path.join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions, include }));
+    run([process.execPath, tsc], { cwd });
   }
 }
 

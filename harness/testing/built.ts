@@ -14,13 +14,18 @@ const lock = join(root, 'dist', '.building');
 const RENEWED_MS = 1_000;
 const STALE_MS = 120_000;
 
-export async function build(): Promise<void> {
+export const build = (): Promise<void> => runBuild([]);
+
+/** For tests that compile a program against the package. */
+export const buildWithDeclarations = (): Promise<void> => runBuild(['--declarations']);
+
+async function runBuild(flags: readonly string[]): Promise<void> {
   await acquireLock();
   const renewal = setInterval(() => utimesSync(lock, new Date(), new Date()), RENEWED_MS);
   try {
     // The build script skips its work if it is started through npx; this variable makes it run.
     const options = { cwd: root, env: { npm_command: 'test' }, reject: false, all: true } as const;
-    const { exitCode, all } = await execa('node', ['scripts/build.mjs'], options);
+    const { exitCode, all } = await execa('node', ['scripts/build.mjs', ...flags], options);
     if (exitCode !== 0) throw new Error(`the sources do not compile:\n${all}`);
   } finally {
     clearInterval(renewal);
