@@ -2,6 +2,8 @@
  * The fields of imported events beyond Jepsen's own. Some are harmless, such as `node`, and one may be the time under
  * another name. Each other field is a doubt, because it may be a key, a version or an outcome.
  */
+import type { Json } from '../../harness/core/json.ts';
+import { canonical } from '../values.ts';
 import { malformed } from './decoded.ts';
 import { type Guesses, kindOfField, unreadField, wordsOf } from './doubts.ts';
 import type { Edn, RawEvent } from './edn.ts';
@@ -42,6 +44,9 @@ interface Column {
   /** The first line on which the field may change the meaning of its event. */
   line?: number;
   ids?: Set<Edn>;
+  /** Its first value, and whether an event with a known outcome has another one. */
+  label?: Edn;
+  varies?: true;
   readonly shared?: SharedIds;
 }
 
@@ -95,6 +100,8 @@ export class OtherFields {
     if (role === 'harmless' || (role === 'counter' && this.#hasTimes && ofCalls === undefined)) return;
     column.values[this.#events] = typeof value === 'object' && !(value instanceof Date) ? COLLECTION : value;
     column.events++;
+    column.label ??= value;
+    if (!column.varies && type !== 'info' && !isSame(value, column.label)) column.varies = true;
     if (type === 'invoke') column.calls++;
     if (type === 'invoke') ofCalls?.push(value);
     // An unknown outcome allows everything already.
@@ -149,7 +156,7 @@ export class OtherFields {
     for (const column of columns) {
       const { name, line, values, calls, events } = column;
       column.shared?.report(guesses);
-      if (line === undefined || clocks.includes(column) || (events === this.#events && isLabel(values))) continue;
+      if (line === undefined || clocks.includes(column) || (events === this.#events && isLabel(column))) continue;
       if (column.role === 'run' && new Set(values.flat()).size === 1) continue;
       const meaning = guesses.choose<string>(
         unreadField(name, line, {
@@ -171,9 +178,15 @@ export class OtherFields {
   }
 }
 
-/** The same text on every event, such as the name of the test, tells no operation from another. */
-const isLabel = (values: readonly Edn[]): boolean =>
-  typeof values[0] === 'string' && parseTime(values[0]) === undefined && values.every((value) => value === values[0]);
+/**
+ * The same value on every event, such as the name of the test or the level of a logger, tells no operation from another.
+ * `status: 500` on every event still contradicts each `ok`.
+ */
+const isLabel = ({ role, label, varies }: Column): boolean =>
+  !varies && (role === 'other' || (typeof label === 'string' && parseTime(label) === undefined));
+
+const isSame = (one: Edn, other: Edn): boolean =>
+  one === other || (typeof one === 'object' && canonical(one as Json) === canonical(other as Json));
 
 /** Whether a field numbers all events, in another order than the lines. */
 const isOtherOrder = ({ role, values }: Column): boolean =>

@@ -136,7 +136,7 @@ const NOT_UNDERSTOOD: readonly Row[] = [
   ['versions', 'an `expected_version` that no put reached', '`counted`: each put adds 1'],
   [
     'field.NAME',
-    'an unknown field or column such as `ttl` or `k`, an `error` in an `ok` event, a count that an add returns, or a `txn_id` or `request_id` that several operations share',
+    'an unknown field or column such as `ttl` or `k` (in events, unless all have the same value), an `error` in an `ok` event, a count that an add returns, or a `txn_id` or `request_id` that several operations share',
     '`ignored`; `key` or `time` if it can be one; `condition` for a column `version`, or for the `expected` of a write',
   ],
   ['field.value.NAME', 'an unknown field in the value of a lock or a transfer', '`ignored`'],
