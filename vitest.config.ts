@@ -18,7 +18,7 @@ export default defineConfig({
   // Examples import the package by its name, which stands for the sources here.
   resolve: { alias: { 'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)) } },
   test: {
-    // `npm test` runs the quick tests, `npm run test:slow` the others. The gate runs those in .ci/gate-suites.
+    // `npm test` runs the quick tests, `npm run test:slow` the others.
     projects: [
       // A new worker for each file would double the time. Each file still gets its own instances of our modules.
       {
@@ -41,6 +41,13 @@ export default defineConfig({
     ],
     // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
     env: { HARNESS_SEED: process.env.HARNESS_SEED || '1' },
+    tags: [
+      {
+        name: 'nightly',
+        description: 'Too long for the gate.',
+        ...(process.env.HARNESS_ROWS === 'few' && { skip: true }),
+      },
+    ],
     unstubEnvs: true,
     setupFiles: seed,
     globalSetup: './scripts/test-setup.mjs',

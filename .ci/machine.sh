@@ -17,8 +17,12 @@ has_fuse() {
   unshare --mount sh -ec 'exec 3<>/dev/fuse; mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 test /mnt'
 }
 
+# Ubuntu's package would install a snap.
+has_chromium() { command -v chromium >/dev/null; }
+
 # Uses a running Docker engine, or starts one, which .ci/run stops at its end.
 engine_answers() { curl -sf -m 2 --unix-socket /var/run/docker.sock http://engine/_ping >/dev/null; }
+has_engine() { command -v dockerd >/dev/null || engine_answers; }
 start_engine() {
   engine_answers && return
   ! pgrep -x --runstates D,R,S dockerd >/dev/null || { echo 'dockerd is running, but does not answer' && return 1; }
@@ -44,9 +48,10 @@ start_engine() {
 }
 
 # All images are built from Debian packages, so that no registry is needed.
-server_images() {
+make_images() {
   xargs -P 2 -L 1 scripts/make-base-image.sh <<'END' &&
 harness/zookeeper:local zookeeper default-jre-headless
+harness/base:local
 harness/postgres:local postgresql
 harness/etcd:local etcd-server
 harness/redis:local redis-server

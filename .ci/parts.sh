@@ -1,30 +1,36 @@
-# The checks of .ci/run. What a part does before `is_full` belongs to the gate, and must depend neither on luck nor on the
-# speed of the machine. Commands without --seed take it from HARNESS_SEED.
+# The steps of .ci/run. What a part lists without `is_full` belongs to the gate, and must depend neither on luck nor on the
+# speed of the machine. A step needs no earlier one, because the full run takes them in any order. Its seed is HARNESS_SEED.
 
-GATE_PARTS=(readme package suites processes containers)
-FULL_PARTS=(browser simulation versions soak fuzz)
+PARTS=(readme containers package versions simulation fuzz suites browser processes soak)
 
 packages_of() {
   local faults='nftables iproute2 faketime util-linux procps python3'
   local servers='etcd-server redis-server postgresql zookeeper nats-server'
   local databases='postgresql redis-server gcc libc6-dev'
-  case $1$all in
-    readme* | package* | processes | soak*) echo "$faults" ;;
-    suites | versions*) echo "$faults $databases" ;;
-    suites--all) echo "$faults $servers $databases openssh-server openssl sudo chromium" ;;
-    processes--all) echo "$faults $servers" ;;
-    containers*) echo "$faults docker.io curl" ;;
-    browser*) echo chromium ;;
-    simulation*) echo "$databases" ;;
+  case $1 in
+    readme | package | soak) echo "$faults" ;;
+    versions) echo "$faults $databases" ;;
+    suites) echo "$faults $servers $databases openssh-server openssl sudo" ;;
+    processes) echo "$faults $servers" ;;
+    # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
+    containers) echo "$faults curl" && { has_engine || echo docker.io; } ;;
+    browser) has_chromium || echo chromium ;;
+    simulation) echo "$databases" ;;
   esac
 }
 
-harness() { npx --no-install harness "$@"; }
+# The checkout may belong to another user than root.
+sources() { git -c safe.directory="$PWD" ls-files --cached --others --exclude-standard "$@"; }
+# The first number in the full run, and the second one in the gate.
+size() { if is_full; then echo "$1"; else echo "$2"; fi; }
+
+harness() { node bin/harness.js "$@"; }
 harness_test() { harness test "$@" --store "$work/store"; }
-# Runs a command of Vitest, and keeps its counts for the last line.
-counted() { "$@" --reporter=default --reporter=json --outputFile.json="$(mktemp "$work/tests-XXXXXX.json")"; }
-vitest() { counted npx --no-install vitest run "$@"; }
-with_docker() { HARNESS_REQUIRE=docker "$@"; }
+seeded() { "$@" --seed "$HARNESS_SEED"; }
+requiring() { HARNESS_REQUIRE+=,$1 "${@:2}"; }
+# Runs a command of Vitest, and keeps its report for the last line.
+counted() { "$@" --reporter=default --reporter=json --outputFile.json="$STEP_REPORT"; }
+vitest() { counted node_modules/.bin/vitest run "$@"; }
 
 # Expects another exit code than 0, for runs in which the harness must find a known bug.
 ends_with() {
@@ -35,27 +41,34 @@ ends_with() {
 }
 
 part_readme() {
-  step 'first command of the README' harness_test --nemesis partition
+  step 'first command of the README' npx --no-install harness test --nemesis partition --store "$work/store"
   step 'npm test' counted npm test --
 }
 
-lint_and_types() { step 'lint and types' npm run check; }
-installations() { step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}; }
-part_package() { side_by_side lint_and_types installations; }
-
-part_suites() {
-  local files=()
-  is_full || mapfile -t files < <(grep '^[^#]' .ci/gate-suites)
-  HARNESS_REQUIRE+=,servers${all:+,ssh} step 'slow suites' counted npm run test:slow -- "${files[@]}"
+part_package() {
+  lane=lint step 'lint and types' npm run check
+  lane=package step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}
 }
 
-part_browser() {
-  step 'reports in a browser' vitest harness/report/app/page.slow.test.ts checkers/browser.slow.test.ts
+# suites NAME FILE...: the full run has a step for each file, so that it can stop after any of them.
+suites() {
+  if is_full; then
+    for file in "${@:2}"; do lane=$file step "$file" requiring servers,ssh vitest "$PWD/$file"; done
+  else
+    step "$1" requiring servers,ssh vitest --project 'slow*' "${@:2}"
+  fi
 }
+
+DISK_SUITE=harness/environments/local/disk/disk.slow.test.ts
+browser_suites() { sources '*.slow.test.ts' | xargs grep -ls 'testing/browser\.ts\|'"'\.\./browser\.ts"; }
+
+part_suites() { suites 'slow suites' $(sources '*.slow.test.ts' | grep -vFx -e "$(browser_suites)" -e "$DISK_SUITE"); }
+part_browser() { suites 'suites in a browser' $(browser_suites); }
+
+disk_suite() { if has_fuse; then vitest "$DISK_SUITE"; else echo 'skipped, because this machine has no FUSE'; fi; }
 
 part_processes() {
-  step 'scripted runs with processes' vitest harness/cli/scripted.slow.test.ts -t local
-  step 'disks of processes' vitest harness/environments/local/disk/disk.slow.test.ts
+  lane=disks step "$DISK_SUITE" disk_suite
   is_full || return 0
   for target in raft locks quorum; do
     step "$target: real processes" harness_test --env local --target "$target" \
@@ -66,7 +79,7 @@ part_processes() {
   step 'elections: real processes' harness_test --env local --target elections \
     --workload greatest-leader --nemesis partition,pause,kill --time-limit 20
   # In real time, each run shows some of these bugs with a probability of about one third.
-  step 'planted bugs: real processes' harness bugs raft --seed "$seed" --env local --max-runs 40 \
+  step 'planted bugs: real processes' seeded harness bugs raft --env local --max-runs 40 \
     --bug log-not-synced --bug candidate-log-not-compared --bug stale-leader-serves-reads --bug leader-not-counted
   # Debian's etcd has a bug that clients rarely notice if they stay with their nodes (docs/found.md).
   step 'etcd: real processes' harness_test --env local --target etcd --failover 0 \
@@ -85,32 +98,30 @@ part_processes() {
 
 no_containers_left() { [ -z "$(docker ps -aq --filter label=harness.run; docker network ls -q --filter label=harness.run; docker volume ls -q --filter label=harness.run)" ]; }
 
-part_containers() {
-  step 'start Docker' start_engine
-  step 'base image' scripts/make-base-image.sh harness/base:local
-  step 'scripted run with containers' with_docker vitest harness/cli/scripted.slow.test.ts -t docker
-  if is_full; then all_containers; fi
-  step 'no leftover containers, networks or volumes' no_containers_left
+with_containers() {
+  [[ -e $work/images ]] || make_images
+  touch "$work/images"
+  requiring docker "$@"
+  no_containers_left || { echo 'containers, networks or volumes were left behind' && return 1; }
 }
+container_step() { step "$1" with_containers "${@:2}"; }
 
-all_containers() {
-  step 'images of servers' server_images
-  # One file at a time, because each expects that no other containers run.
-  step 'container tests' with_docker vitest --no-file-parallelism \
-    harness/environments/docker/*.test.ts harness/cli/*docker*.test.ts
-  step 'conformance of containers' with_docker vitest --no-file-parallelism \
-    harness/environments/{environments,membership}.slow.test.ts -t docker
+part_containers() {
+  # One file at a time, because each expects that no other containers run. Their other tests run in the other parts.
+  lane=$(size '' containers) container_step 'tests with containers' vitest --no-file-parallelism -t 'docker|containers' \
+    $(sources '*.test.ts' | xargs grep -ls 'testing/environments/docker\.ts')
+  is_full || return 0
   for target in raft locks quorum; do
-    step "$target: containers" harness_test --env docker --target "$target" \
+    container_step "$target: containers" harness_test --env docker --target "$target" \
       --nemesis partition,pause,kill,clock --nemesis-interval 3 --time-limit 18
   done
-  step 'planted bugs: containers' harness bugs raft --seed "$seed" --env docker --max-runs 40 \
+  container_step 'planted bugs: containers' seeded harness bugs raft --env docker --max-runs 40 \
     --bug answered-before-replication
-  step 'etcd: containers' harness_test --env docker --target etcd --image harness/etcd:local --failover 0 \
+  container_step 'etcd: containers' harness_test --env docker --target etcd --image harness/etcd:local --failover 0 \
     --nemesis partition,pause,kill,clock --time-limit 30
-  step 'Redis in containers: loses acknowledged writes' ends_with 1 harness_test --env docker --target redis \
+  container_step 'Redis in containers: loses acknowledged writes' ends_with 1 harness_test --env docker --target redis \
     --image harness/redis:local --nodes 3 --nemesis partition:primaries --time-limit 15 --test-count 3
-  step 'examples/http-kv in containers: stale reads' ends_with 1 harness_test \
+  container_step 'examples/http-kv in containers: stale reads' ends_with 1 harness_test \
     --target examples/http-kv/target.yaml --env docker --nodes 3 --time-limit 5
 }
 
@@ -126,6 +137,8 @@ ALTERNATIVES=(
 )
 
 part_simulation() {
+  lane=$(size '' campaign) step 'campaign' harness campaign --runs "$(size 100 10)" --store "$work/store"
+  is_full || return 0
   step 'raft: 100 seeds with all faults' \
     harness_test --nemesis all --test-count 100
   for target in locks quorum; do
@@ -135,7 +148,7 @@ part_simulation() {
   step 'elections: 50 seeds with all faults' harness_test --target elections \
     --workload greatest-leader --nemesis partition,pause,kill,clock,packet --test-count 50
   # The slow tests search those of the other targets.
-  step 'planted bugs of the lock service' harness bugs locks --seed "$seed"
+  step 'planted bugs of the lock service' seeded harness bugs locks
   # Always seeds 1 to 10, because others may miss an expected violation.
   step 'claims' harness verdicts --seeds 10 --fail-fast
   step 'claims on batches, re-entry, primaries, exists and Bully: 50 seeds' harness verdicts --seeds 50 \
@@ -146,28 +159,30 @@ part_simulation() {
     --claim=bully-costs-{n-squared,less,n-squared-in-any-order}
   for example in "${ALTERNATIVES[@]}"; do
     step "examples/${example%/*}: claims with 50 seeds" harness verdicts "examples/$example" --seeds 50
-    step "examples/${example%/*}: planted bugs" harness bugs "examples/$example" --seed "$seed"
+    step "examples/${example%/*}: planted bugs" seeded harness bugs "examples/$example"
   done
-  step 'campaign' harness campaign --runs 100 --store "$work/store"
 }
 
 # The version of this machine stops its searches in the part `suites`.
 part_versions() {
-  HARNESS_REQUIRE+=,servers step 'the same runs, and stopped searches, on other versions of Node.js' \
-    npm run same-versions -- --seeds 1
+  lane=$(size '' versions) step 'the same runs, and stopped searches, on other versions of Node.js' \
+    requiring servers npm run same-versions -- --seeds 1 $(size '' 24)
 }
+
+soak() { seeded npm run soak "$1" -- --count "$2" && harness clean; }
 
 part_soak() {
-  step 'soak: 12 kills' npm run soak kills -- --count 12 --seed "$seed"
-  step 'soak: client that fails' npm run soak client -- --count 8 --seed "$seed"
-  step 'clean up after killed runs' harness clean
+  step 'soak: kills' soak kills "$(size 12 1)"
+  step 'soak: client that fails' soak client "$(size 8 1)"
 }
 
+fuzz_step() { lane=$2 step "$1" seeded npm run fuzz "$2" -- "${@:3}"; }
+
 part_fuzz() {
-  step 'fuzz the checkers for 30 s' npm run fuzz checker -- --seconds 30 --seed "$seed"
-  step 'isolation levels against their oracle' npm run fuzz isolation -- --count 30000 --seed "$seed"
-  step 'revisions against their oracle' npm run fuzz revisions -- --count 30000 --seed "$seed"
-  step 'other checkers against their oracles' npm run fuzz oracles -- --seed "$seed"
-  step 'false alarms in 1,000 runs with extreme options' npm run fuzz alarms -- --count 1000 --seed "$seed"
-  step 'fuzz the command line with 300 inputs' npm run fuzz input -- --count 300 --seed "$seed"
+  fuzz_step 'fuzz the checkers' checker --seconds "$(size 30 1)"
+  fuzz_step 'isolation levels against their oracle' isolation --count "$(size 30000 300)"
+  fuzz_step 'revisions against their oracle' revisions --count "$(size 30000 300)"
+  fuzz_step 'other checkers against their oracles' oracles $(size '' '--count 100')
+  fuzz_step 'false alarms with extreme options' alarms --count "$(size 1000 5)"
+  fuzz_step 'fuzz the command line' input --count "$(size 300 5)"
 }

@@ -24,7 +24,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ['20.19', '22', '24', '26']
+        node: ['24', '26', '22', '20.19']
         include:
           - os: macos-latest
             node: '24'
@@ -40,12 +40,12 @@ jobs:
 
   gate:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: '20.19'
+          node-version: '24'
           cache: npm
-      # Packages are installed and namespaces made: both take root.
-      - run: sudo --preserve-env=PATH,GITHUB_STEP_SUMMARY .ci/run
+      # Packages are installed and namespaces made: both take root. sudo would replace the PATH, which has our Node.js.
+      - run: sudo env "PATH=$PATH" .ci/run

@@ -21,14 +21,34 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [readme, package, suites, processes, containers, browser, simulation, versions, soak, fuzz]
+        part:
+          - readme package browser
+          - processes
+          - containers
+          - simulation
+          - versions soak fuzz
+          - suites --shard 1/6
+          - suites --shard 2/6
+          - suites --shard 3/6
+          - suites --shard 4/6
+          - suites --shard 5/6
+          - suites --shard 6/6
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: '20.19'
+          node-version: '24'
           cache: npm
-      - run: sudo --preserve-env=PATH,GITHUB_STEP_SUMMARY .ci/run --all ${{ matrix.part }}
+      # The last step may begin just before the limit, so the job has more time.
+      - run: sudo env "PATH=$PATH" .ci/run --all --minutes 60 ${{ matrix.part }}
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: full-${{ strategy.job-index }}
+          path: .ci/results
+          include-hidden-files: true
+          retention-days: 30
+          overwrite: true
 
   hunt:
     name: ${{ matrix.env }} ${{ matrix.shard }}
@@ -70,7 +90,7 @@ jobs:
         # The merged result decides for the shards of the simulation.
         continue-on-error: ${{ matrix.env == 'sim' }}
         run: >-
-          ${{ matrix.env == 'local' && 'sudo --preserve-env=PATH,GITHUB_STEP_SUMMARY' || '' }}
+          ${{ matrix.env == 'local' && 'sudo --preserve-env=GITHUB_STEP_SUMMARY env "PATH=$PATH"' || '' }}
           npx harness campaign --env ${{ matrix.env }} --shard ${{ matrix.shard }} --real-runs 20
           --seed ${{ github.run_number }} --minutes "$MINUTES" --junit junit.xml
       - uses: actions/cache/save@v6

@@ -1,0 +1,135 @@
+/**
+ * Runs the steps that .ci/run has listed, and prints their times. It goes on after a failure, so that one run reports all.
+ * Exit code: 0 if all have passed, 1 if one has failed, and 2 if the time ran out before all had run.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { Results } from './results.mjs';
+
+/** @typedef {import('./results.mjs').Step} Step */
+
+const SIDE_BY_SIDE = 2;
+
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { code: text, started: text, seed: text, minutes: text, shard: text, all: flag, list: flag },
+});
+const [listFile, folder] = positionals;
+const elapsedSeconds = () => Date.now() / 1000 - Number(options.started);
+const results = new Results(folder, { code: options.code, seed: options.seed && Number(options.seed) });
+const steps = stepsOfShard();
+
+if (options.list) for (const step of steps) console.log(lineOf(step));
+else {
+  mkdirSync(folder, { recursive: true });
+  await runAll(results.due(steps));
+  process.exitCode = summarize();
+}
+
+/** @returns {Step[]} */
+function stepsOfShard() {
+  const [shard, shards] = (options.shard ?? '1/1').split('/').map(Number);
+  const rows = readFileSync(listFile, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split('\t'));
+  return rows
+    .filter((_, at) => at % shards === shard - 1)
+    .map(([part, name, lane, command]) => ({ part, name, lane, command }));
+}
+
+/** A step that has begun is never stopped. The first one that has not failed runs in any case, so that each run advances. @param {Step[]} due */
+async function runAll(due) {
+  const first = due.findIndex((step) => results.of(step)?.ok !== false);
+  const limitSeconds = 60 * Number(options.minutes ?? Number.POSITIVE_INFINITY);
+  const fits = (step) =>
+    step === due[0] || step === due[first] || elapsedSeconds() + (results.of(step)?.seconds ?? 0) < limitSeconds;
+  const running = new Map();
+  const isFree = ({ lane }) =>
+    [...running.keys()].every((other) => lane !== '' && other.lane !== '' && other.lane !== lane);
+  const waiting = new Set(due);
+  for (;;) {
+    // No step overtakes one that waits to run alone.
+    const next = [...waiting].filter(fits).find((step) => isFree(step) || step.lane === '');
+    if (next !== undefined && isFree(next) && running.size < SIDE_BY_SIDE) {
+      waiting.delete(next);
+      running.set(
+        next,
+        run(next).then(() => running.delete(next)),
+      );
+    } else if (running.size > 0) await Promise.race(running.values());
+    else return;
+  }
+}
+
+/** @param {Step} step */
+async function run(step) {
+  const [log, report] = ['log', 'json'].map((ending) =>
+    path.resolve(folder, `${step.name.replaceAll(/\W+/g, '-')}.${ending}`),
+  );
+  const [seed, startSeconds, output] = [results.seedOf(step), elapsedSeconds(), openSync(log, 'w')];
+  rmSync(report, { force: true });
+  console.log(`started ${step.name}, with seed ${seed}; its output goes to ${log}`);
+  const env = { ...process.env, HARNESS_SEED: String(seed), STEP_REPORT: report };
+  const shell = spawn('bash', ['-euo', 'pipefail', '-c', step.command], { env, stdio: ['ignore', output, output] });
+  const [exitCode] = await once(shell, 'exit');
+  closeSync(output);
+  const { idle, ...tests } = testsIn(report);
+  results.add(step, { ok: exitCode === 0 && idle.length === 0, seconds: elapsedSeconds() - startSeconds, seed, tests });
+  console.log(
+    [
+      `\n== ${step.name}`,
+      readFileSync(log, 'utf8'),
+      ...idle.map((file) => `no test of ${file} has run`),
+      lineOf(step),
+    ].join('\n'),
+  );
+}
+
+/** The counts in a report of Vitest, and the slow suites of which it has skipped every test. @param {string} report */
+function testsIn(report) {
+  const { testResults: files = [] } = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : {};
+  const hasRun = ({ status }) => status === 'passed' || status === 'failed';
+  const all = files.flatMap((file) => file.assertionResults);
+  const [passed, failed] = ['passed', 'failed'].map((wanted) => all.filter(({ status }) => status === wanted).length);
+  const idle = files.filter(
+    ({ name, assertionResults }) => name.endsWith('.slow.test.ts') && !assertionResults.some(hasRun),
+  );
+  return { passed, failed, skipped: all.length - passed - failed, idle: idle.map(({ name }) => name) };
+}
+
+/** @param {Step} step */
+function stateOf(step) {
+  return results.of(step)?.ok === false ? 'FAILED' : results.isCurrent(step) ? 'ok' : 'to do';
+}
+
+/** @param {Step} step */
+function lineOf(step) {
+  return `${(results.of(step)?.seconds.toFixed(0) ?? '?').padStart(5)} s  ${stateOf(step).padEnd(6)}  ${step.name}`;
+}
+
+/** Returns the exit code. A failed step without a failed test, such as lint, counts as one failure in the last line. */
+function summarize() {
+  const [passed, failed, open] = ['ok', 'FAILED', 'to do'].map((state) =>
+    steps.filter((step) => stateOf(step) === state),
+  );
+  console.log(['\n== summary', ...[...passed, ...failed].map(lineOf)].join('\n'));
+  console.log(`${elapsedSeconds().toFixed(0).padStart(5)} s  in this run`);
+  for (const step of failed) {
+    console.log(
+      `failed: ${step.name}; repeat it with .ci/run ${options.all ? '--all ' : ''}--seed ${results.of(step).seed} ${step.part}`,
+    );
+  }
+  if (open.length > 0)
+    console.log(`${open.length} of ${steps.length} steps are still to do: run the same command again`);
+  const sum = (some, countOf) => some.reduce((total, step) => total + countOf(results.of(step).tests), 0);
+  const total = (name) => sum([...passed, ...failed], (tests) => tests[name]);
+  console.log(
+    `${total('passed')} passed, ${sum(failed, (tests) => tests.failed || 1)} failed, ${total('skipped')} skipped`,
+  );
+  return failed.length > 0 ? 1 : open.length > 0 ? 2 : 0;
+}
