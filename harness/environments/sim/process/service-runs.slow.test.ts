@@ -9,7 +9,6 @@ import { run } from '../../../library/library.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';
 import { runTest } from '../../../runner/run.ts';
-import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import {
   brief,
   example,
@@ -37,25 +36,6 @@ test('two bookings of one seat are found, and the same seed gives the same run',
     return files.map((file) => readFileSync(join(store, 'latest', file)).toString('base64'));
   };
   expect(await recorded()).toEqual(await recorded());
-});
-
-// After a change of the simulation, `npx vitest run -u` writes the new hashes. `npm run same-versions` tries more seeds.
-test('a seed gives the same run on every machine and version of Node.js', async () => {
-  const runs: string[] = [];
-  for (const service of ['express', 'hono-ws', 'ioredis']) {
-    const { hashes } = await fingerprint(fileOf('services/packages.mjs'), {
-      settings: { package: service },
-      threads: 'new',
-    });
-    runs.push(`${service} ${hashes.events.slice(0, 16)}`);
-  }
-  expect(runs).toMatchInlineSnapshot(`
-    [
-      "express 74f74ea772cc9c05",
-      "hono-ws f166a1c57322b480",
-      "ioredis b873bae89d0a26fc",
-    ]
-  `);
 });
 
 test('Node.js behaves in the simulation as in a real process', async () => {

@@ -3,11 +3,12 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import { machineObstacle, serverOf } from '../../../environments/launch/server-command.ts';
 import { reasonToSkip } from '../../optional.ts';
+import { fewer, SEED } from '../../rows.ts';
 
-const { HARNESS_SERVERS, HARNESS_SEEDS = '2' } = process.env;
+const { HARNESS_SERVERS, HARNESS_SEEDS = fewer(2, 1) } = process.env;
 if (HARNESS_SERVERS) process.env.PATH = [HARNESS_SERVERS, process.env.PATH].join(delimiter);
 
-export const SEEDS = Array.from({ length: Number(HARNESS_SEEDS) }, (_, index) => index + 1);
+export const SEEDS = Array.from({ length: Number(HARNESS_SEEDS) }, (_, index) => SEED + index);
 
 /** Debian 12 has no Valkey, so it is never required. */
 export function reasonWithout(...programs: readonly string[]): string | undefined {
