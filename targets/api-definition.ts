@@ -2,6 +2,8 @@
  * The fields of a definition that test an own HTTP API without a generator, a client or a checker: named requests, and
  * the rules that must hold for them. This file contains only types.
  */
+
+import type { Added } from '../harness/core/added.ts';
 import type { Json } from '../harness/core/json.ts';
 import type { RecordedCall } from '../histories/outside-calls.ts';
 import type { Settings } from './settings.ts';
@@ -143,27 +145,33 @@ export interface AnyRule extends RuleOptions {
 }
 
 /** What the function of a rule gets: the requests, and access to the databases. */
-export interface RuleContext<R extends ApiRequests = ApiRequests> {
+export interface RuleContext<R extends ApiRequests = ApiRequests> extends Added<StandInCalls> {
   /** The acknowledged requests by name, in the order in which they were sent. A request that was sent twice counts twice. */
   readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
   /** All requests, with any outcome. */
   readonly sent: { readonly [N in keyof R]: SentRequest<R, N>[] };
-  /** The calls to stand-ins that took effect, in their order: `mail`, and the names of the answers under `outside`. */
-  readonly calls: { readonly [name: string]: RecordedCall[] };
-  /** Also those that a fault has refused, and those that an idempotency key has repeated. */
-  readonly allCalls: { readonly [name: string]: RecordedCall[] };
   /**
    * Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... Unlike `pg`, it returns
    * `bigint` and `numeric` as numbers (whole ones beyond 2^53 as `BigInt`), and times as text.
    * Select `id::text` to compare with an id that an answer has as text.
    */
   sql<Row = Fields>(query: string, values?: readonly Json[]): Promise<Row[]>;
-  /** Sends a command that only reads to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. Scripts need Redis 7. */
+  /**
+   * Sends a command to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. It may write only to scratch keys, which the
+   * rules have created. Scripts can only read. Both need Redis 7.
+   */
   redis<Reply = Json>(command: string, ...parameters: readonly (string | number)[]): Promise<Reply>;
   /** Sends a GET to the API. After no answer or a 5xx, the rule is tried again later. */
   get<Body = Fields>(path: string, headers?: HttpRequest['headers']): Promise<{ status: number; body: Body }>;
   /** Returns the groups of items that have the same key. */
   groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][];
+}
+
+interface StandInCalls {
+  /** The calls to stand-ins that took effect, in their order: `mail`, and the names of the answers under `outside`. */
+  readonly calls: { readonly [name: string]: RecordedCall[] };
+  /** Also those that a fault has refused, and those that an idempotency key has repeated. */
+  readonly allCalls: { readonly [name: string]: RecordedCall[] };
 }
 
 type Fields = { readonly [name: string]: Json | undefined };

@@ -4,6 +4,7 @@
  * the values when it loads a definition.
  */
 
+import type { Added } from '../harness/core/added.ts';
 import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
@@ -222,7 +223,7 @@ export type SettingValues<S extends SettingDefinitions> = {
 };
 
 /** The cluster, as the functions of a definition see it. */
-export interface ClusterContext extends Inquiry {
+export interface ClusterContext extends Inquiry, Added<ServiceLookup> {
   /** The values of the target's settings. */
   readonly settings: Settings;
   /** The address of the first node, on its first port. With `services`: of the first one that clients contact. */
@@ -232,7 +233,10 @@ export interface ClusterContext extends Inquiry {
    * first replica.
    */
   addressOf(node: NodeId, port?: string): Endpoint;
-  /** The same as a URL: `postgres://...` or `redis://...` for a built-in service, and `http://HOST:PORT` otherwise. */
+}
+
+interface ServiceLookup {
+  /** The address of a node as a URL: `postgres://...` or `redis://...` for a built-in service, and `http://HOST:PORT` otherwise. */
   urlOf(node: NodeId, port?: string): string;
   /** Returns the replicas of a named service. */
   nodesOf(service: string): readonly NodeId[];
@@ -340,6 +344,11 @@ export type StartedNode = Partial<RunningNode>;
 
 /** How a real system is deployed: what runs on each node, and how the harness finds out that the cluster is ready. */
 export interface Deployment {
+  /**
+   * The release whose meaning the file has where releases differ. The default is that of 0.3.0, with a note in each run that
+   * depends on a difference. docs/stability.md lists them.
+   */
+  readonly writtenFor?: '0.2.0' | '0.3.0' | undefined;
   /** The parts of a system whose nodes have roles, by name: in place of `ports`, `local`, `docker` and `nodes`. */
   readonly services?: { readonly [name: string]: ServiceDefinition } | undefined;
   /** Stand-ins for the hosts that the system calls, such as a payment provider or a mail server, by host name. */
@@ -390,7 +399,10 @@ export interface Deployment {
    * or if it never finds a leader. The run is also unknown if a function
    * never gives an answer, and throws an error such as a `TypeError` ten times for each node.
    */
-  readonly status?: StatusCheck | ((node: NodeContext, name: NodeId) => NodeAnswer | Promise<NodeAnswer>) | undefined;
+  readonly status?:
+    | StatusCheck
+    | ((node: NodeContext, ...name: NodeId[]) => NodeAnswer | Promise<NodeAnswer>)
+    | undefined;
   /**
    * The other version of the system. The nemesis `upgrade` installs it on nodes, and later restores the first version.
    */

@@ -270,6 +270,8 @@ export interface Target {
   readonly areNodesApart?: true;
   /** Set if the local processes of two runs at once could write to the same file. */
   readonly mayShareFiles?: true;
+  /** @internal Nothing shows which release its file was written for, so runs name the changed meanings that they use. */
+  readonly isOfAnyRelease?: true;
   readonly bugs: readonly PlantedBug[];
   readonly claims: readonly Claim[];
   readonly situations: { readonly [name: string]: string };
@@ -358,6 +360,8 @@ export interface Service extends NodeStart {
   readonly kind: 'service';
   /** Whether the nemesis `late` may repeat the requests of clients. */
   readonly toleratesDuplicates?: boolean;
+  /** @internal All local nodes get the same TMPDIR. */
+  readonly sharesTemporaryFolder?: true;
   /** The folder of its target file, whose files its commands may name. */
   readonly folder?: string;
   /** Programs that must be installed on the PATH, except in containers. */

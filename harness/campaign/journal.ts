@@ -301,6 +301,7 @@ const isRecordShape = object({
   under: listOf(text),
   without: optional(listOf(text)),
   episodes: optional(listOf(text)),
+  changedMeanings: optional(listOf(text)),
   notReached: optional(listOf(text)),
   run: orNull(text),
   atMs: number,

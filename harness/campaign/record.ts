@@ -40,6 +40,8 @@ export interface RunRecord extends RunNumber {
   readonly bit: readonly string[];
   /** What the environment could not test, in short clauses. */
   readonly notReached?: readonly string[];
+  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
+  readonly changedMeanings?: readonly string[];
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** Why the run is not valid; null if it is. */
@@ -85,6 +87,7 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
     bit: effectiveFamilies(outcome),
+    ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
     cause: causeOf(outcome, doubtsIn(outcome, way)),

@@ -9,6 +9,7 @@ import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { preciseKindOf } from '../runner/failure.ts';
+import { changedMeaningsIn } from '../runner/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { isRealTime } from './entry.ts';
@@ -38,6 +39,8 @@ export interface Totals {
   readonly notTried: readonly string[];
   /** What most runs of a target could not test, in short clauses such as `power failures and disk errors on db`. */
   readonly notReached: readonly string[];
+  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
+  readonly changedMeanings?: readonly string[];
   /** The same as `notTried`, once there are so many runs that this makes the verdict unknown. */
   readonly toothless: readonly string[];
   /** Failures by their cause, the most frequent first. */
@@ -111,6 +114,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried: records.length < MIN_RUNS ? ineffective.filter((family) => !asParts.includes(family)) : ineffective,
     notReached: notReachedIn(records),
+    ...changedMeaningsIn(records),
     toothless: records.length < MIN_RUNS ? [] : ineffective,
     failures: failuresIn(records),
     planted: plantedIn(campaign, records),

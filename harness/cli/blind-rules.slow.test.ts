@@ -157,23 +157,26 @@ describe.skipIf(missing)(missing ?? 'rules', () => {
     ]);
   });
 
-  test.each(['sim', 'local'])('cannot write to Redis, in %s', async (env) => {
+  test.each(['sim', 'local'])('write only scratch keys of Redis, in %s', async (env) => {
     const call = (...words: readonly unknown[]) => `({ redis }) => redis(...${JSON.stringify(words)}).then(() => [])`;
     const refused = /^unknown: .*: use commands that only read/;
     const cases: readonly Case[] = [
-      [call('lpush', 'q', 'x'), refused],
+      [call('lpop', 'q'), refused],
+      [call('lmove', 'q', 'tmp:moved', 'left', 'left'), refused],
+      [call('sadd', 'mailed', 'x'), refused],
+      [call('sunionstore', 'tmp:all', 'mailed')],
       [call('FLUSHALL'), refused],
       [call('config', 'set', 'maxmemory', 1), refused],
-      [call('xgroup', 'create', 'q', 'g', '$', 'mkstream'), refused],
+      [call('xgroup', 'destroy', 'q', 'g'), refused],
       [call('publish', 'q', 'x'), refused],
       [call('eval', "return redis.call('set', 'q', 1)", 0), refused],
-      [call('sort', 'mailed', 'alpha', 'store', 'q'), /^unknown: /],
+      [call('sort', 'mailed', 'alpha', 'store', 'tmp:sorted')],
       [call('lpsuh', 'q'), /^unknown: .*Redis has no command lpsuh/],
       [call('eval', "return redis.call('dbsize')", 0)],
       [call('sort', 'mailed', 'alpha')],
       [call('object', 'encoding', 'mailed')],
       [call('config', 'get', 'save')],
-      [`async ({ redis }) => (await redis('keys', '*')).filter((key) => key !== 'mailed')`],
+      [`async ({ redis }) => (await redis('keys', '*')).filter((key) => key !== 'mailed' && !key.startsWith('tmp:'))`],
     ];
     await expectSaid(cases, { env });
   });

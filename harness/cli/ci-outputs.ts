@@ -13,6 +13,7 @@ import type { TestPlan } from '../plan/plan.ts';
 import { causeLines } from '../report/cause.ts';
 import type { JUnitSuite } from '../report/formats/junit.ts';
 import { planText } from '../report/summary.ts';
+import { warningsOf } from '../report/tested.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { Tested } from '../runner/tested.ts';
 import type { Flags, Session } from './command.ts';
@@ -102,7 +103,13 @@ export class CiOutputs {
     const { seriesMarkdown } = await import('../report/formats/markdown.ts');
     const { counts, failures, seed, testCount, servers } = series;
     this.#append(
-      seriesMarkdown({ plan: planText(plan, `seeds ${seed} to ${seed + testCount - 1}`), counts, failures, servers }),
+      seriesMarkdown({
+        plan: planText(plan, `seeds ${seed} to ${seed + testCount - 1}`),
+        counts,
+        failures,
+        servers,
+        warnings: warningsOf(series.valid, series.tested),
+      }),
     );
   }
 

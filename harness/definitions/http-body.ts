@@ -13,7 +13,7 @@ const FORM = 'application/x-www-form-urlencoded';
 export function bodyOf(body: BodyTemplate, values: Values, headers: Headers): Json {
   const type = contentTypeOf(headers);
   if (typeof body !== 'string') {
-    const filled = fillStructure(body, values);
+    const filled = fillStructure(body, values, fillString);
     return type === FORM && typeof filled === 'object' && filled !== null ? fieldsOf(filled).join('&') : filled;
   }
   // A value that is the whole body is a document of this type already. It stays text, even if it is a number.
@@ -24,8 +24,14 @@ export function bodyOf(body: BodyTemplate, values: Values, headers: Headers): Js
   if (/[/+]xml$/.test(type)) return fillXml(body, values);
   // Many servers read JSON without asking for its content type.
   const isJson = type === '' ? /^\s*\[?\s*\{\s*"/.test(body) : type.endsWith('json');
-  return isJson ? fillJson(body, values) : fill(body, (name) => textOf(values[name]));
+  return isJson ? fillJson(body, values) : fillPlain(body, values);
 }
+
+/** The body as 0.2.0 sent it: values stay as they are, and every structure is JSON. */
+export const unencodedBodyOf = (body: BodyTemplate, values: Values): Json =>
+  typeof body === 'string' ? fillPlain(body, values) : fillStructure(body, values, fillPlain);
+
+const fillPlain = (text: string, values: Values): string => fill(text, (name) => textOf(values[name]));
 
 function contentTypeOf(headers: Headers): string {
   const [, header = ''] = Object.entries(headers).find(([name]) => name.toLowerCase() === 'content-type') ?? [];
@@ -38,14 +44,16 @@ export const textOf = (value: Json = ''): string => (typeof value === 'string' ?
 export const encoded = (text: string): string => encodeURIComponent(Buffer.from(text).toString());
 
 /** A text that is only a placeholder becomes the value itself: `"{{value}}"` becomes 7. */
-function fillStructure(body: BodyTemplate, values: Values, field?: string): Json {
+function fillStructure(body: BodyTemplate, values: Values, fillText: typeof fillString, field?: string): Json {
   if (typeof body === 'string') {
     const name = singlePlaceholder(body);
-    return name === undefined ? fillString(body, values, field) : (values[name] ?? null);
+    return name === undefined ? fillText(body, values, field) : (values[name] ?? null);
   }
   if (typeof body !== 'object' || body === null) return body;
-  if (isList(body)) return body.map((one) => fillStructure(one, values));
-  return Object.fromEntries(Object.entries(body).map(([name, one]) => [name, fillStructure(one, values, name)]));
+  if (isList(body)) return body.map((one) => fillStructure(one, values, fillText));
+  return Object.fromEntries(
+    Object.entries(body).map(([name, one]) => [name, fillStructure(one, values, fillText, name)]),
+  );
 }
 
 const isList = (body: BodyTemplate): body is readonly BodyTemplate[] => Array.isArray(body);
@@ -62,7 +70,7 @@ function fieldsOf(value: Json, name?: string): readonly string[] {
 /** A string of a body, with the name of its field. Values between the quotes of a GraphQL document are escaped. */
 function fillString(text: string, values: Values, field: string | undefined): string {
   if (field === 'query' && isDocument(text)) return fillGraphQl(text, values, textOf);
-  return fill(text, (name) => textOf(values[name]));
+  return fillPlain(text, values);
 }
 
 /** Syntax at the even places, and strings or placeholders at the odd ones. */

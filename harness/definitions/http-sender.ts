@@ -11,7 +11,7 @@ import { hideSecrets } from '../core/secrets.ts';
 import { fill, portNamed, portsOf } from '../placeholders/placeholders.ts';
 import type { Session } from '../workloads/api/cookies.ts';
 import { type HttpAnswer, hasErrors, meaningOfAnswer, unexplained } from './http-answers.ts';
-import { bodyOf, encoded, isGraphQl, textOf, type Values } from './http-body.ts';
+import { bodyOf, encoded, isGraphQl, textOf, unencodedBodyOf, type Values } from './http-body.ts';
 import { meaningOf } from './questions.ts';
 
 /** Followers may send a request in circles while they disagree about the leader. */
@@ -51,8 +51,8 @@ export class HttpSender {
     const { request, headers = {}, body } = definitionOfRequest;
     const { definition, timeoutMs, send = exchange } = this.#options;
     const { node = this.#node, keptHeaders = [], session } = sending;
-    const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
-    const values: Values = { ...given, ...Object.fromEntries(secrets) };
+    const values = withSecretsOf(definitionOfRequest, given);
+    const fillBody = definition.writtenFor === '0.2.0' ? unencodedBodyOf : bodyOf;
     const [method = ''] = request.split(' ');
     const port = portNamed(definition, definitionOfRequest.port, node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
@@ -61,7 +61,7 @@ export class HttpSender {
     let content = {
       method,
       headers: filledHeaders,
-      body: body === undefined ? undefined : bodyOf(body, values, filledHeaders),
+      body: body === undefined ? undefined : fillBody(body, values, filledHeaders),
       timeoutMs: Math.min(timeoutMs, sending.timeoutMs ?? timeoutMs),
       ...(asked.length > 0 && { keptHeaders: asked }),
     };
@@ -113,6 +113,19 @@ export class HttpSender {
     const lists = answer.status < 307 ? 'ok, fail' : 'fail';
     throw unexplained(answer, `it redirects to ${place}, which is no node: list this status under ${lists} or unknown`);
   }
+}
+
+function withSecretsOf({ request, headers = {}, body }: HttpRequest, values: Values): Values {
+  const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
+  return { ...values, ...Object.fromEntries(secrets) };
+}
+
+/** Whether the encoding for its content type changes the body of this request. */
+export function isEncoded(request: HttpRequest, given: Values): boolean {
+  const { body, headers = {} } = request;
+  if (body === undefined) return false;
+  const values = withSecretsOf(request, given);
+  return textOf(bodyOf(body, values, headers)) !== textOf(unencodedBodyOf(body, values));
 }
 
 /** `request` is the method and the path. */

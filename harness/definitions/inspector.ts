@@ -96,7 +96,10 @@ export class SystemInspector implements Inspector {
     } catch (error) {
       const problem = question.kind === 'sql' ? problemOfPostgres(error) : problemOfRedis(error);
       const connections = question.kind === 'sql' ? this.#postgres : this.#redis;
-      if (problem === 'outage') for (const name of [database.name, secondOf(database)]) connections.drop(name);
+      if (problem === 'outage') {
+        for (const name of [database.name, secondOf(database)]) connections.drop(name);
+        this.#reads.get(database.name)?.scratch.forgetContents();
+      }
       const advice = adviceOn(error);
       return { problem, error: `${database.name}: ${textOf(error)}`, ...(advice !== undefined && { advice }) };
     }
@@ -145,10 +148,11 @@ export class SystemInspector implements Inspector {
       return opened;
     };
     const connection = await this.#redis.get(database.name, connect);
-    const reads = this.#reads.get(database.name) ?? new RedisReads();
+    if (this.#definition.writtenFor === '0.2.0')
+      return (await connection.call(String(words[0]), ...words.slice(1))) as Json;
+    const reads = this.#reads.get(database.name) ?? new RedisReads(() => this.#redis.get(secondOf(database), connect));
     this.#reads.set(database.name, reads);
-    const command = await reads.commandFor(words, () => this.#redis.get(secondOf(database), connect));
-    return (await connection.call(command, ...words.slice(1))) as Json;
+    return (await reads.send(connection, words)) as Json;
   }
 
   async #get({ path, headers }: Asked<'get'>): Promise<Reply> {
@@ -291,5 +295,5 @@ function adviceOn(error: unknown): string | undefined {
     return 'let the rule see all rows: put the URL of a superuser or of a role with BYPASSRLS into databases, and read no view whose owner is neither';
   }
   if (!/ can write$|not allowed from read-only scripts|with write flag using/.test(textOf(error))) return undefined;
-  return 'use commands that only read, such as lrange in place of lpop, because a rule must not change the system';
+  return "use commands that only read, such as lrange in place of lpop, or write to a key that only rules use (from Redis 7 on); writtenFor: '0.2.0' allows every command";
 }

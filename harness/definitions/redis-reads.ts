@@ -1,8 +1,10 @@
 /**
- * Keeps rules from changing Redis, which has no read-only session. The server says which commands only read, and a
- * script runs through `EVAL_RO`, in which the server refuses writes.
+ * Keeps rules from changing the system's data in Redis, which has no read-only session. The server says which commands
+ * only read, and a script runs through `EVAL_RO`, in which the server refuses writes. Other commands may change only the
+ * keys of redis-scratch.ts.
  */
 import type { Redis } from 'ioredis';
+import { ScratchKeys, type Words } from './redis-scratch.ts';
 
 /** These need no question, so they also work for a user whose ACL lacks COMMAND. */
 const COMMON =
@@ -19,19 +21,44 @@ export class NotReading extends Error {}
 export class RedisReads {
   /** By command: its description, and that of its variant with `_ro`. */
   readonly #known = new Map<string, readonly (Info | null)[]>();
+  readonly #connect: () => Promise<Redis>;
+  readonly scratch: ScratchKeys;
+  /** The last command that needed questions. Later ones wait for it, so that all keep their order. */
+  #turn: Promise<unknown> = Promise.resolve();
 
-  /** Returns the command to send. `connect` gives a second connection, because that of the rule may be in a MULTI. */
-  async commandFor([first = '', second = '']: readonly (string | number)[], connect: () => Promise<Redis>) {
-    const [name, part] = [String(first).toLowerCase(), String(second).toLowerCase()];
-    if (COMMON.test(`${name} `) || WITHOUT_KEYS.test(`${name} ${part} `)) return String(first);
-    const infos = this.#known.get(name) ?? ((await (await connect()).command('INFO', name, `${name}_ro`)) as Info[]);
+  /** `connect` gives a second connection, because that of the rule may be in a MULTI. */
+  constructor(connect: () => Promise<Redis>) {
+    this.#connect = connect;
+    this.scratch = new ScratchKeys(connect);
+  }
+
+  /** Rejects with NotReading if the command could change the system. */
+  send(connection: Redis, [first = '', ...rest]: Words): Promise<unknown> {
+    const name = String(first).toLowerCase();
+    if (COMMON.test(`${name} `)) return this.#turn.then(() => connection.call(String(first), ...rest));
+    const reply = this.#turn.then(async () => {
+      const value = await connection.call(await this.#commandFor(name, rest), ...rest);
+      if (name === 'select') await (await this.#connect()).select(String(rest[0]));
+      if (value !== 'QUEUED') await this.scratch.noteContents();
+      return value;
+    });
+    this.#turn = reply.catch(() => undefined);
+    return reply;
+  }
+
+  async #commandFor(name: string, rest: Words): Promise<string> {
+    const part = String(rest[0] ?? '').toLowerCase();
+    if (WITHOUT_KEYS.test(`${name} ${part} `)) return name;
+    const infos =
+      this.#known.get(name) ?? ((await (await this.#connect()).command('INFO', name, `${name}_ro`)) as Info[]);
     this.#known.set(name, infos);
     const [info, variant] = infos;
     if (!info) throw new NotReading(`Redis has no command ${name}`);
-    const own = (info[9] as readonly Info[] | undefined)?.find(([full]) => full === `${name}|${part}`) ?? info;
+    const [full, , flags] =
+      (info[9] as readonly Info[] | undefined)?.find(([one]) => one === `${name}|${part}`) ?? info;
+    if (flags.includes('write') && (await this.scratch.claim([name, ...rest], flags))) return name;
     if (variant) return variant[0];
-    if (own[2].includes('readonly') || name.endsWith('_ro')) return String(first);
-    const what = name.startsWith('eval') ? 'before Redis 7, a script' : own[0].replace('|', ' ');
-    throw new NotReading(`${what} can write`);
+    if (flags.includes('readonly') || name.endsWith('_ro')) return name;
+    throw new NotReading(`${name.startsWith('eval') ? 'before Redis 7, a script' : full.replace('|', ' ')} can write`);
   }
 }

@@ -70,6 +70,7 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     binaries: definition.local?.requires ?? [],
     ports: portsOf(definition).map(([, port]) => port),
     sharesAddresses: definition.sharesAddresses === true,
+    ...(definition.writtenFor === '0.2.0' && { sharesTemporaryFolder: true }),
     ...localStart(definition, options),
     ...(other?.local && { upgraded: (context) => localProcesses(other, options, context) }),
     ...(joining && { joining: localStart(joining, options) }),

@@ -29,6 +29,7 @@ import { localCommands, missingProgram, simulationObstacle, writtenLaunch } from
 import { MAX_NODES, partsOf, pathInFile, systemOf, withSchemaPaths } from './services.ts';
 import { UserClient } from './user-client.ts';
 import type { UserCode } from './user-code.ts';
+import { releaseOf } from './written-for.ts';
 
 /** The origin of a user's definition. Built-in targets have none. */
 interface Origin {
@@ -54,6 +55,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const size = services?.flatMap(({ nodes }) => nodes).length;
   const programs = parts.flatMap(localCommands).flatMap((command) => wordsOf(command).slice(0, 1));
   const areServers = programs.map((program) => serverOf(program) !== undefined);
+  const release = releaseOf(definition);
+  const isSingle = definition.nodes === 1 && release !== '0.2.0';
   return {
     name,
     summary: definition.summary ?? 'a user-defined target',
@@ -63,9 +66,9 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     ...(services && { services }),
     ...(definition.outside && { hasStandIns: true }),
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
-    ...(origin &&
-      areNodesApart(definition) && { areNodesApart: true, ...(definition.nodes === 1 && { defaultNodes: 1 }) }),
-    ...(origin && parts.some(mayShareFiles) && { mayShareFiles: true }),
+    ...(origin && areNodesApart(definition) && { areNodesApart: true, ...(isSingle && { defaultNodes: 1 }) }),
+    ...(origin && release === undefined && { isOfAnyRelease: true }),
+    ...(origin && (release === '0.2.0' || parts.some(mayShareFiles)) && { mayShareFiles: true }),
     bugs: (definition.bugs ?? []).map((bug) => ({
       ...bug,
       expect: bug.expect ?? 'a violation',

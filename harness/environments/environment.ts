@@ -21,6 +21,7 @@ import type {
   Service,
   Violation,
 } from '../../targets/target.ts';
+import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
@@ -270,6 +271,8 @@ export interface ClusterReport {
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
    */
   readonly notReached?: readonly string[];
+  /** @internal Where 0.2.0 would have made this run in another way. */
+  readonly changedMeanings?: readonly ChangedMeaning[];
   /** The names that simulated processes looked up in vain, such as that of a payment provider. */
   readonly unknownHosts?: readonly string[];
   /** What the nodes logged as errors, the most frequent one first. The runner adds this. */

@@ -9,6 +9,7 @@ import type { AnyDefinition } from '../../targets/definition.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { CauseFinder } from '../actions/explain.ts';
 import { runAndReport } from '../actions/test.ts';
+import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import { shareError } from '../core/copies.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
@@ -25,6 +26,7 @@ import { styleOf } from '../report/layout.ts';
 import { reproductionLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
+import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
@@ -215,7 +217,11 @@ export async function expectValid(
 ): Promise<TestResult> {
   const result = await run;
   const { shrink, shrinkSeconds, signal } = checkedExpectOptions(options);
-  if (result.valid === true) return result;
+  if (result.valid === true) {
+    const note = changedMeaningsNote(result.tested?.changedMeanings);
+    if (note !== undefined) warnByNode(note);
+    return result;
+  }
   const warnings: string[] = [];
   const finder = new CauseFinder(
     { signal, warn: (text) => warnings.push(text) },

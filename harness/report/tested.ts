@@ -1,5 +1,6 @@
 /** Says in a few lines how hard a run or a series tested its system, and warns if that was too little. */
 import type { Validity } from '../../checkers/checker.ts';
+import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, wordsOf } from '../core/wording.ts';
@@ -103,11 +104,17 @@ function faultAdvice(nemeses: readonly string[], gentle = GENTLE_FAULTS): string
   return `${choice} If clients wait for a silent node, add --failover 0.2.`;
 }
 
-/** The warning below a verdict. A violation needs none, because it is one however little was tested. */
-export function warningLines(valid: Validity, tested: Tested | undefined, { style, width }: Canvas): readonly string[] {
-  const warning = valid === false ? undefined : tested && weakTestWarning(tested);
-  return warning === undefined ? [] : [paragraph(style.yellow(warning), width)];
+/** The warnings below a verdict. A violation is one however little was tested. */
+export function warningsOf(valid: Validity | 'none', tested: Tested | undefined): readonly string[] {
+  const weak = valid === false ? undefined : tested && weakTestWarning(tested);
+  return [weak, changedMeaningsNote(tested?.changedMeanings)].filter((text) => text !== undefined);
 }
+
+export const warningLines = (
+  valid: Validity,
+  tested: Tested | undefined,
+  { style, width }: Canvas,
+): readonly string[] => warningsOf(valid, tested).map((text) => paragraph(style.yellow(text), width));
 
 /** How long things took inside the nodes. Empty if nothing was measured. */
 export function durationRows(durations: Durations = {}): readonly Row[] {

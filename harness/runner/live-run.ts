@@ -254,7 +254,9 @@ export class LiveRun {
       this.#tick();
       await this.#runPhases();
       if (this.#failure !== undefined) throw this.#failure.error;
-      return { ...this.#cluster.report(), durations: this.#durations.durations, nodes: lastStatuses(this.#cluster) };
+      const report = this.#cluster.report();
+      const changedMeanings = [...(report.changedMeanings ?? []), ...(this.#companion?.changedMeanings ?? [])];
+      return { ...report, changedMeanings, durations: this.#durations.durations, nodes: lastStatuses(this.#cluster) };
     } finally {
       this.#options.signal?.removeEventListener('abort', interrupt);
       this.#ended = true;

@@ -22,6 +22,7 @@ import { type JudgedRun, judgeRun } from './judge.ts';
 import { isStalled } from './last-statuses.ts';
 import { LiveRun } from './live-run.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
+import { type Probe, withMixedUsers } from './mixed-users.ts';
 import { delegateRun } from './namespaced-run.ts';
 import type { TestResult } from './result.ts';
 import type { Trying } from './run-options.ts';
@@ -87,7 +88,7 @@ async function runConfirmed(plan: TestPlan, options: RunOptions): Promise<TestRe
 async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<TestResult> {
   options.abandon?.throwIfAborted();
   const startedAt = performance.now();
-  const test = resolve(plan, options.target ?? (await targetOfPlan(plan)));
+  const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
   const { warn = warnByNode } = options;
   // Searches make thousands of runs that are not stored, and would hash the same files for each.
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
@@ -148,6 +149,24 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
     writer.close();
   }
 }
+
+const probeOf =
+  ({ signal, abandon }: LiveOptions): Probe =>
+  async (test) => {
+    const writer = RunWriter.create(test.plan, null, warnByNode, undefined, test);
+    try {
+      const run = await recordRun(test, { store: null, abandon, ...(signal && { signal }) }, writer);
+      if ('start' in run || signal?.aborted) return undefined;
+      const { valid } = await judgeRun(test, run.history, run.report, new AbortController().signal);
+      return { isValid: valid === true, history: run.history };
+    } catch (error) {
+      // The run itself reports the mistake, with the logs of its nodes.
+      if (error instanceof UserError) return undefined;
+      throw error;
+    } finally {
+      writer.close();
+    }
+  };
 
 const INTERRUPTED_START: Verdict = {
   valid: 'unknown',

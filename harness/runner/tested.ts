@@ -11,11 +11,13 @@ import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
+import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { type Json, numbersIn } from '../core/json.ts';
 import { merged } from '../core/lists.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
+import { keepsUsersApart } from './mixed-users.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
@@ -32,6 +34,8 @@ export interface Tested {
   readonly notTried: readonly string[];
   /** What the environment could not test, in short clauses. */
   readonly notReached: readonly string[];
+  /** Where the target file meant something else in 0.2.0, such as `cookies`. Left out if the file has `writtenFor`. */
+  readonly changedMeanings?: readonly string[];
   /** The rules that held on something that never existed, such as a row, a field or a Redis key, in short clauses. */
   readonly unseen?: readonly string[];
   /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
@@ -73,6 +77,7 @@ interface Observed {
   readonly leaderChanges?: number | undefined;
   readonly notReached?: readonly string[] | undefined;
   readonly unknownHosts?: readonly string[] | undefined;
+  readonly changedMeanings?: readonly ChangedMeaning[] | undefined;
 }
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
@@ -83,6 +88,12 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   );
   const [served, episodes] = [servedIn(verdicts), failedIn(history) ? undefined : triedIn(history)];
   const isBlind = leaderChanges === undefined && Object.keys(faults).some(aimsAtLeader);
+  const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
+  const changed = [
+    ...(isAlone ? ['nodes' as const] : []),
+    ...(keepsUsersApart(test) ? ['references' as const] : []),
+    ...(observed.changedMeanings ?? []),
+  ];
   return {
     faults,
     ...(leaderChanges !== undefined && { leaderChanges }),
@@ -94,8 +105,9 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
       ...notReached,
       ...blindSpotsOf(test),
       ...(isBlind ? [NO_LEADER] : []),
-      ...(test.plan.defaultNodes === 1 && test.plan.nodes === 1 ? [ONE_NODE] : []),
+      ...(isAlone ? [ONE_NODE] : []),
     ],
+    ...(test.target.isOfAnyRelease && changedMeaningsIn([{ changedMeanings: changed }])),
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),
     ...(test.target.hasStandIns && { calls: callCounts(history) }),
@@ -110,6 +122,14 @@ function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
   const [first, second] = nodeNames(plan);
   if (second === undefined) return { gentleFaults: [] };
   return first === 'n1' && second === 'n2' ? {} : { gentleFaults: [`partition:${first}`, 'kill:one'] };
+}
+
+type WithChangedMeanings = Pick<Tested, 'changedMeanings'>;
+
+/** Those of all these runs, each once. */
+export function changedMeaningsIn(runs: readonly WithChangedMeanings[]): WithChangedMeanings {
+  const names = new Set(runs.flatMap(({ changedMeanings = [] }) => changedMeanings));
+  return names.size === 0 ? {} : { changedMeanings: [...names].sort() };
 }
 
 const unseenOf = (unseen: readonly string[]): Pick<Tested, 'unseen'> => (unseen.length === 0 ? {} : { unseen });
@@ -198,6 +218,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     ...(served && { served }),
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
+    ...changedMeaningsIn([a, b]),
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),
     ...((a.calls ?? b.calls) && { calls: merged([a.calls ?? {}, b.calls ?? {}], addCounts) }),

@@ -20,6 +20,7 @@ import { type BadVerdict, notValid } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
+import { changedMeaningsIn } from '../runner/tested.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -42,6 +43,8 @@ export interface RunOutcome {
   readonly cpuMs?: number;
   /** What the environment could not test, in short clauses. */
   readonly notReached?: readonly string[];
+  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
+  readonly changedMeanings?: readonly string[];
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
@@ -183,6 +186,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const notReached = result.tested?.notReached ?? [];
   const summary = {
     ...(notReached.length > 0 && { notReached }),
+    ...changedMeaningsIn([result.tested ?? {}]),
     operations,
     ops,
     measures,

@@ -10,6 +10,7 @@ import type { ApiRequests, Ignored, Inspector } from '../../targets/api-definiti
 import type { AnyClient } from '../../targets/client.ts';
 import type { Runtime, Timer, Zone } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
+import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import type { LaterField, RunValues } from '../core/options.ts';
@@ -87,6 +88,8 @@ export interface Companion {
   mustWait(invocation: Invocation): boolean;
   /** @internal Sends what has to succeed before the load and the faults. Resolves with whether it has. */
   prepare?(send: (invocation: Invocation) => Promise<'ok' | 'fail' | 'info'>, options: LoadOptions): Promise<boolean>;
+  /** @internal Where 0.2.0 would have sent other requests so far. */
+  readonly changedMeanings?: ReadonlySet<ChangedMeaning>;
   /** The load begins. */
   start(): void;
   /** @internal For episodes: checks between two of them. With `isPatient`, it waits as `finish` does. */
@@ -168,6 +171,8 @@ export interface AnyWorkload {
   readonly requests?: ApiRequests;
   /** @internal */
   readonly serial?: SerialCheck;
+  /** @internal The same workload with users who meet on each other's objects, if the target leaves that open. */
+  readonly mixed?: AnyWorkload;
   companion?(host: CompanionHost): Companion;
   /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
   adjust?(checker: AnyChecker, options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'>): AnyChecker;

@@ -48,7 +48,9 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   );
   deployment.processes.set(id, processes);
   // The files of programs are on their simulated disks.
-  const temporary = request.program.kind === 'service' && { TMPDIR: entry.createTemporaryFolder() };
+  const temporary = request.program.kind === 'service' && {
+    TMPDIR: entry.createTemporaryFolder({ isShared: request.program.sharesTemporaryFolder === true }),
+  };
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
     environment: {

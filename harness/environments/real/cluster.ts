@@ -178,7 +178,12 @@ export class RealCluster implements Cluster {
     const counts = new NodeCounters();
     for (const machine of programs) addCounts(counts, machine.counts);
     for (const { counters } of this.#clients.values()) addCounts(counts, counters);
-    const found = { violations: [], crashes: [...deployment.crashes] };
+    const changedMeanings = deployment.changedMeanings?.() ?? [];
+    const found = {
+      violations: [],
+      crashes: [...deployment.crashes],
+      ...(changedMeanings.length > 0 && { changedMeanings }),
+    };
     // The messages of a service cannot be counted.
     return programs.length === 0
       ? { counts: this.#parts.software.counts?.() ?? {}, ...found, ...clockLimits([...machines.values()]) }

@@ -66,7 +66,7 @@ export class RunEntry {
   readonly #file: string;
   readonly #entry: RegistryEntry;
   readonly #processes = new Map<number, NamedProcess>();
-  #temporaryFolders = 0;
+  readonly #temporaryFolders: { readonly folder: string; readonly createdMs: number }[] = [];
 
   /** Must be created before anything else of the run. Creates the folder of the run. */
   constructor(run: string, registry = registryFolder()) {
@@ -93,16 +93,26 @@ export class RunEntry {
   }
 
   /** Creates a folder for the variable TMPDIR. As in /tmp, all users may write, because a server may change its user. */
-  createTemporaryFolder(): string {
+  createTemporaryFolder({ isShared = false } = {}): string {
     const parent = temporaryFolderOf(this.folder);
-    if (this.#temporaryFolders === 0) {
+    const [first] = this.#temporaryFolders;
+    if (first === undefined) {
       mkdirSync(parent);
       chmodSync(parent, 0o711);
-    }
-    const folder = join(parent, String(++this.#temporaryFolders));
+    } else if (isShared) return first.folder;
+    const folder = join(parent, String(this.#temporaryFolders.length + 1));
     mkdirSync(folder);
     chmodSync(folder, 0o1777);
+    this.#temporaryFolders.push({ folder, createdMs: lstatSync(folder).mtimeMs });
     return folder;
+  }
+
+  /** Whether a node has created a file in a TMPDIR that the other nodes do not have. */
+  get hasPrivateTemporaryFiles(): boolean {
+    const all = this.#temporaryFolders;
+    return (
+      all.length > 1 && all.some((one) => lstatSync(one.folder, { throwIfNoEntry: false })?.mtimeMs !== one.createdMs)
+    );
   }
 
   /** Removes the folder and then the entry. Call it after everything else has been removed. */

@@ -20,6 +20,9 @@ import {
   type Timing,
 } from './reproduction.ts';
 
+/** A format gets new fields without a new version. */
+const NEWER = '; if a newer harness wrote this file, update yours';
+
 /** Parses the field `reproduction` of a plan. `file` is used in error messages. Throws UserError. */
 export function parseReproduction(json: Json, file: string): Reproduction {
   const fields = new JsonReader(json, `${file}: reproduction`);
@@ -170,7 +173,7 @@ class JsonReader {
     const unknown = Object.keys(this.#json ?? {}).find((name) => !known.includes(name));
     if (unknown === undefined) return;
     const nearest = didYouMean(unknown, known);
-    throw new UserError(`${this.#path}: unknown field ${unknown}${nearest}; available: ${known.join(', ')}`);
+    throw new UserError(`${this.#path}: unknown field ${unknown}${nearest}; available: ${known.join(', ')}${NEWER}`);
   }
 
   has(name: string): boolean {

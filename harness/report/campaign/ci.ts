@@ -6,6 +6,7 @@
 import { causeCounts } from '../../campaign/cause-history.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { verdictOf } from '../../campaign/totals.ts';
+import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { harnessVersions } from '../../core/versions.ts';
 import { count, duration, number } from '../../core/wording.ts';
 import { shrunkCauseLines } from '../cause.ts';
@@ -95,6 +96,7 @@ export function campaignMarkdown(report: CampaignReport): string {
     ...(unreached.length === 0 ? [] : [['Not reached', unreached.join(', ')] as const]),
     ...(totals.notTried.length === 0 ? [] : [['Not tried', `nemesis ${totals.notTried.join(', ')}`] as const]),
     ...totals.notReached.map((clause) => ['Not tried', clause] as const),
+    ...[changedMeaningsNote(totals.changedMeanings) ?? []].flat().map((note) => ['Upgrade', note] as const),
     ...totals.missing.map((text) => ['Missing', text] as const),
     ...refusals.map(([env, because]) => ['Not done', `${env}: ${because}`] as const),
   ];

@@ -9,6 +9,7 @@ import { classicOf } from '../../campaign/classics.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
 import { IN_REAL_TIME, type Totals, verdictOf } from '../../campaign/totals.ts';
+import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
 import { shrunkCauseLines } from '../cause.ts';
@@ -57,13 +58,18 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
   ].join('\n');
 }
 
-function untriedLines({ runs, toothless, notTried, notReached }: Totals, canvas: Canvas): readonly string[] {
+function untriedLines(
+  { runs, toothless, notTried, notReached, changedMeanings }: Totals,
+  canvas: Canvas,
+): readonly string[] {
   const hasIdleNemeses = notTried.length > 0 && toothless.length === 0;
   const why = runs === 0 ? '' : ' (not drawn, or without effect)';
   const missed = [...(hasIdleNemeses ? [`nemesis ${listed(notTried)}${why}`] : []), ...notReached];
+  const note = changedMeaningsNote(changedMeanings);
   return [
     ...(toothless.length === 0 ? [] : [labelled('No effect', listed(toothless), canvas)]),
     ...(missed.length === 0 ? [] : [labelled('Not tried', missed.join('; '), canvas)]),
+    ...(note === undefined ? [] : [labelled('Upgrade', note, canvas)]),
   ];
 }
 

@@ -9,6 +9,7 @@ import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { hasCause, recordedCause } from '../../explain/cause-search.ts';
 import { textOf } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
+import { reportedTested } from '../html/tested.ts';
 import { junitXml, suiteOf } from './junit.ts';
 import { markdownOf } from './markdown.ts';
 
@@ -45,6 +46,7 @@ export const formats = {
         cause: causeOfStory(story, run) ?? ifReadable(recorded),
         plan: planLine(run),
         replay: textOf(replay),
+        warning: reportedTested(run).warning,
         madeWith: isMadeWith(madeWith) ? madeWith : undefined,
         reproduction: reproduction && stringifyJson(reproduction),
       });

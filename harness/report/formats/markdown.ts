@@ -23,13 +23,14 @@ interface Summary {
   readonly madeWith?: MadeWith | undefined;
   /** The text of `reproduction.json`, if the run was shrunk. */
   readonly reproduction?: string | undefined;
+  readonly warning?: string | undefined;
 }
 
 const MAX_ROWS = 20;
 /** GitHub refuses an issue of more than 65,536 characters. */
 const MAX_REPRODUCTION_LENGTH = 30_000;
 
-export function markdownOf({ story, cause, plan, replay, madeWith, reproduction }: Summary): string {
+export function markdownOf({ story, cause, plan, replay, madeWith, reproduction, warning }: Summary): string {
   const { headline, sentences, witness, around, missing } = story;
   const [title = '', ...below] = headline.split('\n');
   return [
@@ -50,7 +51,7 @@ export function markdownOf({ story, cause, plan, replay, madeWith, reproduction 
         around.map(({ timeNs, kind, text }) => [instant(timeNs), kind, text]),
       ),
     ),
-    ...missing.map((text) => `⚠️ ${escaped(text)}`),
+    ...missing.concat(warning ?? []).map((text) => `⚠️ ${escaped(text)}`),
     ...(replay === undefined ? [] : ['**Run it again:**', fenced(replay)]),
     cause?.isRecorded && story.verdict === false ? RECORDED : '',
     reproduction === undefined ? '' : reproductionMarkdown(reproduction),
@@ -105,6 +106,7 @@ function reproductionMarkdown(text: string): string {
 }
 
 interface SeriesSummary {
+  readonly warnings?: readonly string[];
   readonly servers?: Versions | undefined;
   readonly plan: string;
   readonly counts: { readonly [outcome: string]: number };
@@ -120,7 +122,7 @@ interface SeriesSummary {
   }[];
 }
 
-export function seriesMarkdown({ plan, counts, failures, servers = {} }: SeriesSummary): string {
+export function seriesMarkdown({ plan, counts, failures, servers = {}, warnings = [] }: SeriesSummary): string {
   const totals = Object.entries(counts).map(([outcome, n]) => `${n} ${outcome}`);
   const shown = failures.slice(0, MAX_ROWS);
   return [
@@ -128,6 +130,7 @@ export function seriesMarkdown({ plan, counts, failures, servers = {} }: SeriesS
     escaped(plan),
     versionsMarkdown({ ...harnessVersions(), servers }),
     `**${totals.join(', ')}**`,
+    ...warnings.map((text) => `⚠️ ${escaped(text)}`),
     table(
       ['seed', 'outcome', 'reason'],
       shown.map(({ seed, outcome, because }) => [String(seed), outcome, because.split('\n')[0] ?? '']),

@@ -5,7 +5,7 @@ import { type Json, objectOf } from '../../core/json.ts';
 import { isMadeWith } from '../../core/versions.ts';
 import { numberOf, storedVerdict } from '../../explain/stored-verdicts.ts';
 import type { Tested } from '../../runner/tested.ts';
-import { durationRows, serverRows, testedRows, weakTestWarning } from '../tested.ts';
+import { durationRows, serverRows, testedRows, warningsOf } from '../tested.ts';
 import type { Report } from './data.ts';
 
 export function reportedTested({
@@ -18,7 +18,7 @@ export function reportedTested({
   const servers = isMadeWith(plan.madeWith) ? serverRows(plan.madeWith.servers) : [];
   return {
     tested: [...(tested === undefined ? [] : testedRows(tested)), ...times, ...servers],
-    warning: storedVerdict(results) === false ? undefined : tested && weakTestWarning(tested),
+    warning: warningsOf(storedVerdict(results), tested).join(' ') || undefined,
   };
 }
 
@@ -33,7 +33,7 @@ function isTested(value: Json | undefined): value is Json & Tested {
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&
-    [notTried, notReached, unseen, gentleFaults].every(
+    [notTried, notReached, unseen, gentleFaults, objectOf(value).changedMeanings ?? []].every(
       (texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'),
     )
   );

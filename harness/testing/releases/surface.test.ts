@@ -2,34 +2,24 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ROWS } from '../../core/options.ts';
 import { fixtureOf, RELEASES } from './releases.ts';
 import { breaksSince, formatSurface, parseSurface } from './surface.ts';
 
 const today = readFileSync(new URL('surface.txt', import.meta.url), 'utf8');
 
-const LATER_OPTIONS = ROWS.filter(({ isFirst, fallback }) => !isFirst && fallback !== undefined).map(
-  ({ field }) => field,
-);
+const breaksOf = (release: string, later = today) =>
+  breaksSince(parseSurface(readFileSync(fixtureOf(release, 'surface.txt'), 'utf8')), parseSurface(later));
 
-/** Inputs that are required now, with the reason why that stays. A name that is gone is never accepted. */
-const ACCEPTED = [
-  // Users write these functions, and the harness calls them. More arguments do them no harm.
-  /^library > type (?:CodedTarget|TargetDefinition) > (?:files|ready|status) > /,
-  /^library > type (?:TargetDefinition|OperatorDefinition) > \w+ > \(1\) > (?:nodesOf|urlOf) /,
-  /^library > type AnyWorkload > \w+ > \(1\) > nodes /,
-  /^library > type Rule > never > \(1\) > (?:calls|allCalls) /,
-  // The generic type of 85fa564 had these fields, too.
-  / > invoke > \(1\) > (?:f|value) /,
-  // 094d887 promises these fields to their readers. `planOf` and `runPool` fill them in.
-  new RegExp(` > (?:type RunPool > run > \\(1\\)|plan) > (?:${LATER_OPTIONS.join('|')}) `),
-  / > pool > run > \(result\) > \(awaited\) > (?:ops|measures) /,
-];
-const isAccepted = (text: string) => text.endsWith('is required now') && ACCEPTED.some((one) => one.test(text));
+const FIRST = '85fa564';
 
-test.each(RELEASES)('all that release %s offered is still there', (release) => {
-  const released = parseSurface(readFileSync(fixtureOf(release, 'surface.txt'), 'utf8'));
-  expect(breaksSince(released, parseSurface(today)).filter((text) => !isAccepted(text))).toEqual([]);
+test.each(RELEASES.filter((release) => release !== FIRST))('all that release %s offered is still there', (release) => {
+  expect(breaksOf(release)).toEqual([]);
+});
+
+// Later releases promise fields to their readers that the first one did not have. No type can also make them optional.
+test('the first release lacks nothing, and differs only in fields that later releases promise', () => {
+  const promised = breaksOf(FIRST, readFileSync(fixtureOf('b3cee7bd', 'surface.txt'), 'utf8'));
+  expect(breaksOf(FIRST).filter((text) => !(text.endsWith('is required now') && promised.includes(text)))).toEqual([]);
 });
 
 test('the text form loses nothing', () => {

@@ -3,6 +3,7 @@
  * shared objects that these have used. It has each name once: a purchase takes the quote of its own cart.
  */
 import type { RequestInput } from '../../../histories/api-requests.ts';
+import type { SentRequest } from '../../../targets/api-definition.ts';
 import { ownUses, type RequestShape, repeatingInputs, shapeNamed, stepsBefore, usesOf } from './shapes.ts';
 
 /** The numbers of requests, by their names. */
@@ -11,6 +12,9 @@ export type Chain = ReadonlyMap<string, number>;
 /** After so many refusals without a success, a request also tries references from different chains. */
 const REFUSALS_OF_ONE_CHAIN = 3;
 
+/** Where chains mix, the other requests keep to one chain. */
+export const MIXED_SHARE = 0.5;
+
 /** The chains of the answers under load. */
 export class Chains {
   readonly #shapes: readonly RequestShape[];
@@ -18,8 +22,10 @@ export class Chains {
   /** Of requests in one chain, by name. */
   readonly #refusals = new Map<string, number>();
   readonly #working = new Set<string>();
+  readonly #mixedShare: number;
 
-  constructor(shapes: readonly RequestShape[]) {
+  constructor(shapes: readonly RequestShape[], mixedShare: number) {
+    this.#mixedShare = mixedShare;
     this.#shapes = shapes;
   }
 
@@ -39,8 +45,14 @@ export class Chains {
     return new Map([...taken, [name, request]]);
   }
 
+  /** The share of these requests that draw each reference by itself. */
+  mixedShareOf(shape: RequestShape): number {
+    if (this.#mixedShare > 0 && joinsChains(shape, this.#shapes)) return this.#mixedShare;
+    return this.#needsOtherUser(shape) ? MIXED_SHARE : 0;
+  }
+
   /** A target without `after` and `shared` cannot have said that a bid needs the auction of another user. */
-  mayMix(shape: RequestShape): boolean {
+  #needsOtherUser(shape: RequestShape): boolean {
     return (
       ownUses(shape).length > 1 &&
       !this.#working.has(shape.name) &&
@@ -48,6 +60,21 @@ export class Chains {
       this.#shapes.every(({ after, definition }) => after.length === 0 && !definition.shared)
     );
   }
+}
+
+/** Whether two references lead back to the same step, as the post and the user of a like both lead to a signup. */
+export function joinsChains(shape: RequestShape, shapes: readonly RequestShape[]): boolean {
+  const used = ownUses(shape).map((name) => shapeNamed(name, shapes));
+  const steps = used.flatMap((step) => [...stepsBefore(step, shapes), step]);
+  return new Set(steps).size < steps.length;
+}
+
+/** Whether the references of a request lead to two different requests of one name. */
+export function isMixed(request: SentRequest): boolean {
+  const before = ({ earlier }: SentRequest): SentRequest[] =>
+    Object.values(earlier).flatMap((one) => [one, ...before(one)]);
+  const steps = before(request);
+  return new Set(steps.map((one) => one.request)).size > new Set(steps.map(({ name }) => name)).size;
 }
 
 export const agree = (a: Chain, b: Chain): boolean =>

@@ -112,7 +112,7 @@ export class Session {
 
   /** A header `cookie` of the target file replaces the jar. An empty one sends no cookies. */
   headersFor(target: string, headers: Headers): Headers {
-    const own = Object.keys(headers).find((name) => /^cookie$/i.test(name));
+    const own = cookieHeaderIn(headers);
     if (own !== undefined)
       return Object.fromEntries(Object.entries(headers).filter(([name, text]) => name !== own || text));
     const path = pathIn(target);
@@ -135,6 +135,10 @@ export class Session {
     }
   }
 }
+
+/** The name of the header `cookie` as the target file spells it. */
+export const cookieHeaderIn = (headers: Headers = {}): string | undefined =>
+  Object.keys(headers).find((name) => /^cookie$/i.test(name));
 
 /** `a=1; b=2` for `a=1; Path=/, b=2; HttpOnly`. */
 export const cookiesOfHeader = (lines: string): string => headerOf(parsed(lines));

@@ -6,16 +6,17 @@
 
 import { isRequestInput, type RequestAnswer, requestLabel } from '../../../histories/api-requests.ts';
 import type { Invocation } from '../../../histories/op.ts';
-import type { AcknowledgedRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
+import type { AcknowledgedRequest, ApiRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
 import { type AnyClient, ClientDefect, DidNotHappen } from '../../../targets/client.ts';
 import type { Settings } from '../../../targets/settings.ts';
+import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import { excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import { RuleTokens } from './answer-tokens.ts';
 import { CausedCalls } from './caused-calls.ts';
-import { type Cookie, cookieValue, Jars } from './cookies.ts';
+import { type Cookie, cookieHeaderIn, cookieValue, Jars } from './cookies.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
 import { Ledger, NOT_SENT, placeholderValue } from './ledger.ts';
@@ -41,11 +42,19 @@ export type ClientAnswer = RequestAnswer & { readonly cookies?: readonly Cookie[
 export const API_WORKLOAD = 'requests';
 const NO_RULE = 'no rule applies with these settings, so no answer can be wrong: choose others, or add a rule';
 
-/** `calls` are the names of the calls to stand-ins. */
+interface ApiOptions {
+  /** The names of the calls to stand-ins. */
+  readonly calls?: readonly string[];
+  /** The share of requests that draw each reference by itself, and not from one chain. */
+  readonly mixedShare?: number;
+  /** Whether the client encodes these values in the body, which 0.2.0 did not. */
+  readonly isEncoded?: ((request: ApiRequest, values: FilledRequest['values']) => boolean) | undefined;
+}
+
 export function apiWorkload(
   requests: ApiRequests,
   rules: readonly NamedRule[],
-  calls: readonly string[] = [],
+  { calls = [], mixedShare = 0, isEncoded }: ApiOptions = {},
 ): AnyWorkload {
   const shapes = shapesOf(requests);
   const drawn = drawnOf(shapes);
@@ -57,7 +66,7 @@ export function apiWorkload(
     // Without reads, a visitor takes its request from the load, so that each number stands for one request.
     independent: { reads: [] },
     awaited: [...new Set(drawn.flatMap(({ uses }) => uses))],
-    generator: (options) => requestLoad(drawn, options, onceIn(requests).length + 1),
+    generator: (options) => requestLoad(drawn, { ...options, mixedShare }, onceIn(requests).length + 1),
     finalGenerator: (options) => lastRequests(drawn, options),
     checkers: ({ settings }) => [
       ...rulesWith(settings).map(({ name }) => ruleChecker(name, shapes)),
@@ -68,18 +77,18 @@ export function apiWorkload(
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     requests,
-    companion: (host) => companionOf({ requests, rules: rulesWith(host.settings), callNames: calls }, host),
+    companion: (host) => companionOf({ requests, rules: rulesWith(host.settings), callNames: calls, isEncoded }, host),
     refuse: (settings) => (rules.length > 0 && rulesWith(settings).length === 0 ? NO_RULE : undefined),
   };
 }
 
-interface Described {
+interface Described extends Pick<ApiOptions, 'isEncoded'> {
   readonly requests: ApiRequests;
   readonly rules: readonly NamedRule[];
   readonly callNames: readonly string[];
 }
 
-function companionOf({ requests, rules, callNames }: Described, host: CompanionHost): Companion {
+function companionOf({ requests, rules, callNames, isEncoded }: Described, host: CompanionHost): Companion {
   const shapes = shapesOf(requests);
   const jars = new Jars(shapes, host.clock);
   const ledger = new Ledger(host.history);
@@ -93,9 +102,15 @@ function companionOf({ requests, rules, callNames }: Described, host: CompanionH
   };
   const calls = new CausedCalls(callNames, { shapes, ledger, host });
   const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector, calls: () => calls.byName() });
+  const changedMeanings = new Set<ChangedMeaning>();
+  const onSend: Known['onSend'] = (request, { values, cookies }) => {
+    if (cookies !== undefined && cookieHeaderIn(request.headers) === undefined) changedMeanings.add('cookies');
+    if (isEncoded?.(request, values)) changedMeanings.add('encoding');
+  };
   return {
+    changedMeanings,
     invoke: (client, invocation) =>
-      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings }),
+      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings, onSend }),
     ...(onceIn(requests).length > 0 && {
       prepare: (perform, { keyPrefix }) => sendSetup(requests, perform, { clock: host.clock, keyPrefix }),
     }),
@@ -115,12 +130,13 @@ interface Known {
   readonly jars: Jars;
   readonly calls: CausedCalls;
   readonly settings: Settings;
+  onSend(request: ApiRequest, filled: FilledRequest): void;
 }
 
 async function send(
   client: AnyClient,
   { f, value }: Invocation,
-  { shapes, ledger, tokens, jars, calls, settings }: Known,
+  { shapes, ledger, tokens, jars, calls, settings, onSend }: Known,
 ): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
@@ -160,6 +176,7 @@ async function send(
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(cookies.length > 0 && { cookies }),
   };
+  onSend(shape.definition, filled);
   const { cookies: received = [], ...answer } = (await client.invoke({ f, value: filled })) as ClientAnswer;
   jars.keep(value.request, jar, received);
   tokens.noteAnswer(f, answer);

@@ -69,13 +69,17 @@ interface Setup extends LoadOptions {
   readonly meetingPoints: ReadonlyMap<RequestShape, readonly string[]>;
 }
 
-export function requestLoad(shapes: readonly RequestShape[], options: LoadOptions, nextNumber = 1): Generator<Request> {
+export function requestLoad(
+  shapes: readonly RequestShape[],
+  options: LoadOptions & { readonly mixedShare: number },
+  nextNumber = 1,
+): Generator<Request> {
   const points = shapes.map((shape) => [shape, meetingPointsOf(shape, shapes)] as const);
   const setup = {
     ...options,
     shapes,
     inputs: new Inputs(shapes, options.keyPrefix),
-    chains: new Chains(shapes),
+    chains: new Chains(shapes, options.mixedShare),
     meetingPoints: new Map(points.filter(([, { length }]) => length > 0)),
   };
   return new Load(setup, { nextNumber, pools: new Map(), answered: new Map(), due: [] });
@@ -256,7 +260,8 @@ class Draft {
     const request = this.nextNumber++;
     const keyOf = (pool: string) => this.#choose(pool, () => this.#takeKey(pool, request));
     const inputs = this.#setup.inputs.draw(shape, { request, random: this.#random, keyOf });
-    const isMixed = this.#setup.chains.mayMix(shape) && this.#random.chance(0.5);
+    const mixedShare = this.#setup.chains.mixedShareOf(shape);
+    const isMixed = mixedShare > 0 && this.#random.chance(mixedShare);
     // The latest step comes first, because it decides those before it.
     const steps = this.#setup.shapes.filter(({ name }) => shape.uses.includes(name)).reverse();
     const numberOf = (step: RequestShape) => this.#choose(step.name, () => this.#takeAnswer(step, shape, isMixed));

@@ -1,0 +1,67 @@
+/**
+ * The keys of Redis that rules may write, such as the result of `sinterstore`. A scratch key did not exist when a rule
+ * first wrote it, and nobody else has changed it since. redis-reads.ts decides which commands write.
+ */
+import type { Redis } from 'ioredis';
+
+export type Words = readonly (string | number)[];
+
+/** A key with its flags, as COMMAND GETKEYSANDFLAGS lists it. */
+type UsedKey = readonly [key: string, flags: readonly string[]];
+
+/** The end of a DUMP has a version and a checksum. */
+const DUMP_FOOTER_BYTES = 10;
+
+export class ScratchKeys {
+  readonly #connect: () => Promise<Redis>;
+  /** What each key held after the last write of a rule. Undefined while that is not known. */
+  readonly #contents = new Map<string, string | null | undefined>();
+
+  constructor(connect: () => Promise<Redis>) {
+    this.#connect = connect;
+  }
+
+  /** Whether a command changes scratch keys, and no others. `flags` are those of COMMAND INFO. */
+  async claim(words: Words, flags: readonly string[]): Promise<boolean> {
+    const written = (await this.#keysOf(words)).filter(([, uses]) => !uses.includes('RO'));
+    for (const [key, uses] of written) {
+      const [now, left] = [await this.#contentOf(key), this.#contents.get(key)];
+      // `lpop jobs` waits for data of the system, also while that queue is empty. `del` only makes room.
+      const begins = uses.includes('RM') || (flags.includes('denyoom') && !uses.includes('delete'));
+      const isScratch = this.#contents.has(key)
+        ? now === null || left === undefined || now === left
+        : begins && now === null;
+      if (!isScratch) return false;
+    }
+    for (const [key] of written) this.#contents.set(key, undefined);
+    return written.length > 0;
+  }
+
+  /** Call it when the claimed writes have taken effect. */
+  async noteContents(): Promise<void> {
+    for (const [key, content] of this.#contents) {
+      if (content === undefined) this.#contents.set(key, await this.#contentOf(key));
+    }
+  }
+
+  /** After an outage, the server may have gone back to older contents. */
+  forgetContents(): void {
+    for (const key of this.#contents.keys()) this.#contents.set(key, undefined);
+  }
+
+  /** The bytes are sorted, because a set changes its order when the server resizes its table. */
+  async #contentOf(key: string): Promise<string | null> {
+    const dump: Buffer | null = await (await this.#connect()).dumpBuffer(key);
+    return dump?.subarray(0, -DUMP_FOOTER_BYTES).sort().toString('latin1') ?? null;
+  }
+
+  /** Empty for a command without keys, and before Redis 7. */
+  async #keysOf(words: Words): Promise<readonly UsedKey[]> {
+    try {
+      return (await (await this.#connect()).call('command', 'getkeysandflags', ...words)) as UsedKey[];
+    } catch (error) {
+      if (error instanceof Error && error.message.startsWith('ERR ')) return [];
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * Decides whether users meet on each other's objects, if the target leaves that open. `/like/{{post.body.id}}/{{signup.body.id}}`
+ * should also get the post of another user, but `/buy/{{cart.body.id}}/{{quote.body.id}}` needs the quote of its own cart.
+ * Only the system and its rules tell the two apart, so a probe asks them: one client sends mixed requests to a cluster of
+ * its own. If that is valid, a later violation comes from a race or a fault, and not from the mixing.
+ */
+import type { Op } from '../../histories/op.ts';
+import { DEFAULTS, hasEpisodes, type TestPlan } from '../plan/plan.ts';
+import type { Test } from '../plan/test.ts';
+import { isMixed } from '../workloads/api/chains.ts';
+import { Ledger } from '../workloads/api/ledger.ts';
+import type { AnyWorkload } from '../workloads/workload.ts';
+
+/** Makes a run and stores nothing. Resolves with undefined if the run did not start, or was interrupted. */
+export type Probe = (test: Test) => Promise<{ readonly isValid: boolean; readonly history: readonly Op[] } | undefined>;
+
+const PROBE = { seed: 1, concurrency: 1, rate: 50, timeLimitSeconds: 5, failFast: true, minOkRate: 0 };
+
+/** By workload and by the plan of the probe. */
+const answers = new WeakMap<AnyWorkload, Map<string, boolean>>();
+
+/** The test with its mixed workload if the probe allows that, and else the test itself. */
+export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
+  const { mixed } = test.workload;
+  // In an existing cluster, the run would see what the probe has left.
+  if (mixed === undefined || !keepsUsersApart(test) || test.plan.env === 'existing') return test;
+  const plan = probePlan(test.plan);
+  const key = JSON.stringify(plan);
+  const known = answers.get(mixed) ?? new Map<string, boolean>();
+  answers.set(mixed, known);
+  if (!known.has(key)) {
+    const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });
+    if (run !== undefined) known.set(key, run.isValid && hasMixedSuccess(run.history));
+  }
+  return known.get(key) ? { ...test, workload: mixed } : test;
+}
+
+/** Whether the random load of this test takes references from one chain, although its target may mean any object. */
+export const keepsUsersApart = ({ workload, plan }: Test): boolean =>
+  workload.mixed !== undefined && plan.reproduction === undefined && !hasEpisodes(plan);
+
+const hasMixedSuccess = (history: readonly Op[]): boolean =>
+  new Ledger(history).requests.some((request) => request.outcome === 'ok' && isMixed(request));
+
+/** It takes nothing from the load of the run, so that the runs of a campaign share one probe. */
+function probePlan({ limits, readerShare, failoverSeconds, latencyMs, readBack, ...plan }: TestPlan): TestPlan {
+  const { target, env, nodes } = plan;
+  return { ...plan, ...DEFAULTS, ...PROBE, target, env, nodes };
+}

@@ -1,0 +1,97 @@
+/**
+ * Files whose result differs between 0.2.0 and 0.3.0. With HARNESS_0_2_0 and HARNESS_0_3_0, the folders of built
+ * checkouts, the verdicts of the table are also compared with those releases.
+ */
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { execa } from 'execa';
+import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { build, buildWithDeclarations, root } from '../../built.ts';
+import { Sandbox } from '../../cli.ts';
+import { few } from '../../rows.ts';
+import { reasonWithout } from '../../sim/server/servers.ts';
+
+const sandbox = new Sandbox();
+const [VALID, INVALID, UNKNOWN] = [0, 1, 2];
+const node = (...words: string[]) => execa(process.execPath, words, { cwd: sandbox.path(), reject: false });
+const harness = (line: string, checkout = root) => node(`${checkout}/bin/harness.js`, ...line.split(' '));
+
+beforeAll(build);
+beforeEach(() => cpSync(new URL('fixtures', import.meta.url), sandbox.path(), { recursive: true }));
+
+/** `old` and `later` are the exit codes of 0.2.0 and 0.3.0. `notes` are the differences that today's run has to name. */
+const FILES = [
+  { file: 'chain.mjs', old: INVALID, later: VALID, now: INVALID, notes: ['cookies'] },
+  { file: 'redis-rule.mjs', old: VALID, later: UNKNOWN, now: VALID, missing: reasonWithout('redis-server') },
+  { file: 'f-logger.json', old: VALID, later: UNKNOWN, now: VALID },
+  { file: 'own-post.mjs', old: INVALID, later: VALID, now: VALID, notes: ['cookies', 'references'] },
+  { file: 'one-node.yaml', old: INVALID, later: VALID, now: VALID, notes: ['nodes'] },
+  { file: 'visitor.mjs', old: VALID, later: INVALID, now: INVALID, notes: ['cookies'] },
+  { file: 'form.mjs', old: VALID, later: INVALID, now: INVALID, notes: ['encoding'] },
+  { file: 'tmpdir.yaml', flags: ' --env local --nodes 2', old: VALID, later: INVALID, now: INVALID, notes: ['tmpdir'] },
+  // A corrected verdict: the answer does not say whether the mutation took effect.
+  { file: 'graphql.mjs', old: VALID, later: UNKNOWN, now: UNKNOWN },
+];
+
+function writtenFor(file: string, release: string): string {
+  const text = file.endsWith('.yaml')
+    ? `${readFileSync(sandbox.path(file))}writtenFor: ${release}\n`
+    : `import target from './${file}'; export default { ...target, writtenFor: '${release}' };`;
+  return sandbox.write(`for-${file}`, text);
+}
+
+const lineOf = (file: string, flags = '') =>
+  file.endsWith('.json') ? `check ${file}` : `test --seed 1 --time-limit 1 --no-shrink --target ${file}${flags}`;
+
+async function resultOf(file: string, flags?: string) {
+  const { exitCode, stdout } = await harness(`${lineOf(file, flags)} --json`);
+  return [exitCode, JSON.parse(stdout).tested?.changedMeanings];
+}
+
+describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing }) => {
+  test.skipIf(missing)('has its verdict, and names a changed meaning', async () => {
+    expect(await resultOf(file, flags)).toEqual([now, notes]);
+  });
+
+  for (const [release, code] of few([
+    ['0.2.0', old],
+    ['0.3.0', later],
+  ] as const)) {
+    if (notes !== undefined) {
+      test(`has the verdict of ${release} with writtenFor, and no note`, async () => {
+        expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
+      });
+    }
+    const checkout = process.env[`HARNESS_${release.replaceAll('.', '_')}`];
+    if (checkout !== undefined) {
+      test(`has the listed verdict in ${release}`, async () => {
+        expect((await harness(lineOf(file, flags), checkout)).exitCode).toBe(code);
+      });
+    }
+  }
+});
+
+test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-count 2'])(
+  '%s prints the note, also for GitHub',
+  async (line) => {
+    const env = { GITHUB_STEP_SUMMARY: sandbox.path('summary.md') };
+    const { out } = await sandbox.run(
+      `${line} --time-limit 1 --target one-node.yaml --store ${sandbox.path('store')}`,
+      { env },
+    );
+    for (const text of [out, readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8')])
+      expect(text).toMatch(/started\s+five[^#]+writtenFor/);
+  },
+);
+
+test('programs compile that build a context without its later members, and that read these', async () => {
+  await buildWithDeclarations();
+  mkdirSync(sandbox.path('node_modules'));
+  symlinkSync(root, sandbox.path('node_modules/consistency-harness'));
+  const flags = '--strict --noUncheckedIndexedAccess --skipLibCheck --noEmit --module nodenext --target es2023'.split(
+    ' ',
+  );
+  expect(await node(`${root}node_modules/typescript/bin/tsc`, ...flags, 'later-context.mts')).toMatchObject({
+    exitCode: 0,
+    stdout: '',
+  });
+});
