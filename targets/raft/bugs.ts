@@ -148,6 +148,22 @@ export const raftBugs: readonly RaftBug[] = [
     overrides: { confirmsReads: false },
   },
   {
+    name: 'old-round-confirms-reads',
+    rule: 'Thesis 6.4, step 3: a follower refuses a late heartbeat with its current term and the old round, which confirms later reads if the sender leads again.',
+    expect: 'a deposed leader returns an old value',
+    kind: 'safety',
+    hunt: {
+      timeLimitSeconds: 20,
+      nodes: 3,
+      nemesis: 'partition:primaries,late:twice+kind=appendEntries+max=3000+share=0.5',
+      nemesisIntervalSeconds: 0.5,
+      keyCount: 1,
+      rate: 40,
+      concurrency: '6n',
+    },
+    overrides: { echoesOldRounds: true },
+  },
+  {
     name: 'read-before-own-commit',
     rule: 'Section 8: a new leader answers reads before it has committed an entry of its own term, when it does not know the commit index yet.',
     expect: 'a read misses an acknowledged write right after an election',

@@ -112,7 +112,7 @@ export class Codec<O extends ServiceTypes> extends MessageCodec<O, PeerMessage<O
           matchIndex: number(fields[2]),
           conflictTerm: number(fields[3]),
           conflictIndex: number(fields[4]),
-          round: number(fields[5]),
+          round: fields[5] === null ? null : number(fields[5]),
         };
       }
       case 'installSnapshot': {

@@ -19,7 +19,7 @@ export class Follower<C> {
     const state = this.#state;
     const { term, prevLogIndex, prevLogTerm, entries, round } = request;
     if (!this.#leadership.follow(from, term)) {
-      state.send(from, this.#refusal(prevLogIndex, round), true);
+      state.send(from, this.#refusalOfOldTerm(prevLogIndex, round), true);
       return;
     }
     const lastNewIndex = prevLogIndex + entries.length;
@@ -43,7 +43,7 @@ export class Follower<C> {
     const state = this.#state;
     const { lastIndex, lastTerm, members, round } = part;
     if (!this.#leadership.follow(from, part.term)) {
-      state.send(from, this.#refusal(lastIndex, round), true);
+      state.send(from, this.#refusalOfOldTerm(lastIndex, round), true);
       return;
     }
     if (state.rules.isNewerSnapshot(lastIndex, state.commitIndex)) {
@@ -107,6 +107,16 @@ export class Follower<C> {
   #success(matchIndex: number, round: number): PeerMessage<C> {
     const { currentTerm: term } = this.#state;
     return { type: 'appended', term, success: true, matchIndex, conflictTerm: 0, conflictIndex: 0, round };
+  }
+
+  /**
+   * Tells the sender only the current term. The sender may lead this term by now, and rounds restart at 0 in each term:
+   * round 90 of the old term would confirm its first 90 reads, even those that have not begun.
+   */
+  #refusalOfOldTerm(prevLogIndex: number, round: number): PeerMessage<C> {
+    const { currentTerm: term, rules } = this.#state;
+    if (rules.echoesOldRounds) return this.#refusal(prevLogIndex, round);
+    return { type: 'appended', term, success: false, matchIndex: 0, conflictTerm: 0, conflictIndex: 0, round: null };
   }
 
   #refusal(prevLogIndex: number, round: number): PeerMessage<C> {

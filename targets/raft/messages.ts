@@ -52,7 +52,8 @@ export type PeerMessage<C> =
     }
   /**
    * The reply to AppendEntries. On failure, `conflictTerm` (0 if the log is too short) and `conflictIndex` let the
-   * leader skip a whole term (end of section 5.3).
+   * leader skip a whole term (end of section 5.3). If the request had an earlier term, `round` is null, and only `term`
+   * has a meaning.
    */
   | {
       readonly type: 'appended';
@@ -61,7 +62,7 @@ export type PeerMessage<C> =
       readonly matchIndex: number;
       readonly conflictTerm: number;
       readonly conflictIndex: number;
-      readonly round: number;
+      readonly round: number | null;
     }
   /**
    * InstallSnapshot (figure 13): a part of a snapshot, from `offset` on. The last part is answered like AppendEntries,

@@ -68,13 +68,15 @@ export class Replication<C> {
   }
 
   /** Returns what this leader knows about the sender of a reply, or undefined if the reply is not for this term. */
-  onReply(from: NodeId, reply: { readonly term: number; readonly round: number }): Progress | undefined {
+  onReply(from: NodeId, reply: { readonly term: number; readonly round: number | null }): Progress | undefined {
     const { currentTerm, now, role } = this.#state;
     if (reply.term > currentTerm) {
       this.#leadership.becomeFollower(reply.term, `${from} is in term ${reply.term}`);
       return undefined;
     }
     if (role !== 'leader' || reply.term !== currentTerm) return undefined;
+    // The sender refused a request of an earlier term. That does not show that it hears this leader, or lacks entries.
+    if (reply.round === null) return undefined;
     const progress = this.#state.progressOf(from);
     progress.lastReplyAt = now;
     this.#reads.roundAnswered(progress, reply.round);

@@ -106,6 +106,11 @@ export interface Rules {
    */
   confirmsReads: boolean;
   /**
+   * Thesis 6.4, step 3: only answers to heartbeats that were sent after a read began confirm it. So the refusal of an
+   * earlier term's request does not repeat its round. True breaks this rule.
+   */
+  echoesOldRounds: boolean;
+  /**
    * Section 8 and thesis 6.4, step 1: a new leader answers reads only after it has committed an entry of its own term,
    * because only then it knows the commit index.
    */
@@ -195,6 +200,7 @@ export const RAFT_RULES: Rules = {
   syncsState: true,
   syncsLog: true,
   confirmsReads: true,
+  echoesOldRounds: false,
   readsWaitForOwnCommit: true,
   deduplicates: true,
   isOwnEntry: (entryTerm, proposedTerm) => entryTerm === proposedTerm,
