@@ -35,8 +35,8 @@ export interface ConnectionOptions {
    */
   readonly equalAnswers?: EqualAnswers | undefined;
   /**
-   * Requests are numbered from here on. For nodes, which restart under the same name: an answer to the earlier process
-   * can arrive late.
+   * Requests are numbered from here on. For an endpoint that had a connection before, such as a restarted node: an
+   * answer to the earlier connection can arrive late.
    */
   readonly firstSequence?: number;
 }
