@@ -254,6 +254,31 @@ describe('a sloppy quorum', () => {
     if (!isCertain) expect(String(error)).toContain('1 of 2 primary replicas answered');
   });
 
+  test('does not acknowledge a write because of a late answer to the hint of an earlier process', async () => {
+    const cluster = new ManualCluster({ nodes: 5, settings: { ...settings, w: 1, pw: 1 } });
+    cluster.drops = partition(first, second, third);
+    await cluster.invoke(cluster.client(fourth), put(1));
+    cluster.advance(1_000);
+    // The next process crashes before its boot number is synced, so the one after it has the same number.
+    cluster.kill(fourth);
+    cluster.slowDisks.add(fourth);
+    cluster.start(fourth);
+    const late: [NodeId, Message][] = [];
+    cluster.drops = (from, to, message) => {
+      if (to === fourth) late.push([from, message]);
+      return to === fourth;
+    };
+    cluster.advance(1_000);
+    cluster.kill(fourth);
+    cluster.slowDisks.clear();
+    cluster.start(fourth);
+    cluster.drops = storesTo(...cluster.ids);
+    const writing = cluster.invoke(cluster.client(fourth, 'c2'), put(2));
+    cluster.advance(200);
+    for (const [from, message] of late) cluster.deliver(from, fourth, message);
+    expect(await writing).toBeInstanceOf(Error);
+  });
+
   test('loses hints in a restart if they are only in memory', async () => {
     const cluster = new ManualCluster({ nodes: 5, settings, rules: { keepsHintsOnDisk: false } });
     cluster.drops = partition(first, second, third);

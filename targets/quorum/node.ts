@@ -52,8 +52,8 @@ export class QuorumNode implements RunningNode {
   readonly #suspects = new Suspects();
   readonly #boot: number;
   /**
-   * True when the boot number is on stable storage. Before that, the node accepts no writes, because versions contain
-   * the boot number.
+   * True when the boot number is on stable storage. Before that, the node accepts no writes and sends no hints, because
+   * versions and request ids contain the boot number, and the next process could get the same one.
    */
   #isReady = false;
 
@@ -227,6 +227,7 @@ export class QuorumNode implements RunningNode {
   }
 
   #handOffHints(): void {
+    if (!this.#isReady) return;
     for (const hint of this.hints.pending(MAX_HINTS)) this.#sendHint(hint);
   }
 
