@@ -115,8 +115,13 @@ export class Store implements ReplicatedStore {
     }
     const { self } = this.#node;
     this.#votes = { epoch, from: new Set(), newest: this.#state, atMs: this.#nowMs };
-    this.#save(() => this.#countVote(self, epoch, this.#state));
-    for (const peer of this.#peers) this.#node.send(peer, { type: 'voteRequest', epoch });
+    // The epoch is synced first. Otherwise this node could use it again after a crash, and count late votes with old
+    // registers.
+    this.#save(() => {
+      if (this.#votes?.epoch !== epoch) return;
+      for (const peer of this.#peers) this.#node.send(peer, { type: 'voteRequest', epoch });
+      this.#countVote(self, epoch, this.#state);
+    });
   }
 
   #countVote(from: NodeId, epoch: number, state: State): void {
