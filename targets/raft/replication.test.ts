@@ -32,7 +32,10 @@ describe('AppendEntries, receiver (figure 2)', () => {
   const no = (conflictTerm: number, conflictIndex: number) => ({ success: false, conflictTerm, conflictIndex });
 
   test.each<[string, Case]>([
-    ['1: a leader of an earlier term', { log: [2], prev: [0, 0], entries: [1], term: 1, becomes: [2], answer: {} }],
+    [
+      '1: a leader of an earlier term',
+      { log: [2], prev: [0, 0], entries: [1], term: 1, becomes: [2], answer: { success: false, round: null } },
+    ],
     ['2: no entry at prevLogIndex', { log: [1], prev: [3, 2], entries: [2], becomes: [1], answer: no(0, 2) }],
     [
       '2: another term at prevLogIndex',
