@@ -6,7 +6,7 @@ import { nemeses, nemesisNames, parseNemeses, resolveNemesis } from './index.ts'
 import type { FaultOp, Nemesis } from './nemesis.ts';
 import { FakeCluster } from './testing/fake-faults.ts';
 
-/** The others do not start and stop by the clock. The simulation tests them, in harness/search/event-faults.test.ts. */
+/** The others do not start and stop by the clock. The simulation tests them, in harness/search/event-faults-protocols.slow.test.ts. */
 const byTheClock = nemesisNames().filter((name) => !nemeses[name].of()?.startsAtOnce);
 const everyName = byTheClock.flatMap((name) => [
   name as string,

@@ -18,7 +18,7 @@ const BAD_ARGUMENTS = 254;
 const CHILD = fileURLToPath(new URL('same-versions-child.mjs', import.meta.url));
 const VITEST = fileURLToPath(new URL('../node_modules/vitest/vitest.mjs', import.meta.url));
 const TESTS = [
-  ['process/service-runs.slow', 'process/thread-pool.test', '-t', 'as in a real process|lasting change none'],
+  ['process/service-runs.slow', 'process/thread-pool.slow', '-t', 'as in a real process|lasting change none'],
   ['process/projects', '-t', 'the main'],
   ['cli/stopped-searches'],
 ];

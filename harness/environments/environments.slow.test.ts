@@ -45,7 +45,7 @@ for (const environment of Object.values(environments)) {
           }),
         );
       }
-      // The simulation has these cases among the quick tests, and containers would need an image of the service.
+      // The simulation has these cases in a suite of its own, and containers would need an image of the service.
       for (const one of environment.name === 'local' ? serviceCases : []) {
         it(`service: ${one.name}`, async (context) => {
           const obstacle = await runServiceCase(environment, one);

@@ -1,4 +1,4 @@
-/** The real Node.js, npm, tsx and pino give the results that projects.test.ts expects of the simulation. */
+/** The real Node.js, npm, tsx and pino give the results that projects-simulated.slow.test.ts expects of the simulation. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -14,7 +14,7 @@ import { type Answer, violatedBy } from './findings.ts';
 import { levelChecks } from './judge.ts';
 import { impliedBy, type LevelName, levelNames } from './levels.ts';
 
-/** To try more and other histories: CASES=40000 SEED=7 npx vitest run checkers/consistency/oracle.test.ts */
+/** To try more and other histories: CASES=40000 SEED=7 npx vitest run checkers/consistency/oracle.slow.test.ts */
 const cases = Number(process.env.CASES ?? 500);
 const seed = Number(process.env.SEED ?? 4);
 
