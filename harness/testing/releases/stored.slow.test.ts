@@ -3,13 +3,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { listRuns, openRun } from '../../../histories/index.ts';
-import { PACKAGE_VERSION } from '../../core/versions.ts';
+import { PACKAGE_VERSION, SIMULATION_VERSION } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { storedCause } from '../../explain/cause/stored-cause.ts';
 import { formats } from '../../report/formats/index.ts';
 import { build } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { fromPage, serverOf } from '../serve/serve.ts';
+import { reasonWithout } from '../sim/server/servers.ts';
 import { copyProject, fixtureOf, printedBy, RELEASES } from './releases.ts';
 
 const sandbox = new Sandbox();
@@ -29,8 +30,10 @@ async function served(path: string) {
 
 beforeAll(build);
 
-test('new situations of a target come last, because journals store their positions', () => {
-  const released: Record<string, string[]> = jsonIn(fixtureOf('094d887', 'situations.json'));
+const withSituations = RELEASES.filter((release) => existsSync(fixtureOf(release, 'situations.json')));
+
+test.each(withSituations)('situations that %s lacks come last, because journals store their positions', (release) => {
+  const released: Record<string, string[]> = jsonIn(fixtureOf(release, 'situations.json'));
   for (const [target, names] of Object.entries(released)) {
     expect(Object.keys(targetNamed(target).situations).slice(0, names.length)).toEqual(names);
   }
@@ -39,7 +42,9 @@ test('new situations of a target come last, because journals store their positio
 describe.each(RELEASES)('stored by %s', (release) => {
   const runs = listRuns(fixtureOf(release, 'project/store')).map(({ path }) => openRun(path));
   // Until the next release, the package has the version of the latest one.
-  const isOlder = jsonIn(`${runs[0]?.path}/plan.json`).madeWith?.package !== PACKAGE_VERSION;
+  const { madeWith } = jsonIn(`${runs[0]?.path}/plan.json`);
+  const isOlder = madeWith?.package !== PACKAGE_VERSION;
+  const hasOtherRuns = madeWith !== undefined && madeWith.simulation !== SIMULATION_VERSION;
   beforeEach(() => copyProject(release, sandbox.path()));
 
   describe.each(runs)('$test', (stored) => {
@@ -68,25 +73,28 @@ describe.each(RELEASES)('stored by %s', (release) => {
         .split('\n')
         .map((line) => JSON.parse(line));
       expect(stored.history()).toMatchObject({ history: events, warnings: [] });
+      expect(stored.messages()?.bodies !== undefined).toBe(existsSync(`${stored.path}/bodies.jsonl.gz`));
       const page = readFileSync((await harness(`report ${run}`)).report, 'utf8');
       expect(await (await served(`/runs/${run}/report.html`)).text()).toBe(page);
       expect(await (await served(`/api/runs/${run}`)).json()).toMatchObject({ row: { operations } });
     });
 
     if (!isSimulated) return;
+    const obstacle = stored.plan.episodes === undefined ? undefined : reasonWithout('redis-server');
 
-    test('replay says what has changed, and diff compares both runs', async () => {
+    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
       expect(again).toMatchObject({ valid, plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
       expect(String(again.changed).includes('the harness was ')).toBe(isOlder);
+      expect(String(again.changed).includes('the simulation was ')).toBe(hasOtherRuns);
       const { plan } = await harness(`diff ${run} ${again.run}`);
       expect(plan.some(({ what }: { what: string }) => what === 'madeWith.package')).toBe(isOlder);
     });
 
     if (valid) return;
 
-    test('its reproduction still fails in the same way', async () => {
+    test.skipIf(obstacle)('its reproduction still fails in the same way', async () => {
       const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')}`);
       expect(again).toMatchObject({ code: 1, reproduction: { failed: true, misfits: [] } });
     });
