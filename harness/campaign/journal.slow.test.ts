@@ -199,6 +199,19 @@ test.each([
   );
 });
 
+test('an invalid run counts although another process has recorded its number as valid', async () => {
+  const { records } = await whole();
+  const [one, other] = [Journal.open(folder), Journal.open(folder)];
+  for (const record of records.filter(({ outcome }) => outcome === 'valid')) {
+    expect(one.append({ ...record, outcome: 'invalid' })).toBe(true);
+    expect(other.append(record)).toBe(false);
+  }
+  one.close();
+  other.close();
+  for (const journal of [one, other, readJournal(folder)])
+    expect(totalsOf(campaign(), journal.records)).toMatchObject({ runs: 40, outcomes: { valid: 0 } });
+});
+
 test('refuses to open a folder without a journal, and to replace an existing journal', async () => {
   expect(() => Journal.open(folder)).toThrow(/is not a campaign/);
   await whole();

@@ -2,7 +2,7 @@
  * The journal of a campaign: a file to which lines are only appended. The first line is the campaign, and each other
  * line is a finished run. The journal is the only state of a campaign, so a killed campaign continues from it; a
  * partial last line is ignored, and its run is repeated. Several processes may write to one journal. If two of them
- * record the same run, the first record counts.
+ * record the same run, the first record counts, unless only a later one is invalid.
  */
 
 import {
@@ -43,7 +43,7 @@ export class Journal {
   readonly campaign: Campaign;
   readonly records: RunRecord[];
   readonly #file: AppendFile;
-  readonly #known: Set<string>;
+  readonly #known: Map<string, RunRecord>;
   /** The position up to which the file has been read. */
   #readBytes: number;
   /** What this process has written since then. */
@@ -82,7 +82,7 @@ export class Journal {
     this.directory = directory;
     this.campaign = campaign;
     this.records = records;
-    this.#known = new Set(records.map(keyOf));
+    this.#known = new Map(records.map((record) => [keyOf(record), record]));
     this.#readBytes = wholeBytes;
     this.#file = new AppendFile(join(directory, JOURNAL));
   }
@@ -92,7 +92,7 @@ export class Journal {
   }
 
   /**
-   * Appends a record, and returns false if another process has recorded this run already. The operating system has the
+   * Appends a record, and returns false if the record of another process counts instead. The operating system has the
    * record when this returns, so it survives the end of this process.
    */
   append(record: RunRecord): boolean {
@@ -122,8 +122,10 @@ export class Journal {
   }
 
   #add(record: RunRecord): boolean {
-    if (this.has(record)) return false;
-    this.#known.add(keyOf(record));
+    const known = this.#known.get(keyOf(record));
+    if (!counts(record, known)) return false;
+    if (known !== undefined) this.records.splice(this.records.indexOf(known), 1);
+    this.#known.set(keyOf(record), record);
     this.records.push(record);
     return true;
   }
@@ -137,6 +139,10 @@ export class Journal {
 const PARTIAL_LINE_MS = 100;
 
 const keyOf = ({ lane, number }: RunNumber): string => `${lane}/${number}`;
+
+/** Two runs in real time with the same number may end differently. */
+const counts = (record: RunRecord, known: RunRecord | undefined): boolean =>
+  known === undefined || (record.outcome === 'invalid' && known.outcome !== 'invalid');
 
 function readFrom(path: string, from: number): Buffer {
   const fd = openSync(path, 'r');
@@ -169,7 +175,7 @@ export function readJournal(directory: string): ReadJournal {
   const records = new Map<string, RunRecord>();
   for (const [i, line] of lines.entries()) {
     const record = parseRecord(line, `${path}:${i + 2}`, campaign);
-    if (!records.has(keyOf(record))) records.set(keyOf(record), record);
+    if (counts(record, records.get(keyOf(record)))) records.set(keyOf(record), record);
   }
   return { campaign, records: [...records.values()], wholeBytes, partialBytes: bytes.length - wholeBytes };
 }
