@@ -8,11 +8,11 @@ import type { CauseKey, CauseRow, StoredCampaign } from './database.ts';
 
 export interface KnownCause extends CauseRow {
   /**
-   * `not seen`: an earlier campaign with the same plan had it, and this one does not. `gone`: its failing run was also
+   * `not seen`: an earlier campaign had it, and the drawn runs of this one do not. `gone`: its failing run was also
    * tried again, and passed.
    */
   readonly state: 'new' | 'known' | 'not seen' | 'gone';
-  /** It was not seen, but its failing run was tried again and still fails. */
+  /** It was not seen, but its failing run was tried again, and that run or one near it is invalid. */
   readonly stillFails?: true;
   /** The end of the first campaign that had it. */
   readonly sinceMs: number;
@@ -26,7 +26,9 @@ export function causesOf(campaign: StoredCampaign, earlier: readonly StoredCampa
     const sinceMs = sinceOf(cause);
     return { ...cause, state: sinceMs === undefined ? 'new' : 'known', sinceMs: sinceMs ?? campaign.endedAtMs };
   });
-  const unseen = unseenCauses(campaign, earlier).map(({ plan: _, ...cause }): KnownCause => {
+  const open = openCauses(earlier).filter((cause) => isOwn(campaign, cause) && !hasFound(campaign, cause));
+  const distinct = open.filter((cause) => rowOf(cause, open) === cause);
+  const unseen = distinct.map(({ plan: _plan, origin: _origin, ...cause }): KnownCause => {
     const outcome = rowOf(cause, campaign.retried)?.outcome;
     const state = outcome === 'passes' ? 'gone' : 'not seen';
     return { ...cause, state, ...(outcome === 'fails' && { stillFails: true }), sinceMs: sinceOf(cause) ?? 0 };
@@ -36,33 +38,53 @@ export function causesOf(campaign: StoredCampaign, earlier: readonly StoredCampa
 
 const STATES = ['new', 'known', 'not seen', 'gone'] as const;
 
-export interface UnseenCause extends CauseRow {
+export interface OpenCause extends CauseRow {
   /** Its reproduction or failing plan, as JSON. */
   readonly plan: string | undefined;
+  /** The campaign that found it last. */
+  readonly origin: Pick<StoredCampaign, 'id' | 'plan'>;
 }
 
 /** A cause that cannot be tried again is listed for this many campaigns after it last failed. */
 const REMEMBERED = 10;
 
-/** The causes of earlier campaigns with the same plan that are not gone, and that this campaign has not found. */
-export function unseenCauses(campaign: StoredCampaign, earlier: readonly StoredCampaign[]): readonly UnseenCause[] {
-  let open: { readonly cause: UnseenCause; readonly age: number }[] = [];
-  for (const { failing, plans, retried } of earlier.filter(({ plan }) => plan === campaign.plan)) {
+/** The causes that are not gone, the latest first. A campaign can close only the causes that belong to what it tests. */
+export function openCauses(campaigns: readonly StoredCampaign[]): readonly OpenCause[] {
+  let open: { readonly cause: OpenCause; readonly age: number }[] = [];
+  for (const campaign of campaigns) {
+    const { failing, plans, retried } = campaign;
     const unseen = open.flatMap(({ cause, age }) => {
+      if (!isOwn(campaign, cause)) return [{ cause, age }];
       const outcome = rowOf(cause, retried)?.outcome;
-      if (outcome === 'passes' || failing.some((other) => isSame(cause, other))) return [];
+      if (outcome === 'passes' || hasFound(campaign, cause)) return [];
       return [{ cause, age: outcome === 'fails' ? 0 : age + 1 }];
     });
-    const seen = failing.map((cause) => ({ cause: { ...cause, plan: rowOf(cause, plans)?.plan }, age: 0 }));
-    open = [...seen, ...unseen.filter(({ age }) => age < REMEMBERED)];
+    const seen = failing.map((cause) => ({ ...cause, plan: rowOf(cause, plans)?.plan, origin: campaign }));
+    open = [...seen.map((cause) => ({ cause, age: 0 })), ...unseen.filter(({ age }) => age < REMEMBERED)];
   }
-  return open.map(({ cause }) => cause).filter((cause) => !campaign.failing.some((other) => isSame(cause, other)));
+  return open.map(({ cause }) => cause);
 }
 
+const isOwn = ({ plan, inherited = [] }: StoredCampaign, cause: OpenCause): boolean =>
+  plan === cause.origin.plan || inherited.some((row) => row.origin === cause.origin.id && keyOf(row) === keyOf(cause));
+
+export const hasFound = ({ failing }: StoredCampaign, cause: CauseRow): boolean =>
+  failing.some((other) => isSame(cause, other));
+
+/**
+ * A resumed campaign replaces its row in the history. Another night with the same --name must not erase a failure in that
+ * way, so it gets a longer id.
+ */
+export function idAmong(all: readonly StoredCampaign[], campaign: StoredCampaign, seed: number): string {
+  const { failing = [] } = all.find(({ id }) => id === campaign.id) ?? {};
+  if (failing.every((cause) => hasFound(campaign, cause))) return campaign.id;
+  return idAmong(all, { ...campaign, id: `${campaign.id}/${seed}` }, seed);
+}
+
+export const keyOf = ({ target, checker, shape }: CauseKey): string => JSON.stringify([target, checker, shape]);
+
 const rowOf = <Row extends CauseKey>(cause: CauseKey, rows: readonly Row[] = []): Row | undefined =>
-  rows.find(
-    ({ target, checker, shape }) => target === cause.target && checker === cause.checker && shape === cause.shape,
-  );
+  rows.find((row) => keyOf(row) === keyOf(cause));
 
 const isSame = (one: CauseRow, other: CauseRow): boolean => one.target === other.target && isSameFailure(one, other);
 

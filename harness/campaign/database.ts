@@ -81,9 +81,15 @@ export interface PlanRow extends CauseKey {
   readonly plan: string;
 }
 
-/** A cause of an earlier campaign that this one has tried again. */
+/** A cause of an earlier campaign that this one has tried again. Each failed replay has a row. */
 export interface RetryRow extends CauseKey {
   readonly outcome: 'passes' | 'fails';
+}
+
+/** An open failure of a campaign with other entries, which belongs to what this campaign tests. */
+export interface InheritedRow extends CauseKey {
+  /** The id of the campaign that found it last. */
+  readonly origin: string;
 }
 
 export interface StoredCampaign extends CampaignRow {
@@ -93,6 +99,7 @@ export interface StoredCampaign extends CampaignRow {
   /** Missing if there are none. */
   readonly plans?: readonly PlanRow[];
   readonly retried?: readonly RetryRow[];
+  readonly inherited?: readonly InheritedRow[];
   readonly samples: readonly SampleRow[];
 }
 
@@ -118,6 +125,7 @@ const TARGET_COLUMNS = ['target', 'runs', 'virtualMs', 'wallMs'] as const;
 const CAUSE_COLUMNS = ['target', 'checker', 'shape', 'because', 'times', 'run'] as const;
 const PLAN_COLUMNS = ['target', 'checker', 'shape', 'plan'] as const;
 const RETRY_COLUMNS = ['target', 'checker', 'shape', 'outcome'] as const;
+const INHERITED_COLUMNS = ['target', 'checker', 'shape', 'origin'] as const;
 const SAMPLE_COLUMNS = ['atMs', 'runs', 'failures', 'reached'] as const;
 
 /** Increase this version when a table changes; new tables need none. Files with another version are refused. */
@@ -128,6 +136,7 @@ const TABLES = `
   create table if not exists cause (id, ${CAUSE_COLUMNS.join(', ')}, primary key (id, target, checker, shape));
   create table if not exists failing_plan (id, ${PLAN_COLUMNS.join(', ')});
   create table if not exists retry (id, ${RETRY_COLUMNS.join(', ')});
+  create table if not exists inherited (id, ${INHERITED_COLUMNS.join(', ')});
   create table if not exists sample (id, ${SAMPLE_COLUMNS.join(', ')}, primary key (id, atMs));
   pragma user_version = ${USER_VERSION};
 `;
@@ -138,7 +147,7 @@ export function addCampaign(store: string, campaign: StoredCampaign): void {
     database.exec('begin immediate');
     try {
       database.exec(TABLES);
-      for (const table of ['campaign', 'target', 'cause', 'failing_plan', 'retry', 'sample']) {
+      for (const table of ['campaign', 'target', 'cause', 'failing_plan', 'retry', 'inherited', 'sample']) {
         database.run(`delete from ${table} where id = ?`, [campaign.id]);
       }
       insert(database, 'campaign', CAMPAIGN_COLUMNS, { ...campaign });
@@ -150,6 +159,8 @@ export function addCampaign(store: string, campaign: StoredCampaign): void {
         insert(database, 'failing_plan', ['id', ...PLAN_COLUMNS], { id: campaign.id, ...row });
       for (const row of campaign.retried ?? [])
         insert(database, 'retry', ['id', ...RETRY_COLUMNS], { id: campaign.id, ...row });
+      for (const row of campaign.inherited ?? [])
+        insert(database, 'inherited', ['id', ...INHERITED_COLUMNS], { id: campaign.id, ...row });
       for (const row of campaign.samples)
         insert(database, 'sample', ['id', ...SAMPLE_COLUMNS], { id: campaign.id, ...row });
       database.exec('commit');
@@ -178,12 +189,14 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
     return campaigns.map((campaign) => {
       const plans = of<PlanRow>('failing_plan', PLAN_COLUMNS, campaign.id);
       const retried = of<RetryRow>('retry', RETRY_COLUMNS, campaign.id);
+      const inherited = of<InheritedRow>('inherited', INHERITED_COLUMNS, campaign.id);
       return {
         ...campaign,
         targets: of<TargetRow>('target', TARGET_COLUMNS, campaign.id),
         failing: of<CauseRow>('cause', CAUSE_COLUMNS, campaign.id),
         ...(plans.length > 0 && { plans }),
         ...(retried.length > 0 && { retried }),
+        ...(inherited.length > 0 && { inherited }),
         samples: of<SampleRow>('sample', SAMPLE_COLUMNS, campaign.id),
       };
     });

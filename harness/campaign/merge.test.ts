@@ -53,6 +53,7 @@ const shard = (index: number, records: readonly RunRecord[], over: Partial<Shard
   hasEnded: false,
   refusals: [],
   kept: [],
+  failedReplays: [],
   folders: [`m${index}`],
   ...over,
 });

@@ -15,6 +15,7 @@ import { UserError } from '../core/errors.ts';
 import { count } from '../core/wording.ts';
 import { type Campaign, type RunNumber, realCount, simulatedNumbers } from './campaign.ts';
 import { isRealTime } from './entry.ts';
+import { distinctReplays, type FailedReplay, readFailedReplays, writeFailedReplays } from './failed-replays.ts';
 import type { StoredFailure } from './findings.ts';
 import { DamagedJournal, JOURNAL, readJournal, SUMMARY } from './journal.ts';
 import type { Outcome, RunRecord } from './record.ts';
@@ -29,6 +30,7 @@ export interface ShardResult {
   readonly refusals: readonly Refusal[];
   /** Failing runs that the shard has stored. */
   readonly kept: readonly KeptRun[];
+  readonly failedReplays: readonly FailedReplay[];
   /** The campaign folders from which the shard was read. There are several if copies of it were given. */
   readonly folders: readonly string[];
 }
@@ -105,6 +107,7 @@ function union(one: ShardResult, other: ShardResult): ShardResult {
     hasEnded: one.hasEnded || other.hasEnded,
     refusals: [...one.refusals, ...other.refusals],
     kept: [...one.kept, ...other.kept],
+    failedReplays: [...one.failedReplays, ...other.failedReplays],
     folders: [...one.folders, ...other.folders],
   });
 }
@@ -122,6 +125,7 @@ function normalized(shard: ShardResult): ShardResult {
     records: byTime([...records.values()]),
     refusals: distinct(shard.refusals),
     kept: distinct(shard.kept),
+    failedReplays: distinct(shard.failedReplays),
     folders: distinct(shard.folders),
   };
 }
@@ -267,6 +271,7 @@ function readShard(folder: string, warn: Warn): ShardResult {
       const { lane, number } = failing.best;
       return run === null ? [] : [{ lane, number, run, ...rest }];
     }),
+    failedReplays: readFailedReplays(folder),
     folders: [folder],
   };
 }
@@ -301,16 +306,22 @@ export function writeShards(directory: string, { shards }: MergedCampaign): void
   withStoreError('write', target, () => {
     rmSync(temporary, { recursive: true, force: true });
     for (const shard of shards) {
-      const { index, of } = shard.campaign.shard;
-      const folder = join(temporary, `${index}of${of}`);
+      const folder = join(temporary, folderOf(shard));
       mkdirSync(folder, { recursive: true });
       writeFileAtomically(join(folder, JOURNAL), journalText(shard));
+      writeFailedReplays(folder, shard.failedReplays);
       writeFileAtomically(join(folder, SUMMARY), `${JSON.stringify(summaryOf(shard), null, 2)}\n`);
     }
     rmSync(target, { recursive: true, force: true });
     renameSync(temporary, target);
   });
 }
+
+const folderOf = ({ campaign: { shard } }: ShardResult): string => `${shard.index}of${shard.of}`;
+
+/** A merge adds its own failed replays to the copy of its first shard, where the next merge finds them. */
+export const firstShardIn = (directory: string, { shards }: MergedCampaign): string =>
+  join(directory, SHARDS, ...shards.slice(0, 1).map(folderOf));
 
 /** Removes the copies that a merged campaign keeps of its shards. */
 export const withoutMergedCopies = (folders: readonly string[]): readonly string[] =>
@@ -377,6 +388,18 @@ export function storedRunCopier(
       warn(`${best.run} was not found: give merge the whole store of each shard to keep failing runs`);
     return { run: null, shrunk: null, regression: null };
   };
+}
+
+/** The failed replays of all shards. Copies their runs into the store of the merged campaign. */
+export function copiedReplays({ shards }: MergedCampaign, { store, warn }: KeptRunsOptions): readonly FailedReplay[] {
+  const located = shards.flatMap(({ failedReplays, folders }) =>
+    failedReplays.map((replay) => ({ ...replay, run: (replay.run && locateRun(replay.run, folders)) ?? null })),
+  );
+  return distinctReplays(located).map((replay) => {
+    if (replay.run !== null) return { ...replay, run: copyRun(store, replay.run) };
+    warn('the run of a failed replay was not found: give merge the whole store of each shard to keep failing runs');
+    return replay;
+  });
 }
 
 /** Does not replace an existing regression, because it is for the same failure. */

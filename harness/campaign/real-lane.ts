@@ -170,7 +170,7 @@ export class RealRuns {
   async run(drawn: TestPlan, entry: Pick<Entry, 'nemeses' | 'draws'>, runner: Runner = runTest): Promise<StoredRun> {
     const impossible = this.#impossibleFor(drawn);
     for (;;) {
-      const without = namesIn(drawn).filter((name) => impossible.has(name));
+      const without = nemesesIn(drawn).filter((name) => impossible.has(name));
       try {
         return {
           ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner, drawsVictims(entry))),
@@ -204,11 +204,11 @@ export class RealRuns {
 }
 
 /** Returns the plan without these nemeses, and with `none` if no other is left. */
-export function withoutNemeses(plan: TestPlan, names: readonly string[]): TestPlan {
+export function withoutNemeses<T extends Pick<TestPlan, 'nemesis'>>(plan: T, names: readonly string[]): T {
   if (names.length === 0) return plan;
   const remaining = plan.nemesis.split(',').filter((text) => !names.includes(nameOf(text)));
   return { ...plan, nemesis: remaining.join(',') || 'none' };
 }
 
-const namesIn = ({ nemesis }: TestPlan): readonly string[] => nemesis.split(',').map(nameOf);
+export const nemesesIn = ({ nemesis }: Pick<TestPlan, 'nemesis'>): readonly string[] => nemesis.split(',').map(nameOf);
 const nameOf = (text: string): string => text.split('@')[0] ?? text;

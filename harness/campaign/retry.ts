@@ -9,20 +9,26 @@ import type { Op } from '../../histories/op.ts';
 import { reproductionOf } from '../../histories/runs/opened-run.ts';
 import { UserError } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
+import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { targetIn } from '../plan/test.ts';
-import { failsAs } from '../runner/failure.ts';
+import { failureOf, isSameFailure } from '../runner/failure.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
-import { tryRun } from '../runner/run.ts';
-import { searchNearby, searchOtherSeeds } from '../search/nearby.ts';
+import type { TestResult } from '../runner/result.ts';
+import { runTest, tryRun } from '../runner/run.ts';
+import { discard } from '../search/kept-runs.ts';
+import { type NearbyOptions, searchNearby, searchOtherSeeds } from '../search/nearby.ts';
 import { type Campaign, drawRun } from './campaign.ts';
-import type { UnseenCause } from './cause-history.ts';
-import type { PlanRow, RetryRow } from './database.ts';
+import { hasFound, keyOf, type OpenCause, openCauses } from './cause-history.ts';
+import type { PlanRow, RetryRow, StoredCampaign } from './database.ts';
+import type { FailedReplay } from './failed-replays.ts';
 import type { Finding } from './findings.ts';
 import { withoutNemeses } from './real-lane.ts';
+import type { Cause } from './record.ts';
+import { entriesFor, withinScope } from './scope.ts';
 
 /** The history keeps the reproduction or the plan of each failure, because CI often keeps only that file. */
 export function failingPlans(campaign: Campaign, findings: readonly Finding[]): readonly PlanRow[] {
@@ -35,45 +41,83 @@ export function failingPlans(campaign: Campaign, findings: readonly Finding[]): 
   });
 }
 
-interface RetryOptions {
+interface RetryOptions extends Pick<Campaign, 'entries'> {
   readonly store: string;
   readonly signal: AbortSignal;
-  onRetry(cause: UnseenCause): void;
+  /** Those of shards, or of the time before an interruption. Their causes are not tried again. */
+  readonly failedReplays: readonly FailedReplay[];
+  onRetry(cause: OpenCause): void;
+  onFailed(replay: FailedReplay): Promise<void>;
   warn(text: string): void;
 }
 
 /** Each one takes a few seconds. */
 const MOST_RETRIES = 20;
 
-/** Leaves out the causes that were not tried, and those whose runs showed neither the failure nor a repair. */
-export async function retryCauses(unseen: readonly UnseenCause[], options: RetryOptions): Promise<readonly RetryRow[]> {
-  const rows: RetryRow[] = [];
-  let left = MOST_RETRIES;
-  for (const cause of unseen) {
-    if (left === 0 || options.signal.aborted) break;
-    try {
-      const plan = planOf(cause, options.store);
-      if (plan?.env !== DEFAULTS.env) continue;
-      left--;
-      options.onRetry(cause);
-      const outcome = await retry(plan, cause, options.signal);
-      const { target, checker, shape } = cause;
-      if (outcome !== undefined) rows.push({ target, checker, shape, outcome });
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error;
-      options.warn(`an earlier failure was not tried again: ${error.message}`);
+/** `retried` leaves out the causes that were not tried, and those whose runs showed neither a failure nor a repair. */
+export async function retryCauses(
+  campaign: StoredCampaign,
+  earlier: readonly StoredCampaign[],
+  options: RetryOptions,
+): Promise<Pick<StoredCampaign, 'retried' | 'inherited'>> {
+  const unseen = openCauses(earlier)
+    .filter((cause) => !hasFound(campaign, cause))
+    .flatMap((cause) => replayOf(cause, options) ?? []);
+  const retried = options.failedReplays.map(retryRowOf);
+  const simulated = unseen.filter(({ plan }) => plan.env === DEFAULTS.env);
+  // Campaigns with different entries may each have left a run of the same cause.
+  const byCause = groupedBy(simulated, ({ cause }) => keyOf(cause));
+  for (const [key, replays] of [...byCause].slice(0, MOST_RETRIES)) {
+    let passed = 0;
+    for (const replay of replays) {
+      if (options.signal.aborted || retried.some((row) => keyOf(row) === key)) break;
+      const { target, checker, shape } = replay.cause;
+      options.onRetry(replay.cause);
+      const { invalid, passes } = await retry(replay, options);
+      for (const { plan, failure } of invalid) {
+        const failed = { target, ...failure, earlier: { checker, shape }, run: await storedRun(plan, options) };
+        retried.push(retryRowOf(failed));
+        await options.onFailed(failed);
+      }
+      if (passes && ++passed === replays.length) retried.push({ target, checker, shape, outcome: 'passes' });
     }
   }
-  return rows;
+  const inherited = unseen.flatMap(({ cause: { target, checker, shape, origin } }) =>
+    origin.plan === campaign.plan ? [] : [{ target, checker, shape, origin: origin.id }],
+  );
+  return { retried, inherited };
+}
+
+const retryRowOf = ({ target, earlier }: FailedReplay): RetryRow => ({ target, ...earlier, outcome: 'fails' });
+
+interface Replay {
+  readonly cause: OpenCause;
+  readonly plan: TestPlan;
+}
+
+/** Undefined if the campaign does not test what has failed, or if the plan is lost. */
+function replayOf(cause: OpenCause, { entries, store, warn }: RetryOptions): Replay | undefined {
+  // The files of other targets are not loaded.
+  if (entriesFor(entries, cause.target).length === 0) return undefined;
+  try {
+    const stored = planOf(cause, store);
+    const plan = stored && withinScope(entries, stored);
+    return plan && { cause, plan };
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    warn(`an earlier failure was not tried again: ${error.message}`);
+    return undefined;
+  }
 }
 
 /** Older versions kept no plans in the history. The run may still be in the store. */
-function planOf({ plan, run, target }: UnseenCause, store: string): TestPlan | undefined {
+function planOf({ plan, run, target }: OpenCause, store: string): TestPlan | undefined {
   const opened = plan !== undefined || run === null ? undefined : readable(() => openRun(join(store, run)));
   const stored = plan === undefined ? opened && (reproductionOf(opened) ?? opened.plan) : parsed(plan);
-  return (
-    stored && planIn(stored, `the failing plan of ${target}`, isTargetFile(target) ? targetNamed(target) : undefined)
-  );
+  const own = isTargetFile(target) ? targetNamed(target) : undefined;
+  // Many projects have a target.yaml, so the name of the target must fit, too.
+  if (stored === undefined || (own !== undefined && own.name !== stored.target)) return undefined;
+  return planIn(stored, `the failing plan of ${target}`, own);
 }
 
 function parsed(text: string): JsonObject {
@@ -93,25 +137,50 @@ function readable<T>(read: () => T): T | undefined {
   }
 }
 
-async function retry(
-  plan: TestPlan,
-  cause: UnseenCause,
-  signal: AbortSignal,
-): Promise<RetryRow['outcome'] | undefined> {
+/** `invalid` has the first run of each kind of violation, also of other kinds than that of the cause. */
+async function retry(replay: Replay, { signal, warn }: RetryOptions) {
+  const invalid: { readonly plan: TestPlan; readonly failure: Cause }[] = [];
+  const onInvalid = ({ plan, checkers }: TestResult): void => {
+    const failure = failureOf(checkers, replay.cause.checker) ?? failureOf(checkers);
+    if (failure === undefined) throw new Error('no checker has found the violation of an invalid run');
+    if (!invalid.some((other) => isSameFailure(other.failure, failure))) invalid.push({ plan, failure });
+  };
+  try {
+    const isRepaired = await showsRepair(replay, { target: targetIn(replay.plan), signal, onInvalid });
+    return { invalid, passes: isRepaired && invalid.length === 0 };
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    warn(`an earlier failure was not tried again: ${error.message}`);
+    return { invalid, passes: false };
+  }
+}
+
+async function showsRepair({ plan, cause }: Replay, options: NearbyOptions): Promise<boolean> {
   const { reproduction } = plan;
-  const trying = { target: targetIn(plan), signal };
   let history: readonly Op[] = [];
-  const result = await tryRun(plan, trying, {
+  const result = await tryRun(plan, options, {
     onHistory(recorded) {
       history = recorded;
     },
   });
-  if (result === undefined) return undefined;
-  if (result.valid === false) return failsAs(result.checkers, cause) ? 'fails' : undefined;
+  if (result?.valid === false) options.onInvalid?.(result);
+  if (result === undefined || result.valid === false) return false;
   const { found, passing, doubt } =
     reproduction === undefined
-      ? await searchOtherSeeds(plan, cause, trying)
-      : await searchNearby({ ...plan, reproduction }, { result, history }, trying);
-  if (found !== undefined) return 'fails';
-  return doubt === undefined && (withAnyVictim(result).valid === true || passing !== undefined) ? 'passes' : undefined;
+      ? await searchOtherSeeds(plan, cause, options)
+      : await searchNearby({ ...plan, reproduction }, { result, history }, options);
+  return found === undefined && doubt === undefined && (withAnyVictim(result).valid === true || passing !== undefined);
+}
+
+/** A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. */
+async function storedRun(plan: TestPlan, { store, signal, warn }: RetryOptions): Promise<string | null> {
+  try {
+    const result = await runTest(plan, { store, signal, warn });
+    if (result.valid === false) return result.run;
+    discard(result, { store, warn });
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    warn(`${error.message}; the failure is reported but not stored`);
+  }
+  return null;
 }

@@ -16,7 +16,7 @@ function totals(
 ): Totals {
   const outcomes = { valid: 5, invalid: 0, unknown: 0, crashed: 0, idle: 0, ...parts.outcomes };
   const rest = { runs: 5, failures: [], planted: [], idleEnvironments: [], toothless: [], missing: [] };
-  return { ...rest, ...parts, outcomes } as unknown as Totals;
+  return { ...rest, failedReplays: [], ...parts, outcomes } as unknown as Totals;
 }
 
 describe('the verdict of a campaign', () => {

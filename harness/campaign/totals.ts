@@ -13,6 +13,7 @@ import { changedMeaningsIn } from '../runner/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { isRealTime } from './entry.ts';
+import type { FailedReplay } from './failed-replays.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
 export interface Totals {
@@ -45,6 +46,8 @@ export interface Totals {
   readonly toothless: readonly string[];
   /** Failures by their cause, the most frequent first. */
   readonly failures: readonly FailureGroup[];
+  /** The invalid runs among the replays of earlier failures. All other fields count only the drawn runs. */
+  readonly failedReplays: readonly FailedReplay[];
   readonly planted: readonly PlantedBugTotals[];
   readonly coverage: CoverageTotals;
   /** For a merged campaign: one sentence for each shard that is missing, unfinished or damaged. */
@@ -117,6 +120,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     ...changedMeaningsIn(records),
     toothless: records.length < MIN_RUNS ? [] : ineffective,
     failures: failuresIn(records),
+    failedReplays: [],
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
     missing,
@@ -145,20 +149,15 @@ function episodesIn(records: readonly RunRecord[]): readonly string[] {
   );
 }
 
+export const hasViolation = ({ failures, failedReplays }: Totals): boolean =>
+  failedReplays.length > 0 || failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
+
 /** The verdict of the whole campaign. Finding a planted bug is a success; any other violation is a failure. */
-export function verdictOf({
-  outcomes,
-  failures,
-  planted,
-  idleEnvironments,
-  toothless: ineffective,
-  runs,
-  missing,
-}: Totals): Validity | 'crash' {
-  const hasViolation = failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
+export function verdictOf(totals: Totals): Validity | 'crash' {
+  const { outcomes, failures, planted, idleEnvironments, toothless: ineffective, runs, missing } = totals;
   // If a shard is missing, it may have found the bugs that the others did not find.
   const hasMissedBug = missing.length === 0 && planted.some(({ found }) => found === 0);
-  if (hasViolation || hasMissedBug) return false;
+  if (hasViolation(totals) || hasMissedBug) return false;
   if (outcomes.crashed > 0) return 'crash';
   if (missing.length > 0) return 'unknown';
   // Idle runs are fine if other runs were valid, because these judged what the idle ones could not.

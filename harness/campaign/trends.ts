@@ -24,6 +24,8 @@ export interface CampaignPoint {
   readonly virtualHours: number;
   readonly faults: number;
   readonly failures: number;
+  /** Invalid runs among the replays of earlier failures. `runs` and `failures` count only the drawn runs. */
+  readonly failedReplays: number;
   readonly causes: number;
   readonly reached: number;
   readonly situations: number;
@@ -50,7 +52,7 @@ export function trendsOf(store: string): Trends {
 }
 
 function point(campaign: StoredCampaign, earlier: readonly StoredCampaign[]): CampaignPoint {
-  const { runs, elapsedMs, virtualMs, samples, targets } = campaign;
+  const { runs, elapsedMs, virtualMs, samples, targets, retried = [] } = campaign;
   return {
     id: campaign.id,
     name: campaign.name,
@@ -59,6 +61,7 @@ function point(campaign: StoredCampaign, earlier: readonly StoredCampaign[]): Ca
     runs,
     faults: campaign.faults,
     failures: campaign.failures,
+    failedReplays: retried.filter(({ outcome }) => outcome === 'fails').length,
     causes: campaign.causes,
     reached: campaign.reached,
     situations: campaign.situations,

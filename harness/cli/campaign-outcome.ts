@@ -1,18 +1,20 @@
 /**
- * Finishes a campaign, whether it ran here or was merged from shards: stores and shrinks failures, prints the summary,
- * writes the files for CI, adds the campaign to the trends, and returns the exit code.
+ * Finishes a campaign, whether it ran here or was merged from shards: stores and shrinks failures, replays earlier
+ * ones, adds the campaign to the trends, prints the summary, writes the files for CI, and returns the exit code.
  */
 
 import { join, resolve } from 'node:path';
 import { addReport } from '../actions/test.ts';
 import type { Campaign } from '../campaign/campaign.ts';
-import { causesOf, type KnownCause, unseenCauses } from '../campaign/cause-history.ts';
+import { causesOf, idAmong, type KnownCause } from '../campaign/cause-history.ts';
+import type { StoredCampaign } from '../campaign/database.ts';
+import { type FailedReplay, writeFailedReplays } from '../campaign/failed-replays.ts';
 import type { Finding } from '../campaign/findings.ts';
 import { findingsOf, type StoredFailure } from '../campaign/findings.ts';
 import { SUMMARY } from '../campaign/journal.ts';
 import type { RunRecord } from '../campaign/record.ts';
 import { type FailureGroup, type Totals, totalsOf, verdictOf } from '../campaign/totals.ts';
-import { UserError } from '../core/errors.ts';
+import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
@@ -70,6 +72,10 @@ export interface FinishOptions {
 
 interface FinishedCampaign extends Pick<CampaignReport, 'campaign' | 'refusals' | 'directory' | 'resume'> {
   readonly records: readonly RunRecord[];
+  /** Those of shards, or of the time before an interruption. */
+  readonly failedReplays: readonly FailedReplay[];
+  /** The folder for the file of failed replays. Default: `directory`. */
+  readonly replaysDirectory?: string;
   /** Shards of a merged campaign that are missing, unfinished or damaged. */
   readonly missing?: readonly string[];
   /** Number of simulations that ran in parallel. */
@@ -90,8 +96,8 @@ export async function finishCampaign(
   const { effort, outputs, mostKept = isPlanted(campaign) ? 0 : MAX_STORED } = limits;
   const { regressions = join(directory, 'regressions') } = limits;
   const { interrupted: signal } = session.io;
-  const totals = totalsOf(campaign, records, missing);
-  const findings = await findingsOf(campaign, totals, {
+  const drawn = totalsOf(campaign, records, missing);
+  const findings = await findingsOf(campaign, drawn, {
     store,
     mostKept,
     signal,
@@ -105,7 +111,8 @@ export async function finishCampaign(
     effort,
     regressions: () => writableDirectory(regressions),
   });
-  const causes = await addToTrends(finished, { findings, store: resolve(store) }, session);
+  const { causes, failedReplays } = await followEarlier(finished, { findings, store: resolve(store) }, session);
+  const totals = { ...drawn, failedReplays };
   await printResults(
     { campaign, totals, findings, causes, refusals, directory, interrupted: signal.aborted, resume },
     session,
@@ -130,34 +137,51 @@ async function printResults(report: CampaignReport, session: Session, outputs: C
   await outputs.write([campaignSuite(report)], campaignMarkdown(report));
 }
 
-/** Returns the failures, compared with those of earlier campaigns. */
-async function addToTrends(
-  { campaign, records, jobs }: FinishedCampaign,
+/** Replays the open failures of earlier campaigns, compares the causes with theirs, and adds this one to the history. */
+async function followEarlier(
+  finished: FinishedCampaign,
   found: { readonly findings: readonly Finding[]; readonly store: string },
   session: Session,
-): Promise<readonly KnownCause[]> {
-  if (records.length === 0) return [];
+): Promise<{ readonly causes: readonly KnownCause[]; readonly failedReplays: readonly FailedReplay[] }> {
+  const { campaign, records, jobs, directory, replaysDirectory = directory } = finished;
+  const failedReplays = [...finished.failedReplays];
+  if (records.length === 0) return { causes: [], failedReplays };
   const { addCampaign, readStoredCampaigns, toStoredCampaign } = await import('../campaign/database.ts');
+  const { failingPlans, retryCauses } = await import('../campaign/retry.ts');
+  const warn = (text: string): void => session.warn(text);
+  const warnOfTrends = (text: string): void => warn(`${text}; harness trends will not show this campaign`);
   const stored = toStoredCampaign(campaign, records, { ...found, endedAtMs: Date.now(), jobs });
+  let all: readonly StoredCampaign[];
   try {
-    const earlier = readStoredCampaigns(found.store).filter(({ id }) => id !== stored.id);
-    const { failingPlans, retryCauses } = await import('../campaign/retry.ts');
-    const retried = await retryCauses(unseenCauses(stored, earlier), {
-      store: found.store,
-      signal: session.io.interrupted,
-      warn: (text) => session.warn(text),
-      onRetry: ({ checker, target }) => {
-        if (!session.isJson) session.warn(`trying again the earlier failure that ${checker} found in ${target}`);
-      },
-    });
-    const complete = { ...stored, plans: failingPlans(campaign, found.findings), retried };
-    addCampaign(found.store, complete);
-    return causesOf(complete, earlier);
+    all = readStoredCampaigns(found.store);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    session.warn(`${error.message}; harness trends will not show this campaign`);
-    return causesOf(stored, []);
+    warnOfTrends(`${error.message}; earlier failures are not replayed`);
+    return { causes: causesOf(stored, []), failedReplays };
   }
+  const id = idAmong(all, stored, campaign.seed);
+  const earlier = all.filter((other) => other.id !== id);
+  const tried = await retryCauses(stored, earlier, {
+    entries: campaign.entries,
+    store: found.store,
+    signal: session.io.interrupted,
+    failedReplays: finished.failedReplays,
+    warn,
+    onRetry: ({ checker, target }) => {
+      if (!session.isJson) warn(`trying again the earlier failure that ${checker} found in ${target}`);
+    },
+    async onFailed(replay) {
+      failedReplays.push(replay);
+      warnIfRefused(
+        () => writeFailedReplays(replaysDirectory, failedReplays),
+        (text) => warn(`${text}; a merge will not show this failed replay`),
+      );
+      if (replay.run !== null) await addReport(replay.run, warn);
+    },
+  });
+  const complete = { ...stored, ...tried, id, plans: failingPlans(campaign, found.findings) };
+  warnIfRefused(() => addCampaign(found.store, complete), warnOfTrends);
+  return { causes: causesOf(complete, earlier), failedReplays };
 }
 
 function exitCodeOf(totals: Totals): number {

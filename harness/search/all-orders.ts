@@ -7,6 +7,7 @@ import { isComplete } from '../episodes/verdict.ts';
 import { EPISODE_CLIENTS, EPISODES_BY_DEFAULT, type ReproductionPlan } from '../plan/plan.ts';
 import { obstacleToEpisodes } from '../plan/plan-of.ts';
 import { failsAs } from '../runner/failure.ts';
+import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { succeededIn } from '../workloads/api/recovery.ts';
@@ -16,6 +17,8 @@ export interface AllOrders {
   readonly tried: TriedEpisodes | undefined;
   /** The plan of the run, if it has failed. */
   readonly found?: ReproductionPlan;
+  /** Its result, if it has failed. */
+  readonly result?: TestResult;
   /** The episode that failed in the way of the reproduction. */
   readonly episode?: ReproductionPlan;
   /** Why it does not show a repair. */
@@ -48,7 +51,7 @@ export async function tryAllOrders(
   if (result.valid === false) {
     const isSame = failsAs(result.checkers, reproduction.failure) && failedIn(history) !== undefined;
     const episode = isSame && toReproductionPlan({ plan: all, target }, history, reproduction.failure);
-    return { tried, found: all, ...(episode && { episode }), isExhaustive: false };
+    return { tried, found: all, result, ...(episode && { episode }), isExhaustive: false };
   }
   const refusal = refusalDoubt(reproduction.operations, history);
   if (refusal !== undefined) return { tried, doubt: refusal, isExhaustive: false };

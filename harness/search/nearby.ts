@@ -20,7 +20,7 @@ import {
   originalOf,
   type Reproduction,
 } from '../plan/reproduction/reproduction.ts';
-import { failsAs } from '../runner/failure.ts';
+import { failsAs, needsFinalReads } from '../runner/failure.ts';
 import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
@@ -34,6 +34,8 @@ import { type Pace, variationOf } from './variations.ts';
 export interface NearbyOptions extends Trying {
   /** `spent` goes from 0 to 1. */
   onProgress?(progress: { readonly runs: number; readonly spent: number }): void;
+  /** Called for each invalid run, also if it fails in another way and the search continues. */
+  onInvalid?(result: TestResult): void;
 }
 
 /** A run of the exact schedule that has found no violation. */
@@ -68,6 +70,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const search = new NearbySearch(failure, options);
   const orders = await tryAllOrders(plan, options, { onSpent: (spent) => options.onProgress?.({ runs: 0, spent }) });
   search.orders = orders;
+  if (orders?.result !== undefined) options.onInvalid?.(orders.result);
   if (orders?.found !== undefined) return { nearby: search.nearby, found: orders.found };
   if (plan.reproduction.episodes !== undefined) {
     const doubt = interruption(options) ?? episodeDoubt(plan, exact, orders);
@@ -153,9 +156,11 @@ function brokenText({ operation: { f, client }, type, error }: Ending): string {
 async function tryCalmly(
   plan: ReproductionPlan,
   { history }: ExactRun,
-  trying: Trying,
+  options: NearbyOptions,
 ): Promise<{ readonly pace: Pace; readonly broken: Ending | undefined }> {
-  const { operations, faults } = plan.reproduction;
+  const { operations, faults, failure, healAtMs } = plan.reproduction;
+  // A calm run has no healing and no wait before its last reads. A correct system may need both.
+  const canJudge = healAtMs === undefined && !needsFinalReads(failure);
   const firstMs = [...operations, ...faults].reduce((first, { atMs }) => Math.min(first, atMs), Infinity);
   const begunMs = nsToMs(history[0]?.time ?? 0);
   const readyMs = begunMs > firstMs ? begunMs : 0;
@@ -165,7 +170,9 @@ async function tryCalmly(
     const onHistory = (recorded: readonly Op[]): void => {
       endings = endingsIn(recorded, one.reproduction);
     };
-    await tryRun(one, trying, { isTrial: true, judging: checkingOptions(plan), onHistory });
+    const isTrial = !canJudge || some !== operations || options.onInvalid === undefined;
+    const result = await tryRun(one, options, { isTrial, judging: checkingOptions(plan), onHistory });
+    if (!isTrial && result?.valid === false) options.onInvalid?.(result);
     return endings;
   };
   const calm: (readonly Ending[])[] = [];
@@ -242,10 +249,10 @@ class NearbySearch {
 
   /** Returns the first plan that fails. */
   async among(part: Part, planAt: (index: number) => TestPlan): Promise<TestPlan | undefined> {
-    const { target, signal, onProgress } = this.#options;
+    const { target, signal, onProgress, onInvalid } = this.#options;
     const limit = this.orders?.isExhaustive ? { ...LIMITS[part], runs: LIMITS[part].fewest } : LIMITS[part];
     let events = 0;
-    const run = (plan: TestPlan) => this.#run(plan, part).then((result) => result && outcomeWith(result));
+    const run = (plan: TestPlan) => this.#run(plan).then((result) => result && outcomeWith(result));
     function* tasks() {
       for (let index = 0; index < limit.runs && (events < limit.events || index < limit.fewest); index++) {
         const plan = planAt(index);
@@ -261,6 +268,7 @@ class NearbySearch {
       const spent = Math.min(1, Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
       if (part === 'schedule' && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
+      if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
         if (await this.#failsWithoutBug(plan, part)) continue;
         this.#foundBy = part;
@@ -275,15 +283,15 @@ class NearbySearch {
 
   /** Such a run says nothing about the planted bug. */
   async #failsWithoutBug(plan: TestPlan, part: Part): Promise<boolean> {
-    const result = plan.bug === null ? undefined : await this.#run({ ...plan, bug: null }, part);
+    const result = plan.bug === null ? undefined : await this.#run({ ...plan, bug: null });
     return result !== undefined && this.#fails(result, part);
   }
 
   /** Only new threads of a service decide that a run has failed. */
-  async #run(plan: TestPlan, part: Part): Promise<TestResult | undefined> {
+  async #run(plan: TestPlan): Promise<TestResult | undefined> {
     const judging = checkingOnly(this.#failure);
     const result = await tryRun(plan, this.#options, { isTrial: true, judging });
-    const needsNewThreads = result !== undefined && this.#fails(result, part) && isService(this.#options.target);
+    const needsNewThreads = result?.valid === false && isService(this.#options.target);
     return needsNewThreads ? tryRun(plan, this.#options, { judging }) : result;
   }
 

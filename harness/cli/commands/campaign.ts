@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path';
 import { addReport } from '../../actions/test.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import { driveCampaign } from '../../campaign/drive.ts';
+import { readFailedReplays } from '../../campaign/failed-replays.ts';
 import { CAMPAIGNS, Journal, targetFilesIn } from '../../campaign/journal.ts';
 import { totalsOf } from '../../campaign/totals.ts';
 import { UserError } from '../../core/errors.ts';
@@ -42,9 +43,16 @@ const campaignMerge: Command = {
     ['artifacts --junit campaign.xml', 'Merge the stores of several machines and write JUnit XML'],
   ],
   async run({ positionals, values }, session) {
-    const { mergeShards, readShards, shardFolders, storedRunCopier, withoutMergedCopies, writeShards } = await import(
-      '../../campaign/merge.ts'
-    );
+    const {
+      copiedReplays,
+      firstShardIn,
+      mergeShards,
+      readShards,
+      shardFolders,
+      storedRunCopier,
+      withoutMergedCopies,
+      writeShards,
+    } = await import('../../campaign/merge.ts');
     const warn = (text: string): void => session.warn(text);
     const directories = positionals.map((directory) => resolve(session.io.cwd, directory));
     const shardsIn = shardFolders(directories, warn);
@@ -76,6 +84,8 @@ const campaignMerge: Command = {
         directory,
         resume: `npx harness campaign merge ${shellWord(directory)}`,
         jobs: merged.shards.length,
+        failedReplays: copiedReplays(merged, { store, warn }),
+        replaysDirectory: firstShardIn(directory, merged),
         keptByShard: storedRunCopier(merged, { store, warn }),
       },
       { limits, session, store },
@@ -193,7 +203,11 @@ async function runCampaign(journal: Journal, { jobs, ...finishOptions }: Campaig
   journal.refresh();
   const { directory, records } = journal;
   const resume = `npx harness campaign --resume ${shellWord(directory)}`;
-  return finishCampaign({ campaign: plan, records, refusals, directory, resume, jobs: pool.jobs }, finishOptions);
+  const failedReplays = readFailedReplays(directory);
+  return finishCampaign(
+    { campaign: plan, records, failedReplays, refusals, directory, resume, jobs: pool.jobs },
+    finishOptions,
+  );
 }
 
 /**

@@ -4,15 +4,17 @@
  */
 
 import { causeCounts } from '../../campaign/cause-history.ts';
+import type { FailedReplay } from '../../campaign/failed-replays.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { verdictOf } from '../../campaign/totals.ts';
 import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { harnessVersions } from '../../core/versions.ts';
 import { count, duration, number } from '../../core/wording.ts';
+import { replayLineOf } from '../../plan/stored-plan.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import type { JUnitCase, JUnitSuite } from '../formats/junit.ts';
 import { causeMarkdown, escaped, fenced, versionsMarkdown } from '../formats/markdown.ts';
-import { type CampaignReport, unreachedSituations } from './summary.ts';
+import { type CampaignReport, replayTitle, unreachedSituations } from './summary.ts';
 
 export function campaignSuite({ campaign, totals, findings, refusals }: CampaignReport): JUnitSuite {
   const className = `harness.campaign.${campaign.name}`;
@@ -41,6 +43,7 @@ export function campaignSuite({ campaign, totals, findings, refusals }: Campaign
       ...missing,
       ...bugs,
       ...unplanted(findings).map((finding) => failureCase(finding, className)),
+      ...totals.failedReplays.map((replay) => replayCase(replay, className)),
     ],
   };
 }
@@ -56,6 +59,17 @@ function failureCase({ failing, replay, regression, cause }: Finding, className:
     valid: outcome === 'invalid' || outcome === 'crashed' ? false : 'unknown',
     message: because.split('\n')[0] ?? because,
     text: `${because}\n${count(times, 'runs')}\n${cause === undefined ? '' : `\n${shrunkCauseLines(cause).join('\n')}\n`}\nReplay: ${replay}${commit}\n`,
+  };
+}
+
+function replayCase(replay: FailedReplay, className: string): JUnitCase {
+  const { shape, because, run } = replay;
+  return {
+    className,
+    name: `${replayTitle(replay)}: ${shape}`,
+    valid: false,
+    message: because.split('\n')[0] ?? because,
+    text: `${because}\n${run === null ? '' : `\nReplay: ${replayLineOf(run)}\n`}`,
   };
 }
 
@@ -110,8 +124,15 @@ export function campaignMarkdown(report: CampaignReport): string {
     ...rows.map(([name, text]) => `| ${name} | ${text} |`),
     '',
     ...unplanted(findings).flatMap(failureMarkdown),
+    ...totals.failedReplays.flatMap(replayMarkdown),
     '',
   ].join('\n');
+}
+
+function replayMarkdown(replay: FailedReplay): readonly string[] {
+  const [sentence = ''] = replay.because.split('\n');
+  const command = replay.run === null ? [] : [fenced(replayLineOf(replay.run)), ''];
+  return [`### ${escaped(replayTitle(replay))}`, '', escaped(sentence), '', ...command];
 }
 
 function failureMarkdown({ failing, replay, cause }: Finding): readonly string[] {

@@ -6,12 +6,14 @@
 import type { Campaign } from '../../campaign/campaign.ts';
 import { causeCounts, type KnownCause } from '../../campaign/cause-history.ts';
 import { classicOf } from '../../campaign/classics.ts';
+import type { FailedReplay } from '../../campaign/failed-replays.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
-import { IN_REAL_TIME, type Totals, verdictOf } from '../../campaign/totals.ts';
+import { hasViolation, IN_REAL_TIME, type Totals, verdictOf } from '../../campaign/totals.ts';
 import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
+import { replayLineOf } from '../../plan/stored-plan.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table, verdictWord } from '../layout.ts';
 import { episodeRows, rowLines } from '../tested.ts';
@@ -52,6 +54,7 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     ...report.refusals.map(([env, because]) => labelled('Not done', `${env}: ${because}`, canvas)),
     ...(causes.length === 0 ? [] : [labelled('Causes', `${causeCounts(causes)} since the last campaign`, canvas)]),
     ...failures(report, canvas),
+    ...totals.failedReplays.flatMap((replay) => ['', ...replayLines(replay, canvas)]),
     '',
     labelledPath('Stored', directory, canvas),
     ...(interrupted ? [labelledCommand('Resume', resume, canvas)] : []),
@@ -79,8 +82,9 @@ function headline({ totals, campaign, interrupted }: CampaignReport, { style, wi
   const { index, of } = campaign.shard;
   const shard = of === 1 ? '' : `, shard ${index} of ${of}`;
   const end = interrupted ? ', interrupted' : '';
-  const hasViolation = totals.failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
-  const why = verdict === false && !hasViolation ? ', which missed a planted bug' : '';
+  const { length: failed } = totals.failedReplays;
+  const replays = failed === 0 ? '' : `, and ${count(failed, 'replays')} that failed`;
+  const why = verdict === false && !hasViolation(totals) ? ', which missed a planted bug' : replays;
   return paragraph(
     `${word}  campaign ${campaign.name}, seed ${campaign.seed}${shard}${end}: ${count(totals.runs, 'runs')}${why}`,
     width,
@@ -188,6 +192,19 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
         : []
       : [labelled('  Shrunk', shrunk, canvas)]),
     ...(regression === null ? [] : [labelledPath('  Commit', regression, canvas)]),
+  ];
+}
+
+export const replayTitle = ({ target, checker, earlier }: FailedReplay): string =>
+  `${target}, ${checker}, replay of an earlier failure (${earlier.shape})`;
+
+function replayLines(replay: FailedReplay, canvas: Canvas): readonly string[] {
+  const { because, run } = replay;
+  return [
+    paragraph(`${verdictWord(false, canvas.style)}  ${replayTitle(replay)}: ${because.split('\n')[0]}`, canvas.width),
+    ...(run === null
+      ? []
+      : [labelledCommand('  Replay', replayLineOf(run), canvas), labelledPath('  Stored', run, canvas)]),
   ];
 }
 

@@ -18,7 +18,7 @@ export function trendsReport({ campaigns, remarks }: Trends, canvas: Canvas): st
   const charts: readonly (readonly [title: string, values: readonly number[]])[] = [
     ...names.map((name) => [`Speed of ${name}, times real time on a core`, speedsOf(campaigns, name)] as const),
     ['Runs a second', campaigns.map(({ runsPerSecond }) => runsPerSecond)],
-    ['Failing runs', campaigns.map(({ failures }) => failures)],
+    ['Failing runs', campaigns.map(({ failures, failedReplays }) => failures + failedReplays)],
     ['Situations reached', campaigns.map(({ reached }) => reached)],
   ];
   return [
@@ -68,7 +68,7 @@ function campaignTable(campaigns: readonly CampaignPoint[], canvas: Canvas): str
       ['runs/s', 'right', ({ runsPerSecond }) => runsPerSecond.toFixed(1)],
       ['virtual h', 'right', ({ virtualHours }) => virtualHours.toFixed(1)],
       ['faults', 'right', ({ faults }) => number(faults)],
-      ['failed', 'right', ({ failures }) => number(failures)],
+      ['failed', 'right', ({ failures, failedReplays }) => number(failures + failedReplays)],
       ['causes', 'right', ({ causes }) => number(causes)],
       ['reached', 'right', ({ reached, situations }) => `${reached}/${situations}`],
     ],

@@ -163,7 +163,10 @@ function chartsOf(campaigns: readonly Campaign[]): readonly Chart[] {
     { title: 'Runs a second', lines: [line('runs a second', 0, ({ runsPerSecond }) => runsPerSecond)] },
     {
       title: 'Failing runs',
-      lines: [line('failing runs', 2, ({ failures }) => failures), line('causes', 3, ({ causes }) => causes)],
+      lines: [
+        line('failing runs', 2, ({ failures, failedReplays }) => failures + failedReplays),
+        line('causes', 3, ({ causes }) => causes),
+      ],
     },
     {
       title: 'Situations reached',
@@ -289,7 +292,7 @@ const COLUMNS: readonly (readonly [name: string, of: (campaign: Campaign) => str
   ['runs/s', ({ runsPerSecond }) => runsPerSecond.toFixed(1)],
   ['virtual h', ({ virtualHours }) => virtualHours.toFixed(virtualHours < 10 ? 2 : 1)],
   ['faults', ({ faults }) => number(faults)],
-  ['failed', ({ failures }) => number(failures)],
+  ['failed', ({ failures, failedReplays }) => number(failures + failedReplays)],
   ['causes', ({ causes }) => number(causes)],
   ['reached', ({ reached, situations }) => (situations === 0 ? '' : `${reached}/${situations}`)],
 ];

@@ -54,7 +54,8 @@ const REPLAY: Fields = {
 const CAMPAIGN: Fields = {
   campaign: 'What was asked for',
   valid: VALID,
-  totals: 'The sums of all runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers',
+  totals:
+    'The sums of the drawn runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers; `failedReplays` lists the invalid runs among the replays of earlier failures',
   findings: 'The failures that were kept',
   causes: 'The distinct causes of the failures',
   refusals: 'The plans that could not run',

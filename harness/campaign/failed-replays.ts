@@ -1,0 +1,50 @@
+/**
+ * The invalid runs that a campaign made when it tried earlier failures again. They have no run number, so they are in a
+ * file beside the journal. Resuming and merging read that file, and need no history of campaigns.
+ */
+
+import { join } from 'node:path';
+import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json-file.ts';
+import { listOf, object, orNull, text } from '../../histories/shape.ts';
+import { UserError } from '../core/errors.ts';
+import { groupedBy } from '../core/lists.ts';
+import { DamagedJournal } from './journal.ts';
+import type { Cause } from './record.ts';
+
+export const FAILED_REPLAYS = 'failed-replays.json';
+
+export interface FailedReplay extends Cause {
+  readonly target: string;
+  /** The cause that was tried again. The run may have failed in another way. */
+  readonly earlier: Pick<Cause, 'checker' | 'shape'>;
+  /** The folder of the run; null if it could not be stored. */
+  readonly run: string | null;
+}
+
+const kind = { checker: text, shape: text };
+const isList = listOf(object({ ...kind, because: text, target: text, earlier: object(kind), run: orNull(text) }));
+
+export function readFailedReplays(directory: string): readonly FailedReplay[] {
+  const path = join(directory, FAILED_REPLAYS);
+  try {
+    const read = readJsonIfExists(path) ?? [];
+    if (isList(read)) return read as unknown as readonly FailedReplay[];
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+  }
+  throw new DamagedJournal(`${path}: cannot read the failed replays: delete this file, and resume the campaign`);
+}
+
+export function writeFailedReplays(directory: string, replays: readonly FailedReplay[]): void {
+  if (replays.length === 0) return;
+  const path = join(directory, FAILED_REPLAYS);
+  writeFileAtomically(path, `${JSON.stringify(replays, null, 2)}\n`);
+}
+
+/** Shards with the same history make the same replays. */
+export function distinctReplays(replays: readonly FailedReplay[]): readonly FailedReplay[] {
+  const groups = groupedBy(replays, ({ target, earlier, checker, shape }) =>
+    JSON.stringify([target, earlier.checker, earlier.shape, checker, shape]),
+  );
+  return [...groups.values()].flatMap((same) => same.find(({ run }) => run !== null) ?? same.slice(0, 1));
+}

@@ -1,0 +1,89 @@
+/**
+ * Decides whether an earlier failure belongs to what a campaign tests. Many campaigns may share a store, and some of them
+ * break a system on purpose, for example with weak settings. Load and timing do not matter here.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { fieldsIn } from '../../histories/faults.ts';
+import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
+import type { Target, Variant } from '../../targets/target.ts';
+import { nemesesOf } from '../definitions/names.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import { targetIn, targetNameIn } from '../plan/test.ts';
+import { classicsOf } from './classics.ts';
+import { faultsOf, mayDraw } from './drawn-faults.ts';
+import { type Entry, isFixed, variantsOf } from './entry.ts';
+import { nemesesIn, withoutNemeses } from './real-lane.ts';
+import { DURABILITY_WAYS, type Way } from './ways.ts';
+
+export const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
+  entries.filter((entry) => entry.target === target && entry.bugs.length === 0);
+
+/** The plan to replay. Undefined if no entry tests its environment, workload, settings, faults and number of nodes. */
+export function withinScope(entries: readonly Entry[], plan: TestPlan): TestPlan | undefined {
+  for (const entry of entriesFor(entries, targetNameIn(plan))) {
+    const { env, workloads, settings } = entry;
+    if (env !== plan.env || !workloads.includes(plan.workload)) continue;
+    const target = targetIn(plan);
+    for (const variant of settings === null ? variantsOf(target) : [{ workloads, settings }]) {
+      const scope = { entry, target, variant };
+      const fitted = hasVariant(scope, plan) && hasNodes(scope, plan) ? withFaultsOf(scope, plan) : undefined;
+      if (fitted === undefined) continue;
+      const { limits = {} } = variant;
+      return isDeepStrictEqual(plan.limits ?? {}, limits) ? fitted : { ...fitted, limits };
+    }
+  }
+  return undefined;
+}
+
+interface Scope {
+  readonly entry: Entry;
+  readonly target: Target;
+  readonly variant: Variant;
+}
+
+const hasVariant = ({ target, variant }: Scope, { workload, settings }: TestPlan): boolean =>
+  variant.workloads.includes(workload) &&
+  Object.entries(target.settings).every(([name, { fallback }]) =>
+    (variant.settings[name] ?? [fallback]).map(String).includes(String(settings[name])),
+  );
+
+/** A single server is not to blame for what two copies of it do. */
+function hasNodes({ entry, target, variant }: Scope, plan: TestPlan): boolean {
+  const { nodes, nemesis } = plan.reproduction?.original ?? plan;
+  const sizes = variant.nodes ?? ('choices' in entry.nodes ? entry.nodes.choices : [entry.nodes.high]);
+  const ofScenarios = parseNemeses(nemesis, nemesesOf(target)).map(({ fewestNodes = 1 }) => fewestNodes);
+  const others = isFixed(entry, 'nodes') ? [] : [target.defaultNodes ?? target.maximumNodes, ...ofScenarios];
+  return nodes <= Math.max(...sizes, ...others);
+}
+
+/** A reproduction may need only some faults of its original test. The search near it then leaves out the others. */
+function withFaultsOf(scope: Scope, plan: TestPlan): TestPlan | undefined {
+  const { reproduction } = plan;
+  const original = reproduction?.original;
+  const foreign = nemesesIn(original ?? plan).filter((name) => !injects(scope, name));
+  if (reproduction === undefined) return foreign.length === 0 ? plan : undefined;
+  if (original !== undefined && foreign.length === 0) return plan;
+  const needed = reproduction.faults.map(({ value }) => String(fieldsIn(value)?.nemesis ?? 'none'));
+  if (!needed.every((name) => injects(scope, name))) return undefined;
+  if (original === undefined) return plan;
+  // Shrinking turns faults of the network into events of single messages, which do not name their nemesis.
+  if (reproduction.messages.length > 0 && !disturbsMessages(scope)) return undefined;
+  return { ...plan, reproduction: { ...reproduction, original: withoutNemeses(original, foreign) } };
+}
+
+const disturbsMessages = ({ entry, target, variant }: Scope): boolean =>
+  faultsOf(entry, variant)
+    .flatMap((name) => parseNemeses(name, nemesesOf(target)))
+    .some(({ needs }) => needs.includes('network') || needs.includes('timing'));
+
+function injects({ entry, target, variant }: Scope, name: string): boolean {
+  if (name === 'none' || faultsOf(entry, variant).includes(name)) return true;
+  if (!mayDraw(entry, variant, name)) return false;
+  // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
+  if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;
+  const isDrawnBy = ({ onlyFault, sureFaults = [] }: Way): boolean =>
+    onlyFault?.name === name || sureFaults.some(({ oneOf }) => oneOf.includes(name));
+  const isDuel = parseNemeses(name, nemesesOf(target)).some(({ needsAttempts }) => needsAttempts);
+  return isDuel || [...classicsOf(entry, target), ...DURABILITY_WAYS].some(isDrawnBy);
+}

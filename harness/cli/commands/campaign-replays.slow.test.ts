@@ -1,0 +1,152 @@
+/** Nights that share a history. The checker of the target fails the runs that each test chooses, so no seed needs luck. */
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import sqlite from 'node-sqlite3-wasm';
+import { expect, test } from 'vitest';
+import { type KnownCause, stateText } from '../../campaign/cause-history.ts';
+import type { Finding } from '../../campaign/findings.ts';
+import type { Totals } from '../../campaign/totals.ts';
+import type { Trends } from '../../campaign/trends.ts';
+import { Sandbox } from '../../testing/cli.ts';
+
+const sandbox = new Sandbox();
+
+const TARGET = `
+    import { readFileSync } from 'node:fs';
+    import { defineTarget, generators as g } from 'consistency-harness';
+    const pings = g.repeat({ f: 'ping', value: null });
+    function verdict(plan) {
+      const { condition, kind } = JSON.parse(readFileSync(new URL('failing.json', import.meta.url), 'utf8'));
+      const finding = { kind, headline: 'It is a ' + kind + '.', details: [], operations: [], nodes: [], facts: {} };
+      const fails = new Function('plan', 'return ' + condition)(plan);
+      return fails ? { valid: false, because: finding.headline, finding } : { valid: true };
+    }
+    export default defineTarget({
+      name: 'chosen',
+      nodes: [1, 1],
+      settings: { mode: ['safe', 'weak'] },
+      workloads: [{
+        name: 'pings',
+        summary: 'Pings.',
+        generator: () => pings,
+        finalGenerator: () => g.clients(g.eachThread(g.untilOk(pings))),
+        checkers: (plan) => [{ name: 'chosen', summary: 'Chosen.', check: async () => verdict(plan) }],
+      }],
+      start() {},
+      open: ({ runtime }) => ({ invoke: () => new Promise((resolve) => runtime.timers.after(1, () => resolve(null))) }),
+    });`;
+
+/** `condition` is JavaScript about the `plan` of a run. */
+function failIf(condition: string, kind = 'stale-read'): void {
+  sandbox.write('failing.json', JSON.stringify({ condition, kind }));
+}
+
+interface Summary {
+  readonly valid: unknown;
+  readonly totals: Totals;
+  readonly findings: readonly Finding[];
+  readonly causes: readonly KnownCause[];
+  readonly directory: string;
+}
+
+async function campaign(words: string, store = 'store') {
+  const { code, out, err } = await sandbox.run(`campaign ${words} --store ${sandbox.path(store)} --json`);
+  expect(code, err).toBeLessThan(3);
+  const summary: Summary = JSON.parse(out);
+  return { code, err, ...summary, replays: summary.totals.failedReplays, states: summary.causes.map(stateText) };
+}
+
+const SMALL = '--runs 2 --jobs 1 --nemesis none --time-limit 1';
+const night = (flags: string, store?: string) =>
+  campaign(`--target ${sandbox.path('target.mjs')} ${SMALL} ${flags}`, store);
+const read = (...names: string[]): string => readFileSync(sandbox.path(...names), 'utf8');
+
+/** Afterwards only the reproduction fails. */
+async function failOnce(flags = '') {
+  sandbox.write('target.mjs', TARGET);
+  failIf('true');
+  const first = await night(`--seed 1 --rate 20 ${flags}`);
+  expect(first).toMatchObject({ code: 1, states: ['new'], replays: [] });
+  failIf('plan.reproduction');
+  return first;
+}
+
+test.each(['stale-read', 'lost-update'])(
+  'a replay of a stale-read that finds a %s is in every report',
+  async (kind) => {
+    await failOnce();
+    failIf('plan.reproduction', kind);
+    const files = `--target ${sandbox.path('target.mjs')} --store ${sandbox.path('store')} --junit ${sandbox.path('junit.xml')}`;
+    const env = { GITHUB_STEP_SUMMARY: sandbox.path('job.md') };
+    const { code, out } = await sandbox.run(`campaign ${SMALL} --seed 2 --rate 20 --name second ${files}`, { env });
+    expect(code).toBe(1);
+    expect(out).toMatch(/^INVALID .*2 runs, and 1 replay that failed\n.*earlier\sfailure.*npx harness replay/s);
+    expect(read('junit.xml')).toMatch(new RegExp(`<failure[^>]*It is a ${kind}`));
+    expect(read('job.md')).toMatch(/## INVALID.*earlier failure.*npx harness replay/s);
+    const summary: Summary = JSON.parse(read('store/campaigns/second/summary.json'));
+    const failedReplays = [{ shape: kind, earlier: { shape: 'stale-read' } }];
+    expect(summary).toMatchObject({ valid: false, totals: { runs: 2, outcomes: { invalid: 0 }, failedReplays } });
+    expect((await sandbox.run(`replay ${summary.totals.failedReplays[0]?.run} --no-shrink`)).code).toBe(1);
+    const { result } = await sandbox.json<Trends>(`trends --store ${sandbox.path('store')}`);
+    expect(result.campaigns[1]).toMatchObject({ failures: 0, failedReplays: 1, failing: [{ stillFails: true }] });
+  },
+);
+
+test('another kind of violation counts if only another seed finds it', async () => {
+  const { findings } = await failOnce('--most-kept 0');
+  const seed = /--seed (\d+)/.exec(findings[0]?.replay ?? '')?.[1];
+  failIf(`plan.seed === ${seed} + 1`, 'lost-update');
+  const replays = [{ shape: 'lost-update', run: expect.any(String) }];
+  expect(await night('--seed 2 --rate 20')).toMatchObject({ code: 1, replays });
+});
+
+test('a failure survives edits of the plan and nights with the same name, until it is repaired', async () => {
+  await failOnce('--name nightly');
+  const next = (flags: string) => {
+    rmSync(sandbox.path('store/campaigns'), { recursive: true });
+    return night(`--name nightly ${flags}`);
+  };
+  expect(await next('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['not seen, still fails'] });
+  failIf('!plan.reproduction && plan.rate === 20', 'lost-update');
+  expect(await next('--seed 3 --rate 40')).toMatchObject({ code: 1, replays: [{ shape: 'lost-update' }] });
+  failIf('false');
+  expect(await next('--seed 4 --rate 40')).toMatchObject({ code: 0, states: ['gone'] });
+  expect(await next('--seed 5 --rate 20')).toMatchObject({ code: 0, states: [] });
+});
+
+test('a campaign neither replays nor closes the failures of other settings and targets', async () => {
+  await failOnce('--mode weak');
+  sandbox.write('other.mjs', TARGET);
+  const green = { code: 0, err: '', states: [] };
+  expect(await night('--seed 2 --rate 20')).toMatchObject(green);
+  expect(await campaign(`--target ${sandbox.path('other.mjs')} ${SMALL} --rate 20 --mode weak`)).toMatchObject(green);
+  expect(await night('--seed 3 --rate 30 --mode weak')).toMatchObject({ code: 1 });
+});
+
+test('the failed replay of a shard counts without the history, when it is resumed or merged', async () => {
+  await failOnce();
+  await night('--seed 2 --rate 20 --shard 1/2', 'shards/1');
+  cpSync(sandbox.path('store/campaigns.sqlite'), sandbox.path('machine/campaigns.sqlite'));
+  const { directory, replays } = await night('--seed 2 --rate 20 --shard 2/2', 'machine');
+  expect(await campaign(`--resume ${directory} --jobs 1`, 'machine')).toMatchObject({ code: 1, replays });
+  expect(await campaign(`--resume ${directory} --jobs 1`, 'empty')).toMatchObject({ code: 1, replays });
+  cpSync(sandbox.path('machine'), sandbox.path('shards/2'), { recursive: true });
+  rmSync(sandbox.path('machine'), { recursive: true });
+  const merged = await campaign('merge shards', 'result');
+  expect(merged).toMatchObject({ code: 1, replays: [{ run: expect.stringContaining(sandbox.path('result')) }] });
+  expect(existsSync(`${merged.replays[0]?.run}/report.html`)).toBe(true);
+  expect(await campaign('merge result', 'again')).toMatchObject({ code: 1 });
+});
+
+test('a merge replays failures, and keeps its verdict if the history cannot be written', async () => {
+  await failOnce();
+  const database = new sqlite.Database(sandbox.path('store/campaigns.sqlite'));
+  database.exec("create trigger refuse before insert on campaign begin select raise(abort, 'disk is full'); end");
+  database.close();
+  expect(await night('--seed 2 --rate 20', 'shards')).toMatchObject({ code: 0 });
+  const merged = await campaign('merge shards');
+  expect(merged).toMatchObject({ code: 1, err: expect.stringContaining('trends will not show') });
+  expect(await campaign(`merge ${merged.directory}`, 'again')).toMatchObject({ code: 1 });
+  sandbox.write(`${merged.directory.slice(sandbox.path().length)}/shards/1of1/failed-replays.json`, '[{');
+  const { err } = await sandbox.run(`campaign merge ${merged.directory} --store ${sandbox.path('again')}`);
+  expect(err).toContain('cannot read the failed replays');
+});
