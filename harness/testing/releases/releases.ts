@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { root } from '../built.ts';
-import { freePort } from '../cli.ts';
 
 const FIXTURES = fileURLToPath(new URL('fixtures', import.meta.url));
 
@@ -24,6 +23,8 @@ const WAITING = /^(?:serve|debug) /;
 
 /** Runs the built command with --json. The word PORT stands for a free port. */
 export async function printedBy(line: string, cwd: string): Promise<object> {
+  // That module needs Vitest, and record-examples.ts runs without it.
+  const { freePort } = await import('../cli.ts');
   const words = [`${root}bin/harness.js`, ...line.replace('PORT', String(await freePort())).split(' '), '--json'];
   const command = execa(process.execPath, words, { cwd, reject: false });
   if (WAITING.test(line)) createInterface(command.stdout).once('line', () => command.kill('SIGKILL'));

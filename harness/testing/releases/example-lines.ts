@@ -1,0 +1,96 @@
+/**
+ * The command lines that record-examples.ts runs with a release, if it has their file. They are short, and a faulty system
+ * fails many times in each run, because a later version makes other runs from the same seed.
+ */
+
+/** Each variant is added to the first words. */
+const lines = (first: string, ...variants: readonly string[]): readonly string[] =>
+  (variants.length === 0 ? [''] : variants).map((variant) => `${first} ${variant}`.trim());
+const test = (first: string, ...variants: readonly string[]) => lines(`test --target examples/${first}`, ...variants);
+/** The node is correct without an argument. */
+const maelstrom = (first: string, fault: string) =>
+  lines(`maelstrom test --bin examples/maelstrom/${first} --node-count 2 --time-limit 2`, '', `-- ${fault}`);
+
+const REAL = '--env local --fabric proxy';
+const BUSY = '--time-limit 1 --rate 200 --key-count 1';
+
+export const EXAMPLE_LINES: readonly string[] = [
+  test(
+    'booking/target.yaml --time-limit 0.3 --key-count 1',
+    '--concurrency 1 --rate 200',
+    '--concurrency 10 --rate 3000 --ops-per-key 10',
+  ),
+  test(
+    'charges/target.yaml --nemesis outside:lose --nemesis-interval 0.3 --time-limit 5 --rate 20',
+    '--shop repaired',
+    '--shop first',
+  ),
+  test(
+    'commit-wait/target.ts --nemesis clock:bump+max=5 --nemesis-interval 0.5 --time-limit 10',
+    '',
+    '--bug waits-for-latest',
+  ),
+  test(
+    'counter/target.ts',
+    '--nemesis partition --nemesis-interval 1 --time-limit 20',
+    '--bug reads-anywhere --rate 2000 --time-limit 0.5 --key-count 1',
+  ),
+  test('crdts/target.ts --nemesis partition --nemesis-interval 1 --time-limit 5', '', '--workload linearizable-set'),
+  test('hierarchy/target.ts --zones eu:3,us:3,asia:3 --rtt 80 --time-limit 10', '', '--bug delegate-answers-reads'),
+  test(`http-kv/target.yaml --nodes 2 ${BUSY}`, '--env sim', `${REAL} --ops-per-key 1000`),
+  test(`http-kv/primary.ts --nodes 2 ${BUSY}`, '--env sim', REAL),
+  test(
+    'jobs/target.ts --nemesis kill:worker --nemesis-interval 0.3 --time-limit 3 --rate 50 --recovery 10',
+    '--program repaired.mjs',
+    '--program worker.mjs',
+  ),
+  test('liferaft/target.yaml --nodes 3 --concurrency 1 --rate 10 --time-limit 3'),
+  test(`login/target.yaml ${REAL} --episodes 60`, '--repaired yes', '--repaired no'),
+  test(
+    'longest-chain/target.ts --nemesis partition:majority-minority --nemesis-interval 4 --time-limit 60 --rate 20',
+    '',
+    '--workload finality --confirmations 1',
+  ),
+  maelstrom('broadcast.mjs -w broadcast --rate 20', 'falsy'),
+  maelstrom('echo.mjs -w echo', 'wrong-field'),
+  maelstrom('echo.py -w echo --rate 20', 'previous'),
+  maelstrom('g-counter.mjs -w g-counter --rate 100 --latency 10', 'blind'),
+  maelstrom('kafka.mjs -w kafka --rate 100', 'no-owner'),
+  maelstrom('kafka-lin-kv.mjs -w kafka --rate 100 --key-count 1 --concurrency 10 --latency 10', 'blind'),
+  maelstrom('txn.mjs -w txn-rw-register --rate 200 --consistency-models read-committed --availability total', 'abort'),
+  maelstrom('unique-ids.mjs -w unique-ids --rate 500', 'clock'),
+  maelstrom('unique-ids -w unique-ids --rate 20', 'no-position'),
+  test(`nats/target.ts ${REAL} --nodes 3 --time-limit 2`),
+  test('payments/target.yaml --time-limit 1 --rate 100'),
+  test('payments/repaired/target.yaml --time-limit 1 --rate 100'),
+  test(`postgres/bank.ts ${REAL} --time-limit 2 --rate 500 --concurrency 10`, '', "--isolation 'read committed'"),
+  test(`postgres/transactions.ts ${REAL} --time-limit 2 --rate 500 --concurrency 10`, '', '--isolation read-committed'),
+  test('saga/target.yaml --rate 40 --time-limit 1 --concurrency 3', '', '--promise isolation'),
+  test(
+    'solo/target.ts --time-limit 5 --rate 1000',
+    '',
+    '--nemesis disk:lose-unsynced --nemesis-interval 0.05 --op-timeout 0.05',
+  ),
+  test(
+    'stake/target.ts --time-limit 10 --nemesis-interval 0.4 --rate 50',
+    '--nemesis traitor:n4+n5:equivocate',
+    '--nemesis traitor:n2+n3:equivocate',
+  ),
+  test(
+    `tickets/target.ts ${REAL} --nodes 2`,
+    '--time-limit 1',
+    '--time-limit 3 --rate 1000 --nemesis handover:primaries --nemesis-interval 0.1',
+  ),
+  test('two-generals/target.ts --time-limit 5', '', '--bug last-sender-waits'),
+
+  // The targets in the manual.
+  test('gossip.yaml --env local --time-limit 1 --rate 20 --recovery 2', '--nodes 1', '--nodes 2'),
+  test('http-kv/members.ts --nodes 3 --time-limit 1'),
+  test(
+    `http-kv/options.ts ${REAL} --nodes 2 --greeting long --time-limit 2 --nemesis maintenance:one --nemesis-interval 0.2`,
+  ),
+  test(`my-service.yaml ${BUSY}`, '--nodes 1', '--nodes 2'),
+  test(`my-store.yaml ${REAL} ${BUSY}`, '--nodes 1', '--nodes 2'),
+  test(`solo.ts ${BUSY}`, '--nodes 1', '--nodes 2'),
+  test('workloads-api.ts --time-limit 1'),
+].flat();

@@ -1,0 +1,71 @@
+/** Runs the examples of each release, and the targets in its manual, with today's code. Their verdicts must not change. */
+
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { execaSync } from 'execa';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { build, root } from '../built.ts';
+import { Sandbox } from '../cli.ts';
+import { programFor } from '../optional.ts';
+import { few } from '../rows.ts';
+import { reasonWithout } from '../sim/server/servers.ts';
+import { type Examples, examplesOf, fileIn, judge, makeProject } from './examples.ts';
+import { RELEASES } from './releases.ts';
+
+const sandbox = new Sandbox();
+
+/** The gate runs some of what was new in each release. */
+const IN_GATE: { readonly [release: string]: RegExp } = {
+  '85fa564': /primary\.ts|my-store.*--nodes 2/,
+  '094d887': /counter|my-service.*--nodes 2/,
+  b3cee7bd: /echo\.mjs|workloads-api|payments\/target/,
+  '9e83dc99': /two-generals|charges.*first/,
+};
+
+const works = (program: string, word: string): boolean => !execaSync(program, [word], { reject: false }).failed;
+
+/** Whether this machine has what a file needs. The last three are optional in CI, too. */
+const NEEDS: readonly (readonly [file: RegExp, isInstalled: () => boolean])[] = [
+  [/charges|login|payments|postgres|saga/, () => reasonWithout('postgres') === undefined],
+  [/jobs/, () => reasonWithout('redis-server') === undefined],
+  [/nats/, () => programFor('local', ['nats-server']) !== undefined],
+  [/tickets|gossip|\.py$/, () => programFor('local', ['python3']) !== undefined],
+  [/unique-ids$/, () => works('go', 'version')],
+  [/login/, () => works('gunicorn', '--version')],
+  [/liferaft/, () => existsSync(`${root}node_modules/@markwylde/liferaft`)],
+];
+
+const known = new Map<string, ReturnType<typeof judge>>();
+
+/** Runs a line once for all releases that have the same files in its folder. */
+function judgedToday(line: string, files: Examples['files']): ReturnType<typeof judge> {
+  const key = JSON.stringify([line, Object.entries(files).filter(([path]) => dirname(path) === dirname(fileIn(line)))]);
+  const project = sandbox.path();
+  if (!known.has(key)) makeProject({ files }, project);
+  const judged = known.get(key) ?? judge(line, { harness: root, project, flags: ['--seed', '1', '--no-shrink'] });
+  known.set(key, judged);
+  return judged;
+}
+
+beforeAll(build);
+
+describe.each(RELEASES)('examples of %s', (release) => {
+  const { files, verdicts } = examplesOf(release);
+  const lines = Object.keys(verdicts);
+  const inGate = IN_GATE[release];
+
+  test('each target has a verdict', () => {
+    const targets = Object.keys(files).filter((path) => /\.(?:ts|yaml)$/.test(path));
+    expect(targets.filter((path) => !lines.map(fileIn).includes(path))).toEqual([]);
+  });
+
+  for (const line of few(lines, inGate === undefined ? 3 : (one) => inGate.test(one))) {
+    const canRun = NEEDS.every(([file, isInstalled]) => !file.test(fileIn(line)) || isInstalled());
+    test.runIf(canRun)(line, async () => {
+      const { because, ...judged } = await judgedToday(line, files);
+      // More checkers may fail: later versions add some, and examples/payments has a second, rarer bug.
+      const { valid, failing = [] } = verdicts[line] ?? {};
+      expect(judged, because).toEqual({ valid, failing: expect.arrayContaining([...failing]) });
+    });
+  }
+});
