@@ -67,6 +67,8 @@ export async function retryCauses(
   const simulated = unseen.filter(({ plan }) => plan.env === DEFAULTS.env);
   // Campaigns with different entries may each have left a run of the same cause.
   const byCause = groupedBy(simulated, ({ cause }) => keyOf(cause));
+  if (byCause.size > MOST_RETRIES)
+    options.warn(`only the latest ${MOST_RETRIES} of ${byCause.size} earlier failures are tried again`);
   for (const [key, replays] of [...byCause].slice(0, MOST_RETRIES)) {
     let passed = 0;
     for (const replay of replays) {

@@ -8,6 +8,7 @@ const CLAUSES = {
   cookies: 'requests send the cookies of their earlier steps (0.2.0 sent none)',
   encoding: 'values in a body are encoded for its content type (0.2.0 sent them as written)',
   references: "users do not meet on each other's objects (0.2.0 drew each reference by itself)",
+  mixing: "users also meet on each other's objects, as in 0.2.0 (0.3.0 did not test that)",
   tmpdir: 'each node has its own TMPDIR (in 0.2.0 the nodes shared one)',
 };
 
@@ -18,7 +19,7 @@ export function changedMeaningsNote(names: readonly string[] = []): string | und
   if (names.length === 0) return undefined;
   const clauses = names.map((name) => (Object.hasOwn(CLAUSES, name) ? CLAUSES[name as ChangedMeaning] : name));
   return (
-    `Note: this target had another meaning in 0.2.0. Now ${clauses.join(', and ')}. ` +
-    "Add writtenFor: '0.2.0' to the target for the old meaning, or writtenFor: '0.3.0' to keep this one."
+    `Note: this target has different meanings in 0.2.0 and 0.3.0. In this run, ${clauses.join(', and ')}. ` +
+    "To choose the meaning of one release, add writtenFor: '0.2.0' or writtenFor: '0.3.0' to the target."
   );
 }

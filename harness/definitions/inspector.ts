@@ -96,10 +96,7 @@ export class SystemInspector implements Inspector {
     } catch (error) {
       const problem = question.kind === 'sql' ? problemOfPostgres(error) : problemOfRedis(error);
       const connections = question.kind === 'sql' ? this.#postgres : this.#redis;
-      if (problem === 'outage') {
-        for (const name of [database.name, secondOf(database)]) connections.drop(name);
-        this.#reads.get(database.name)?.scratch.forgetContents();
-      }
+      if (problem === 'outage') for (const name of [database.name, secondOf(database)]) connections.drop(name);
       const advice = adviceOn(error);
       return { problem, error: `${database.name}: ${textOf(error)}`, ...(advice !== undefined && { advice }) };
     }

@@ -22,14 +22,14 @@ export class RedisReads {
   /** By command: its description, and that of its variant with `_ro`. */
   readonly #known = new Map<string, readonly (Info | null)[]>();
   readonly #connect: () => Promise<Redis>;
-  readonly scratch: ScratchKeys;
+  readonly #scratch: ScratchKeys;
   /** The last command that needed questions. Later ones wait for it, so that all keep their order. */
   #turn: Promise<unknown> = Promise.resolve();
 
   /** `connect` gives a second connection, because that of the rule may be in a MULTI. */
   constructor(connect: () => Promise<Redis>) {
     this.#connect = connect;
-    this.scratch = new ScratchKeys(connect);
+    this.#scratch = new ScratchKeys(connect);
   }
 
   /** Rejects with NotReading if the command could change the system. */
@@ -39,7 +39,7 @@ export class RedisReads {
     const reply = this.#turn.then(async () => {
       const value = await connection.call(await this.#commandFor(name, rest), ...rest);
       if (name === 'select') await (await this.#connect()).select(String(rest[0]));
-      if (value !== 'QUEUED') await this.scratch.noteContents();
+      if (value !== 'QUEUED') await this.#scratch.noteContents();
       return value;
     });
     this.#turn = reply.catch(() => undefined);
@@ -56,7 +56,7 @@ export class RedisReads {
     if (!info) throw new NotReading(`Redis has no command ${name}`);
     const [full, , flags] =
       (info[9] as readonly Info[] | undefined)?.find(([one]) => one === `${name}|${part}`) ?? info;
-    if (flags.includes('write') && (await this.scratch.claim([name, ...rest], flags))) return name;
+    if (flags.includes('write') && (await this.#scratch.claim([name, ...rest], flags))) return name;
     if (variant) return variant[0];
     if (flags.includes('readonly') || name.endsWith('_ro')) return name;
     throw new NotReading(`${name.startsWith('eval') ? 'before Redis 7, a script' : full.replace('|', ' ')} can write`);

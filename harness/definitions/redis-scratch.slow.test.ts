@@ -33,6 +33,8 @@ withRedis.each([
   ['del tmp; rpush tmp x; expire tmp 900; lpop tmp', 'x'],
   ['multi; incr n; incr n; exec; incr n', 3],
   ['!zadd a 1 x; zunionstore tmp 1 a; zcard tmp', 1],
+  // A restart has brought back an older value.
+  ['incr n; incr n; !set n 1; incr n', 2],
   ['lpop jobs', 'refused'],
   ['lmove jobs tmp left left', 'refused'],
   ['!set a 1; del tmp a', 'refused'],

@@ -2,6 +2,7 @@
  * The keys of Redis that rules may write, such as the result of `sinterstore`. A scratch key did not exist when a rule
  * first wrote it, and nobody else has changed it since. redis-reads.ts decides which commands write.
  */
+import { hash } from 'node:crypto';
 import type { Redis } from 'ioredis';
 
 export type Words = readonly (string | number)[];
@@ -14,8 +15,10 @@ const DUMP_FOOTER_BYTES = 10;
 
 export class ScratchKeys {
   readonly #connect: () => Promise<Redis>;
-  /** What each key held after the last write of a rule. Undefined while that is not known. */
-  readonly #contents = new Map<string, string | null | undefined>();
+  /** Hashes of all that rules have left in each key. After a restart, the server may have gone back to an older one. */
+  readonly #contents = new Map<string, Set<string | null>>();
+  /** The keys whose latest contents are not among those yet. */
+  readonly #unread = new Set<string>();
 
   constructor(connect: () => Promise<Redis>) {
     this.#connect = connect;
@@ -28,31 +31,27 @@ export class ScratchKeys {
       const [now, left] = [await this.#contentOf(key), this.#contents.get(key)];
       // `lpop jobs` waits for data of the system, also while that queue is empty. `del` only makes room.
       const begins = uses.includes('RM') || (flags.includes('denyoom') && !uses.includes('delete'));
-      const isScratch = this.#contents.has(key)
-        ? now === null || left === undefined || now === left
-        : begins && now === null;
-      if (!isScratch) return false;
+      if (!(this.#unread.has(key) || (left?.has(now) ?? (begins && now === null)))) return false;
     }
-    for (const [key] of written) this.#contents.set(key, undefined);
+    for (const [key] of written) this.#unread.add(key);
     return written.length > 0;
   }
 
   /** Call it when the claimed writes have taken effect. */
   async noteContents(): Promise<void> {
-    for (const [key, content] of this.#contents) {
-      if (content === undefined) this.#contents.set(key, await this.#contentOf(key));
+    for (const key of this.#unread) {
+      this.#contents.set(
+        key,
+        (this.#contents.get(key) ?? new Set<string | null>([null])).add(await this.#contentOf(key)),
+      );
+      this.#unread.delete(key);
     }
-  }
-
-  /** After an outage, the server may have gone back to older contents. */
-  forgetContents(): void {
-    for (const key of this.#contents.keys()) this.#contents.set(key, undefined);
   }
 
   /** The bytes are sorted, because a set changes its order when the server resizes its table. */
   async #contentOf(key: string): Promise<string | null> {
     const dump: Buffer | null = await (await this.#connect()).dumpBuffer(key);
-    return dump?.subarray(0, -DUMP_FOOTER_BYTES).sort().toString('latin1') ?? null;
+    return dump && hash('sha1', dump.subarray(0, -DUMP_FOOTER_BYTES).sort());
   }
 
   /** Empty for a command without keys, and before Redis 7. */

@@ -22,6 +22,8 @@ export interface Targeted<Plan extends TestPlan = TestPlan> {
 }
 
 export interface Test {
+  /** @internal A probe has chosen the workload `mixed`. */
+  readonly hasMixedUsers?: true;
   readonly plan: TestPlan;
   readonly target: Target;
   readonly workload: AnyWorkload;

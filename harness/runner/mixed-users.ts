@@ -2,13 +2,15 @@
  * Decides whether users meet on each other's objects, if the target leaves that open. `/like/{{post.body.id}}/{{signup.body.id}}`
  * should also get the post of another user, but `/buy/{{cart.body.id}}/{{quote.body.id}}` needs the quote of its own cart.
  * Only the system and its rules tell the two apart, so a probe asks them: one client sends mixed requests to a cluster of
- * its own. If that is valid, a later violation comes from a race or a fault, and not from the mixing.
+ * its own. Users meet only if that run is valid. The probe is a sample, so the run names its decision.
  */
 import type { Op } from '../../histories/op.ts';
+import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { DEFAULTS, hasEpisodes, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
-import { isMixed } from '../workloads/api/chains.ts';
+import { isMixed, joinsChains } from '../workloads/api/chains.ts';
 import { Ledger } from '../workloads/api/ledger.ts';
+import { drawnOf, type RequestShape, shapesOf, usedBy } from '../workloads/api/shapes.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 
 /** Makes a run and stores nothing. Resolves with undefined if the run did not start, or was interrupted. */
@@ -30,19 +32,34 @@ export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
   answers.set(mixed, known);
   if (!known.has(key)) {
     const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });
-    if (run !== undefined) known.set(key, run.isValid && hasMixedSuccess(run.history));
+    if (run !== undefined) known.set(key, run.isValid && hasTriedMixing(run.history, shapesOf(mixed.requests ?? {})));
   }
-  return known.get(key) ? { ...test, workload: mixed } : test;
+  return known.get(key) ? { ...test, workload: mixed, hasMixedUsers: true } : test;
 }
 
 /** Whether the random load of this test takes references from one chain, although its target may mean any object. */
-export const keepsUsersApart = ({ workload, plan }: Test): boolean =>
+const keepsUsersApart = ({ workload, plan }: Test): boolean =>
   workload.mixed !== undefined && plan.reproduction === undefined && !hasEpisodes(plan);
 
-const hasMixedSuccess = (history: readonly Op[]): boolean =>
-  new Ledger(history).requests.some((request) => request.outcome === 'ok' && isMixed(request));
+/** How the users of this test differ from those of a release. */
+export const meaningOfUsers = (test: Test): readonly ChangedMeaning[] =>
+  test.hasMixedUsers ? ['mixing'] : keepsUsersApart(test) ? ['references'] : [];
 
-/** It takes nothing from the load of the run, so that the runs of a campaign share one probe. */
+/** A rule about a rare request would hold in the probe only because it saw too few of them. */
+const FEWEST_ANSWERS = 8;
+
+function hasTriedMixing(history: readonly Op[], shapes: readonly RequestShape[]): boolean {
+  const answered = new Ledger(history).requests.filter(({ outcome }) => outcome !== 'unknown');
+  const affected = drawnOf(shapes).filter((shape) =>
+    [shape, ...usedBy(shape, shapes)].some((one) => joinsChains(one, shapes)),
+  );
+  return (
+    affected.every((shape) => answered.filter(({ name }) => name === shape.name).length >= FEWEST_ANSWERS) &&
+    answered.some((request) => request.outcome === 'ok' && isMixed(request))
+  );
+}
+
+/** The probe takes nothing from the load of the run, so that the runs of a campaign share one probe. */
 function probePlan({ limits, readerShare, failoverSeconds, latencyMs, readBack, ...plan }: TestPlan): TestPlan {
   const { target, env, nodes } = plan;
   return { ...plan, ...DEFAULTS, ...PROBE, target, env, nodes };
