@@ -41,13 +41,6 @@ export default defineConfig({
     ],
     // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
     env: { HARNESS_SEED: process.env.HARNESS_SEED || '1' },
-    tags: [
-      {
-        name: 'nightly',
-        description: 'Too long for the gate.',
-        ...(process.env.HARNESS_ROWS === 'few' && { skip: true }),
-      },
-    ],
     unstubEnvs: true,
     setupFiles: seed,
     globalSetup: './scripts/test-setup.mjs',

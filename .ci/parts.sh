@@ -55,7 +55,7 @@ suites() {
   if is_full; then
     for file in "${@:2}"; do lane=$file step "$file" requiring servers,ssh vitest "$PWD/$file"; done
   else
-    step "$1" requiring servers,ssh vitest --project 'slow*' "${@:2}"
+    step "$1" requiring servers,ssh vitest --project slow "${@:2}"
   fi
 }
 
@@ -65,7 +65,8 @@ browser_suites() { sources '*.slow.test.ts' | xargs grep -ls 'testing/browser\.t
 part_suites() { suites 'slow suites' $(sources '*.slow.test.ts' | grep -vFx -e "$(browser_suites)" -e "$DISK_SUITE"); }
 part_browser() { suites 'suites in a browser' $(browser_suites); }
 
-disk_suite() { if has_fuse; then vitest "$DISK_SUITE"; else echo 'skipped, because this machine has no FUSE'; fi; }
+# 77 is the exit code of a step that this machine cannot run.
+disk_suite() { if has_fuse; then vitest "$DISK_SUITE"; else echo 'this machine has no FUSE' && return 77; fi; }
 
 part_processes() {
   lane=disks step "$DISK_SUITE" disk_suite
@@ -163,10 +164,12 @@ part_simulation() {
   done
 }
 
+other_node() { if [[ $(node --version) == v20.* ]]; then echo 24; else echo 20.19; fi; }
+
 # The version of this machine stops its searches in the part `suites`.
 part_versions() {
   lane=$(size '' versions) step 'the same runs, and stopped searches, on other versions of Node.js' \
-    requiring servers npm run same-versions -- --seeds 1 $(size '' 24)
+    requiring servers npm run same-versions -- --seeds 1 $(size '' "$(other_node)")
 }
 
 soak() { seeded npm run soak "$1" -- --count "$2" && harness clean; }

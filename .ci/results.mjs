@@ -9,7 +9,7 @@ import { replaceFile } from '../scripts/build-files.mjs';
 /**
  * @typedef {{ part: string, name: string, lane: string, command: string }} Step
  * @typedef {{ passed: number, failed: number, skipped: number }} Counts
- * @typedef {{ ok: boolean, seconds: number, endedMs: number, seed: number, code?: string, tests: Counts }} Result
+ * @typedef {{ ok: boolean, isSkipped: boolean, seconds: number, endedMs: number, seed: number, code?: string, tests: Counts }} Result
  */
 
 export class Results {
@@ -54,11 +54,13 @@ export class Results {
     const isDue = (step) => !(this.isCurrent(step) && this.of(step).ok);
     if (!steps.some(isDue)) for (const step of steps) this.of(step).code = undefined;
     if (!steps.some((step) => this.isCurrent(step))) this.#stored.seed = newSeed();
-    const rankOf = (step) => (this.of(step)?.ok === false ? -1 : (this.of(step)?.endedMs ?? 0));
+    const nowMs = Date.now();
+    const rankOf = (step) =>
+      this.of(step)?.ok === false ? this.of(step).endedMs - nowMs : (this.of(step)?.endedMs ?? 0);
     return steps.filter(isDue).sort((a, b) => rankOf(a) - rankOf(b));
   }
 
-  /** @param {Step} step @param {Pick<Result, 'ok' | 'seconds' | 'seed' | 'tests'>} result */
+  /** @param {Step} step @param {Omit<Result, 'code' | 'endedMs'>} result */
   add({ name }, result) {
     this.#stored.steps[name] = { ...result, code: this.#code, endedMs: Date.now() };
     replaceFile(this.#file, `${JSON.stringify(this.#stored, null, 2)}\n`);

@@ -12,6 +12,8 @@ import { Results } from './results.mjs';
 /** @typedef {import('./results.mjs').Step} Step */
 
 const SIDE_BY_SIDE = 2;
+/** The exit code of a step that this machine cannot run. */
+const SKIPPED = 77;
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
 const { values: options, positionals } = parseArgs({
@@ -23,7 +25,10 @@ const elapsedSeconds = () => Date.now() / 1000 - Number(options.started);
 const results = new Results(folder, { code: options.code, seed: options.seed && Number(options.seed) });
 const steps = stepsOfShard();
 
-if (options.list) for (const step of steps) console.log(lineOf(step));
+if (steps.length === 0) {
+  console.error('this shard has no step: choose fewer shards or more parts');
+  process.exitCode = 254;
+} else if (options.list) for (const step of steps) console.log(lineOf(step));
 else {
   mkdirSync(folder, { recursive: true });
   await runAll(results.due(steps));
@@ -78,8 +83,15 @@ async function run(step) {
   const shell = spawn('bash', ['-euo', 'pipefail', '-c', step.command], { env, stdio: ['ignore', output, output] });
   const [exitCode] = await once(shell, 'exit');
   closeSync(output);
-  const { idle, ...tests } = testsIn(report);
-  results.add(step, { ok: exitCode === 0 && idle.length === 0, seconds: elapsedSeconds() - startSeconds, seed, tests });
+  const { idle, ...tests } = testsIn(report, step);
+  const isSkipped = exitCode === SKIPPED;
+  results.add(step, {
+    ok: isSkipped || (exitCode === 0 && idle.length === 0),
+    isSkipped,
+    seconds: elapsedSeconds() - startSeconds,
+    seed,
+    tests,
+  });
   console.log(
     [
       `\n== ${step.name}`,
@@ -90,15 +102,17 @@ async function run(step) {
   );
 }
 
-/** The counts in a report of Vitest, and the slow suites of which it has skipped every test. @param {string} report */
-function testsIn(report) {
+/**
+ * The counts in a report of Vitest, and the suites of which it has skipped every test. `npm test` may skip whole files.
+ * @param {string} report
+ * @param {Step} step
+ */
+function testsIn(report, { part }) {
   const { testResults: files = [] } = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : {};
   const hasRun = ({ status }) => status === 'passed' || status === 'failed';
   const all = files.flatMap((file) => file.assertionResults);
   const [passed, failed] = ['passed', 'failed'].map((wanted) => all.filter(({ status }) => status === wanted).length);
-  const idle = files.filter(
-    ({ name, assertionResults }) => name.endsWith('.slow.test.ts') && !assertionResults.some(hasRun),
-  );
+  const idle = files.filter(({ assertionResults }) => part !== 'readme' && !assertionResults.some(hasRun));
   return { passed, failed, skipped: all.length - passed - failed, idle: idle.map(({ name }) => name) };
 }
 
@@ -109,7 +123,7 @@ function stateOf(step) {
 
 /** @param {Step} step */
 function lineOf(step) {
-  return `${(results.of(step)?.seconds.toFixed(0) ?? '?').padStart(5)} s  ${stateOf(step).padEnd(6)}  ${step.name}`;
+  return `${(results.of(step)?.seconds.toFixed(0) ?? '?').padStart(5)} s  ${stateOf(step).padEnd(6)}  ${step.name}${results.of(step)?.isSkipped ? ' (skipped on this machine)' : ''}`;
 }
 
 /** Returns the exit code. A failed step without a failed test, such as lint, counts as one failure in the last line. */

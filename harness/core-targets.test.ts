@@ -3,6 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { run } from './library/library.ts';
 import { replay } from './library/replay.ts';
 import { notValid } from './runner/result.ts';
+import { Sandbox } from './testing/cli.ts';
+
+const sandbox = new Sandbox();
 
 describe.each([
   ['raft', 'old-round-confirms-reads'],
@@ -16,13 +19,13 @@ describe.each([
       rate: 40,
       timeLimitSeconds: 6,
       nemesisIntervalSeconds: 1,
-      store: null,
+      store: sandbox.path(),
     });
     expect(notValid(result.checkers)).toEqual([]);
   });
 
   test(`is invalid with the bug ${bug}`, async () => {
-    const result = await replay(`histories/regressions/${target}-${bug}.json`, { exact: true, store: null });
+    const result = await replay(`histories/regressions/${target}-${bug}.json`, { exact: true, store: sandbox.path() });
     expect(result).toMatchObject({ valid: false, reproduction: { failed: true } });
   });
 });

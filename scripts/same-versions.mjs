@@ -1,6 +1,6 @@
 /**
  * `npm run same-versions -- [--seeds N] [VERSION ...]`: simulates services with this version of Node.js and with others
- * (22, 24 and 26, if none is given), all at the same time, and compares the runs byte by byte. The runs to compare with
+ * (20.19, 22, 24 and 26, if none is given), all at the same time, and compares the runs byte by byte. The runs to compare with
  * have new threads, and all others have used ones. Then it runs the tests that depend on internal parts of Node.js with
  * each version, and stops searches at moments that HARNESS_SEED chooses. Exit code 1 if a run differs or a test fails.
  *
@@ -28,7 +28,10 @@ const { values, positionals } = parseArgs({
   options: { seeds: { type: 'string', default: '10' } },
 });
 const seeds = Number(values.seeds);
-const versions = positionals.length > 0 ? positionals : ['22', '24', '26'];
+const versions =
+  positionals.length > 0
+    ? positionals
+    : ['24', '26', '22', '20.19'].filter((one) => !process.version.startsWith(`v${Number.parseInt(one, 10)}.`));
 if (!(Number.isInteger(seeds) && seeds >= 1) || versions.some((version) => !/^\d+(\.\d+){0,2}$/.test(version))) {
   console.error('Usage: npm run same-versions -- [--seeds N] [VERSION ...]');
   process.exit(BAD_ARGUMENTS);

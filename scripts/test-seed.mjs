@@ -1,4 +1,9 @@
-/** Runs before each test file: gives fast-check the seed of this test run, unless a property names its own. */
+/** Runs before each test file: gives fast-check the seed of this test run, and shortens tables for the gate. */
 import fc from 'fast-check';
+import { beforeAll } from 'vitest';
+import { skipOtherRows } from '../harness/testing/rows.ts';
 
 fc.configureGlobal({ seed: Number(process.env.HARNESS_SEED) });
+
+// biome-ignore lint/correctness/noEmptyPattern: Vitest reads the names of fixtures from this pattern
+beforeAll(({}, file) => skipOtherRows(file));

@@ -17,7 +17,7 @@ jobs:
   full:
     name: full run, ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -40,7 +40,7 @@ jobs:
           node-version: '24'
           cache: npm
       # The last step may begin just before the limit, so the job has more time.
-      - run: sudo env "PATH=$PATH" .ci/run --all --minutes 60 ${{ matrix.part }}
+      - run: sudo env "PATH=$PATH" .ci/run --all --minutes 150 ${{ matrix.part }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:

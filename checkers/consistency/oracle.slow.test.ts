@@ -1,6 +1,7 @@
 /** Compares each level with its definition on many small random histories, and checks which levels imply others. */
 import { expect, test } from 'vitest';
 import { type Random, randomOf } from '../../harness/core/random.ts';
+import { SEED } from '../../harness/testing/rows.ts';
 import type { Operation } from '../../histories/op.ts';
 import type { RegisterOps } from '../../histories/vocabularies.ts';
 import { Limits } from '../linearizable/limits.ts';
@@ -14,9 +15,9 @@ import { type Answer, violatedBy } from './findings.ts';
 import { levelChecks } from './judge.ts';
 import { impliedBy, type LevelName, levelNames } from './levels.ts';
 
-/** To try more and other histories: CASES=40000 SEED=7 npx vitest run checkers/consistency/oracle.slow.test.ts */
+/** To try more and other histories: CASES=40000 HARNESS_SEED=7 npx vitest run checkers/consistency/oracle.slow.test.ts */
 const cases = Number(process.env.CASES ?? 500);
-const seed = Number(process.env.SEED ?? 4);
+const seed = SEED + 3;
 
 type Answers = { [name in LevelName]?: boolean | undefined };
 

@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
+import { SEED } from '../../harness/testing/rows.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type { BankOps, Element, GrowOnlySetOps, LogOps, LogRecord, QueueOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
@@ -130,7 +131,7 @@ async function verdictsOf<V extends Vocabulary>(
 ): Promise<{ readonly [valid: string]: number }> {
   const counts = { true: 0, false: 0, unknown: 0 };
   for (let seed = 0; seed < HISTORIES; seed++) {
-    const random = randomOf(seed);
+    const random = randomOf(SEED - 1 + seed);
     const { valid } = await checker.check(randomHistory(create(random.int(8) + 2), random, clients), signal);
     counts[`${valid}`]++;
   }

@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../harness/core/errors.ts';
 import { type Random, randomOf } from '../../harness/core/random.ts';
+import { SEED } from '../../harness/testing/rows.ts';
 import { decodeHistory } from '../../histories/codecs/index.ts';
 import { checkTransactions } from './check.ts';
 import type { LevelName } from './levels.ts';
@@ -147,7 +148,7 @@ function ednOf(first: Table, txns: readonly Txn[]): string {
 test('agrees with a replay of random transactions in all orders', () => {
   const counts = { legal: 0, illegal: 0, refused: 0 };
   for (let seed = 0; seed < 1_000; seed++) {
-    const random = randomOf(seed);
+    const random = randomOf(SEED - 1 + seed);
     const first: Table = new Map([1, 2, 3].map((key) => [key, random.int(2)]));
     const txns = randomTxns(random, first);
     const text = ednOf(first, txns);

@@ -5,6 +5,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
+import { inGate, SEED } from '../../harness/testing/rows.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister } from '../models/registers.ts';
@@ -93,7 +94,7 @@ const CASES: { readonly [model: string]: number } = { 'cas-register': 2_000, kv:
 const CASES_OTHERWISE = 300;
 
 describe('agrees with brute force', () => {
-  test.each(allDrawnModels)('on $model.name', ({ model, draw }) =>
+  test.each(allDrawnModels)('on $model.name', inGate(7), ({ model, draw }) =>
     agreesWithBruteForce(model, draw, CASES[model.name] ?? CASES_OTHERWISE),
   );
 });
@@ -132,7 +133,7 @@ test.each([
 );
 
 test('agrees with the breadth-first search on histories of forty operations', async () => {
-  const random = randomOf(99);
+  const random = randomOf(SEED + 98);
   const seen = { valid: 0, invalid: 0 };
   for (let i = 0; i < 300; i++) {
     const shape = {

@@ -5,6 +5,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { IDS_TARGET } from '../testing/cli/ids.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
+import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -38,7 +39,7 @@ test('ends a search at its time limit, and keeps no result of an interrupted one
   expect(result).toMatchObject({ bugs: [{ searches: [{ ending: 'missed', byHistory: null }] }] });
 });
 
-test('plants each written mistake alone, and ends one that hangs', async () => {
+test('plants each written mistake alone, and ends one that hangs', ONLY_IN_FULL_RUN, async () => {
   const mistake = (name: string, file: string, search: string, replace: string) => {
     return { name, target: 'raft', file, search, replace, unsafe: 'a', model: 'a', shownBy: 'a' };
   };

@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../testing/cli.ts';
+import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const box = new Sandbox();
@@ -47,11 +48,11 @@ describe.skipIf(missing).each(['sim', 'local --fabric proxy'])(missing ?? 'with 
     return box.run(`test --target ${TARGET} --env ${environment} --seed 1 --time-limit 0.5 --rate 20`);
   }
 
-  test('services and rules get their databases and roles', async () => {
+  test('services and rules get their databases and roles', inGate(1), async () => {
     const { code, out, err } = await run();
     expect(code, out + err).toBe(0);
     expect(out).not.toContain('never had a row');
-  }, 300_000);
+  });
 
   test('a database that is missing is the headline, without the logs of other nodes', async () => {
     const { code, err } = await run((text) => text.replace('}}/billing', '}}/other'));

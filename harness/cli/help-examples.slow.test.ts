@@ -19,6 +19,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { canExecute } from '../environments/executables.ts';
 import { build, root } from '../testing/built.ts';
 import { freePort, Sandbox } from '../testing/cli.ts';
+import { inGate } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
 interface Setup {
@@ -221,7 +222,7 @@ for (const example of examples) {
   const isMissing = needs !== undefined && !canExecute(needs);
   const title = `harness ${example}${flags && ` (with ${flags})`}${isMissing ? `: skipped, ${needs} is not installed` : ''}`;
 
-  test.skipIf(isMissing)(title, async () => {
+  test.skipIf(isMissing)(title, inGate(1), async () => {
     createProject(setup);
     if (after !== undefined) expect((await harness(wordsOf(after), sandbox.path())).exitCode).toBe(0);
     const added = wordsOf(flags.replace('PORT', String(await freePort())));

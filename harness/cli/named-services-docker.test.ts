@@ -6,6 +6,7 @@ import { build } from '../testing/built.ts';
 import { inShop, runThroughKill, SHOP } from '../testing/cli/shop.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const BASE = 'harness/base:local';
 const reason = await whyNoContainers([BASE, 'harness/postgres:local', 'harness/redis:local']);
@@ -29,44 +30,40 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
   }, 300_000);
 
-  test('PostgreSQL and Redis keep what they have acknowledged', async () => {
+  test('PostgreSQL and Redis keep what they have acknowledged', ONLY_IN_FULL_RUN, async () => {
     const { results, output } = await runThroughKill(
       `--target ${inShop('databases.mjs')} --env docker --nemesis kill:all@4`,
     );
     expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
-  }, 300_000);
+  });
 
   test.each([
     ['with', true],
     ['without', false],
-  ])(
-    'a charge whose answer is lost is retried %s an idempotency key: valid is %s',
-    async (way, valid) => {
-      const api = `import { createServer } from 'node:http';
+  ])('a charge whose answer is lost is retried %s an idempotency key: valid is %s', inGate(1), async (way, valid) => {
+    const api = `import { createServer } from 'node:http';
       createServer(async ({ url }, response) => {
         const headers = process.env.WAY === 'with' ? { key: url } : {};
         const charge = () => fetch(process.env.PAY_URL + url, { method: 'POST', headers, signal: AbortSignal.timeout(300) });
         await charge().catch(charge).catch(() => undefined);
         response.end();
       }).listen(8080);`;
-      const fields = {
-        name: 'charges',
-        services: {
-          api: { image: BASE, files: { 'api.mjs': api }, command: 'node {{directory}}/api.mjs', port: 8080 },
-        },
-        outside: { 'pay.test': { charge: { request: 'POST /:order', idempotencyKey: 'headers.key' } } },
-        environment: { WAY: way, PAY_URL: '{{pay.test.url}}' },
-        requests: { order: { request: 'POST /{{unique}}' } },
-      };
-      const never = `({ calls, groupBy }) => groupBy(calls.charge, ({ path }) => path).filter((all) => all[1])`;
-      const file = sandbox.write(
-        `${way}.mjs`,
-        `export default { ...${JSON.stringify(fields)}, rules: { once: { never: ${never} } } };`,
-      );
-      const faults = '--nemesis outside:lose --nemesis-interval 0.5 --time-limit 5 --rate 20';
-      const { result } = await sandbox.json(`test --target ${file} --env docker ${faults}`);
-      expect([result.checkers['rule:once']?.valid, result.checkers.nemesis?.valid]).toEqual([valid, true]);
-    },
-    300_000,
-  );
+    const fields = {
+      name: 'charges',
+      services: {
+        api: { image: BASE, files: { 'api.mjs': api }, command: 'node {{directory}}/api.mjs', port: 8080 },
+      },
+      outside: { 'pay.test': { charge: { request: 'POST /:order', idempotencyKey: 'headers.key' } } },
+      environment: { WAY: way, PAY_URL: '{{pay.test.url}}' },
+      requests: { order: { request: 'POST /{{unique}}' } },
+    };
+    const never = `({ calls, groupBy }) => groupBy(calls.charge, ({ path }) => path).filter((all) => all[1])`;
+    const file = sandbox.write(
+      `${way}.mjs`,
+      `export default { ...${JSON.stringify(fields)}, rules: { once: { never: ${never} } } };`,
+    );
+    const faults = '--nemesis outside:lose --nemesis-interval 0.5 --time-limit 5 --rate 20';
+    const { result } = await sandbox.json(`test --target ${file} --env docker ${faults}`);
+    expect([result.checkers['rule:once']?.valid, result.checkers.nemesis?.valid]).toEqual([valid, true]);
+  });
 });

@@ -7,6 +7,7 @@ import type { Cause } from '../explain/cause/steps.ts';
 import { search } from '../library/search.ts';
 import type { Shrunk } from '../search/shrink.ts';
 import { Sandbox } from '../testing/cli.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -86,20 +87,24 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'examples/charges', () => {
   const RULE = 'rule:an-order-is-charged-once';
   const LOSE = `test --target ${target} --seed 1 --nemesis outside:lose --nemesis-interval 0.3 --time-limit 2 --rate 20`;
 
-  test('a search tries lost answers without being told', async () => {
+  test('a search tries lost answers without being told', ONLY_IN_FULL_RUN, async () => {
     const found = await search(target, { seed: 1, runs: 5, jobs: 1, store: sandbox.path('store') });
     expect(found.valid).toBe(false);
   });
 
-  test('the failure shrinks to one order and its fault, and the explanation has the calls among the statements', async () => {
-    const { result } = await sandbox.json(LOSE);
-    expect(result.checkers[RULE]?.valid).toBe(false);
-    const { result: shrunk } = await sandbox.json<Shrunk & Cause>(`shrink ${result.run} --effort 1`);
-    expect(shrunk.plan.reproduction).toMatchObject({ operations: [{ f: 'order' }] });
-    expect(shrunk.plan.reproduction.faults[0]).toMatchObject({ f: 'start-outside' });
-    const rows = shrunk.interleaving?.actions.map(({ text }) => text).join('\n');
-    expect(rows).toMatch(/insert into orders.*\n.*POST \/v1\/charges.*never reads it.*\n.*POST \/v1\/charges/);
-  });
+  test(
+    'the failure shrinks to one order and its fault, and the explanation has the calls among the statements',
+    ONLY_IN_FULL_RUN,
+    async () => {
+      const { result } = await sandbox.json(LOSE);
+      expect(result.checkers[RULE]?.valid).toBe(false);
+      const { result: shrunk } = await sandbox.json<Shrunk & Cause>(`shrink ${result.run} --effort 1`);
+      expect(shrunk.plan.reproduction).toMatchObject({ operations: [{ f: 'order' }] });
+      expect(shrunk.plan.reproduction.faults[0]).toMatchObject({ f: 'start-outside' });
+      const rows = shrunk.interleaving?.actions.map(({ text }) => text).join('\n');
+      expect(rows).toMatch(/insert into orders.*\n.*POST \/v1\/charges.*never reads it.*\n.*POST \/v1\/charges/);
+    },
+  );
 
   test('a call is a step of an order, and a place for a kill', async () => {
     const { result } = await sandbox.json(`test --target ${target} --seed 1 --episodes 60 --nemesis kill`);
@@ -112,7 +117,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'examples/charges', () => {
     ['first', 'local', false],
     ['repaired', 'local', true],
     ['repaired', 'sim', true],
-  ])('the %s shop in %s is valid: %s', async (shop, env, valid) => {
+  ])('the %s shop in %s is valid: %s', inGate(1), async (shop, env, valid) => {
     const { result } = await sandbox.json(
       `${LOSE} --shop ${shop} --env ${env}${env === 'sim' ? '' : ' --fabric proxy'}`,
     );

@@ -10,6 +10,7 @@ import { baseImage, waitForProgress } from '../environments/docker/images.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
+import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const IMAGE = 'harness/example-http-kv:test';
 const EXAMPLE = join(root, 'examples', 'http-kv');
@@ -60,7 +61,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
 
   const LOAD = `--env docker --image ${IMAGE} --nodes 3 --seed 1 --time-limit 2`;
 
-  test('finds that the example is not linearizable, and removes its containers', async () => {
+  test('finds that the example is not linearizable, and removes its containers', ONLY_IN_FULL_RUN, async () => {
     cpSync(EXAMPLE, sandbox.path('kv'), { recursive: true });
     const typed = `test --target ./kv/target.yaml ${LOAD} --rate 300 --nemesis kill:primaries,partition --nemesis-interval 0.5`;
     const { result } = await sandbox.json(typed);
@@ -75,7 +76,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(code).toBe(0);
   });
 
-  test('runs commands in a node, stores its logs, and upgrades it', async () => {
+  test('runs commands in a node, stores its logs, and upgrades it', ONLY_IN_FULL_RUN, async () => {
     sandbox.write('versions.ts', VERSIONS);
     const { code, result } = await sandbox.json(
       'test --target ./versions.ts --env docker --nemesis upgrade@1,peek@0.3 --seed 1 --time-limit 4',
@@ -89,7 +90,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(readFileSync(join(result.run, 'history.jsonl'), 'utf8')).toContain('"result":"version 1');
   });
 
-  test("runs a user's program in the image of the harness", async () => {
+  test("runs a user's program in the image of the harness", ONLY_IN_FULL_RUN, async () => {
     cpSync(join(root, 'examples', 'counter'), sandbox.path('counter'), { recursive: true });
     const { code } = await sandbox.run('test --target ./counter/target.ts --env docker --nodes 1 --time-limit 2');
     expect(code).toBe(0);

@@ -14,6 +14,7 @@ import { failureOf } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { type Shrunk, shrink } from '../search/shrink.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
+import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -63,7 +64,7 @@ describe('an API that makes its ids', () => {
     ['double-charge', 'rule:one-charge', ['pay', 'pay']],
     ['over-refund', 'rule:one-refund', ['pay', 'refund', 'refund']],
     ['lost-update', 'rule:one-edit-of-a-version', ['pay', 'edit', 'edit']],
-  ])('%s is found, judged again, shrunk and replayed', async (mistake, checker, requests) => {
+  ])('%s is found, judged again, shrunk and replayed', inGate(1), async (mistake, checker, requests) => {
     const { code, result } = await sandbox.json(testOf(`--mistake ${mistake}`));
     expect([code, result.checkers[checker]?.valid]).toEqual([1, false]);
     expect((await sandbox.json(`check ${result.run}`)).result.checkers[checker]).toEqual(result.checkers[checker]);
@@ -144,7 +145,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     return `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env}${env === 'local' ? ' --fabric proxy' : ''} --time-limit 1 --rate 40 ${flags}`;
   };
 
-  test('tables that never had a row are not tried, and a finished service is no crash', async () => {
+  test('tables that never had a row are not tried, and a finished service is no crash', inGate(1), async () => {
     const rules = `
       query: { never: 'select id from audited union select id from outbox union select id from parts where id < 0' },
       code: { never: ({ sql }) => sql('select id from audits where id = $1', [1]) },`;
@@ -188,7 +189,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     ['none', []],
     ['double-charge', ['rule:one-charge']],
     ['forgets', ['rule:mailed']],
-  ])('%s breaks %j', async (mistake, broken) => {
+  ])('%s breaks %j', inGate(1), async (mistake, broken) => {
     const { result } = await sandbox.json(testOf(RULES, `--mistake ${mistake}`));
     const problems = Object.entries(result.checkers).filter(([, { valid }]) => valid !== true);
     expect(problems.map(([name]) => name)).toEqual(broken);
@@ -203,7 +204,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
   test.runIf(env === 'sim').each([
     ['select kee from payments', 'column "kee" does not exist'],
     ['select id from payments for update', 'FOR UPDATE'],
-  ])('refuses %s', async (query, message) => {
+  ])('refuses %s', inGate(1), async (query, message) => {
     expectRefusal(await sandbox.run(testOf(`wrong: { never: '${query}' }`)), 'shop.ts:', 'rule "wrong"', message);
   });
 });

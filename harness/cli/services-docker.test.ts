@@ -10,6 +10,7 @@ import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { reasonToSkip } from '../testing/optional.ts';
+import { inGate } from '../testing/rows.ts';
 
 const POSTGRES = '--env docker --target postgres --image harness/postgres:local';
 const ZOOKEEPER = '--env docker --target zookeeper --image harness/zookeeper:local';
@@ -25,7 +26,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@4`, ['kill:primaries']],
     // Often enough that every kind hits a running node.
     ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@1,kill@4,clock@1`, ['partition', 'pause', 'kill', 'clock']],
-  ])('%s keeps acknowledged writes', async (_, typed, nemeses) => {
+  ])('%s keeps acknowledged writes', inGate(1), async (_, typed, nemeses) => {
     const { code, result } = await sandbox.json(`test ${typed} --nodes 3 --seed 1 --time-limit 10`);
     expect(result.checkers).toMatchObject({ linearizable: { valid: true }, nemesis: { valid: true } });
     expect(code).toBe(0);

@@ -10,6 +10,7 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listRuns, openRun } from '../../histories/store.ts';
 import { readJournal } from '../campaign/journal.ts';
 import { build, root } from '../testing/built.ts';
+import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const bin = join(root, 'bin', 'harness.js');
 
@@ -23,7 +24,7 @@ afterEach(() => rmSync(store, { recursive: true, force: true }));
 const harness = (typed: string) =>
   execa('node', [bin, ...typed.split(' '), '--store', store, '--json'], { reject: false });
 
-test('four processes create and remove runs, and latest always names a complete run', async () => {
+test('four processes create and remove runs, and latest always names a complete run', ONLY_IN_FULL_RUN, async () => {
   // Each process creates a run, makes it the latest one, and removes its previous run. All runs have the same seed and
   // time, so that a name is used again as soon as it is free.
   const script = `

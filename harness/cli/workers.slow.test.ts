@@ -6,6 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 import type { Totals } from '../campaign/totals.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import type { Series } from './ci-outputs.ts';
 
 const sandbox = new Sandbox();
@@ -58,7 +59,7 @@ async function harness<Result>(typed: string): Promise<Result> {
 const TINY = '--target ./target.ts --nodes 1 --time-limit 1 --rate 30 --seed 1';
 const series = (more: string) => harness<Series>(`test ${TINY} --no-shrink ${more}`);
 
-test.each(['', ' --fail-fast'])('a series%s has the same result with any number of jobs', async (flag) => {
+test.each(['', ' --fail-fast'])('a series%s has the same result with any number of jobs', inGate(1), async (flag) => {
   targetWith('factor = 2;');
   const resultWith = async (jobs: number) => {
     const { wallMs: _, failures, ...rest } = await series(`--test-count 40 --jobs ${jobs}${flag}`);
@@ -72,7 +73,7 @@ test.each(['', ' --fail-fast'])('a series%s has the same result with any number 
 test.each([
   ["process.kill(process.pid, 'SIGKILL');", /was killed by SIGKILL/],
   ['for (const all = []; ; ) all.push(new Array(100_000).fill(1.5));', /filled the heap .*--max-old-space-size=256/],
-])('after %s only that run is lost', async (trouble, because) => {
+])('after %s only that run is lost', inGate(1), async (trouble, because) => {
   targetWith('factor = 2;');
   const seeds = (await series('--test-count 20 --jobs 1')).failures.map(({ seed }) => seed);
   expect(seeds.length).toBeGreaterThan(0);
@@ -84,7 +85,7 @@ test.each([
   );
 });
 
-test('a campaign records the runs that ended their workers, and all others', async () => {
+test('a campaign records the runs that ended their workers, and all others', ONLY_IN_FULL_RUN, async () => {
   targetWith("process.kill(process.pid, 'SIGKILL');");
   const { totals } = await harness<{ totals: Totals }>(`campaign ${TINY} --nemesis none --runs 30 --jobs 2`);
   expect(totals).toMatchObject({ runs: 30, failures: [{ checker: 'worker', outcome: 'unknown' }] });

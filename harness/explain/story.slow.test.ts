@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { styleOf } from '../report/layout.ts';
 import { page } from '../report/terminal/page.ts';
 import { RunStore } from '../testing/explain/inspect.ts';
+import { inGate } from '../testing/rows.ts';
 import { planLine, type Story, storyOf } from './story.ts';
 
 const store = new RunStore();
@@ -106,7 +107,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
 ];
 
 describe.each(BUGS)('%s: %s', (target, bug, checker, headline, drawn) => {
-  test('has a story that names the violation and fits into narrow terminals', async () => {
+  test('has a story that names the violation and fits into narrow terminals', inGate(1), async () => {
     const run = await store.runThatFinds(target, bug);
     const story = storyOf(run);
     expect(story.verdict).toBe(false);

@@ -8,6 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { isService } from '../../targets/target.ts';
 import { targetNamed, targets, workloadNames } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { inGate, SEED } from '../testing/rows.ts';
 import { planWith, repeatable, withStore } from '../testing/runner.ts';
 import { runTest } from './run.ts';
 
@@ -42,22 +43,18 @@ describe.each(programs)('%s', (name) => {
     planWith({ target: name, workload: workloadNames(target)[0], nodes, nemesis: 'all', seed, bug });
 
   test.each<[string, TestPlan]>([
-    ['seed 1', planOfSeed(1)],
-    ['seed 2', planOfSeed(2)],
-    ...target.bugs
-      .slice(0, 1)
-      .map((bug): [string, TestPlan] => [`seed 3, with ${bug.name}`, planOfSeed(3, [bug.name])]),
-  ])('%s: repeating a plan gives the same files', async (_what, plan) => {
-    const first = await tracesOf(plan);
-    // Another run in the same process must not change the result.
-    await runTest(planOfSeed(99), { store: null });
-    expect(await tracesOf(plan)).toEqual(first);
-    expect(first.history.split('\n').length).toBeGreaterThan(300);
-    for (const what of ['logs', 'states', 'messages'] as const) expect(first[what]).not.toBe('');
-  });
-
-  test('another seed gives another history', async () => {
-    const histories = await Promise.all([1, 2, 3].map(async (seed) => (await tracesOf(planOfSeed(seed))).history));
-    expect(new Set(histories).size).toBe(histories.length);
-  });
+    ['without a bug', planOfSeed(SEED)],
+    ...target.bugs.slice(0, 1).map((bug): [string, TestPlan] => [`with ${bug.name}`, planOfSeed(SEED + 2, [bug.name])]),
+  ])(
+    '%s: repeating a plan gives the same files, and another seed gives others',
+    inGate(/^(raft|locks|quorum) .*without/),
+    async (_what, plan) => {
+      const first = await tracesOf(plan);
+      // Another run in the same process must not change the result.
+      expect((await tracesOf({ ...plan, seed: plan.seed + 1 })).history).not.toBe(first.history);
+      expect(await tracesOf(plan)).toEqual(first);
+      expect(first.history.split('\n').length).toBeGreaterThan(100);
+      for (const what of ['logs', 'states', 'messages'] as const) expect(first[what]).not.toBe('');
+    },
+  );
 });

@@ -1,23 +1,12 @@
-/** Shows each expected violation of a simulated target at its stored seed. `harness verdicts` also tries the claims that hold. */
+/** Shows each expected violation of a simulated target. `harness verdicts` also tries the claims that hold. */
 import { expect, test } from 'vitest';
 import { targets } from '../definitions/names.ts';
 import { runTest } from '../runner/run.ts';
+import { inGate, SEED } from '../testing/rows.ts';
 import { claimPlan } from './trial.ts';
 
-/** The seed that shows a violation, where it is not 1. `harness verdicts TARGET --claim NAME` finds it. */
-const SEEDS: Record<string, number> = {
-  'raft leaders-alone-read-stale': 4,
-  'raft lease-reads-with-bad-clocks': 5,
-  'raft witness-only-votes': 2,
-  'raft raft-with-twins': 3,
-  'raft large-zone-may-fail': 2,
-  'quorum five-replicas-r4-w2': 10,
-  'quorum grace-shorter-than-partitions': 2,
-  'elections leases-exclude-under-race': 4,
-  'contenders kubernetes-lease-under-race': 3,
-  'paxos paxos-as-often-written': 6,
-  'epaxos epaxos-majority-decides-fast': 7,
-};
+/** The rarest violations show in about every tenth run. */
+const MAX_SEEDS = 300;
 
 const violated = Object.values(targets)
   .filter(({ kind }) => kind === 'program')
@@ -25,8 +14,11 @@ const violated = Object.values(targets)
     claims.flatMap((claim) => (claim.expect.verdict === 'holds' ? [] : { target, claim, ...claim.expect })),
   );
 
-test.each(violated)('$target: $claim.name', async ({ target, claim, checker }) => {
-  const plan = claimPlan(target, claim, SEEDS[`${target} ${claim.name}`] ?? 1);
-  const { checkers, replay } = await runTest(plan, { store: null, judging: { only: checker } });
-  expect(checkers[checker]?.valid, replay).toBe(false);
+test.each(violated)('$target: $claim.name', inGate(7), async ({ target, claim, checker }) => {
+  let isViolated = false;
+  for (let seed = SEED; seed < SEED + MAX_SEEDS && !isViolated; seed++) {
+    const { checkers } = await runTest(claimPlan(target, claim, seed), { store: null, judging: { only: checker } });
+    isViolated = checkers[checker]?.valid === false;
+  }
+  expect(isViolated).toBe(true);
 });

@@ -5,12 +5,14 @@ import { describe, expect, test } from 'vitest';
 import type { PlantedBug } from '../../targets/target.ts';
 import { targets } from '../definitions/names.ts';
 import { runTest } from '../runner/run.ts';
+import { fewer, inGate, SEED } from '../testing/rows.ts';
 import { huntBug, huntPlan } from './hunt.ts';
 
 /**
- * Less than `harness bugs` allows. If a bug needs more seeds, its options no longer fit, or a checker has become worse.
+ * If a bug needs more seeds, its options no longer fit, or a checker has become worse. The full run begins at a new seed,
+ * and misses a bug that 1 % of the runs show once in 20,000 nights.
  */
-const MAX_RUNS = 100;
+const MAX_RUNS = fewer(1_000, 100);
 /** The checker for liveness bugs. All other checkers find safety bugs. */
 const LIVENESS = 'liveness';
 
@@ -19,23 +21,27 @@ const planted = Object.values(targets).flatMap(({ name, bugs }) =>
 );
 
 describe.each(planted)('%s with %s', (target, name, bug) => {
-  test(`is found, as a ${bug.kind} bug`, async () => {
-    const found = await huntBug(target, bug, { seed: 1, maxRuns: MAX_RUNS });
-    expect(found).toMatchObject({ name, target, rule: bug.rule, found: true });
-    expect([bug.kind, found.checker]).toEqual([
-      bug.kind,
-      bug.kind === 'liveness' ? LIVENESS : expect.not.stringMatching(LIVENESS),
-    ]);
-    // Some bugs name the checker that must find them.
-    if ('seenBy' in bug) expect(found.checker).toBe(bug.seenBy);
-    expect(found.replay).toContain(`--seed ${found.seed} `);
-    expect(found.replay).toContain(`--bug ${name}`);
-    // The plan repeats the failure, and the failure disappears without the bug.
-    const plan = huntPlan({ target, bug }, { seed: found.seed ?? -1 });
-    expect((await runTest(plan, { store: null })).valid).toBe(false);
-    const withoutBug = await runTest({ ...plan, bug: null }, { store: null });
-    expect(Object.entries(withoutBug.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
-  });
+  test(
+    `is found, as a ${bug.kind} bug`,
+    inGate(/old-round-confirms|ungranted-vote|locks with expiry-ignores/),
+    async () => {
+      const found = await huntBug(target, bug, { seed: SEED, maxRuns: MAX_RUNS });
+      expect(found).toMatchObject({ name, target, rule: bug.rule, found: true });
+      expect([bug.kind, found.checker]).toEqual([
+        bug.kind,
+        bug.kind === 'liveness' ? LIVENESS : expect.not.stringMatching(LIVENESS),
+      ]);
+      // Some bugs name the checker that must find them.
+      if ('seenBy' in bug) expect(found.checker).toBe(bug.seenBy);
+      expect(found.replay).toContain(`--seed ${found.seed} `);
+      expect(found.replay).toContain(`--bug ${name}`);
+      // The plan repeats the failure, and the failure disappears without the bug.
+      const plan = huntPlan({ target, bug }, { seed: found.seed ?? -1 });
+      expect((await runTest(plan, { store: null })).valid).toBe(false);
+      const withoutBug = await runTest({ ...plan, bug: null }, { store: null });
+      expect(Object.entries(withoutBug.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
+    },
+  );
 });
 
 describe('a hunt', () => {

@@ -11,6 +11,7 @@ import { targets, workloadNames } from '../definitions/names.ts';
 import { stagger, timeLimit } from '../generators/index.ts';
 import { type SimulatedEvent, simulate } from '../generators/simulate.ts';
 import { runTest } from '../runner/run.ts';
+import { inGate } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { lockWorkload } from './lock.ts';
 import { schedulerWorkload } from './scheduler.ts';
@@ -147,6 +148,7 @@ describe('the scheduler generator', () => {
 describe('the lock service is valid', () => {
   test.each(workloadNames(targets.locks).flatMap((workload) => [1, 2].map((seed) => [workload, seed] as const)))(
     'for workload %s under all nemeses, seed %i',
+    inGate(2),
     async (workload, seed) => {
       const settings = { reentrant: workload === 'reentrant-lock' ? 'on' : 'off' };
       const plan = planWith({ target: 'locks', workload, settings, nemesis: 'all', timeLimitSeconds: 15, seed });

@@ -1,6 +1,7 @@
 /** Tests that the orders of first fit are legal, how many legal histories it decides, and each of its rules. */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
+import { SEED } from '../../../harness/testing/rows.ts';
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { KvOps } from '../../../histories/vocabularies.ts';
 import { kv } from '../../models/kv.ts';
@@ -38,7 +39,7 @@ describe.each([
 });
 
 function counted<V extends Vocabulary, S>(model: Model<V, S>, draw: Draw<V>, options: FirstFitOptions) {
-  const random = randomOf(71).fork(model.name);
+  const random = randomOf(SEED + 70).fork(model.name);
   const algorithm = firstFit(model, options);
   let legal = 0;
   let found = 0;
@@ -187,7 +188,7 @@ interface Simple {
 }
 
 test('an arrangement agrees with a simple implementation after any steps and undos', () => {
-  const random = randomOf(4);
+  const random = randomOf(SEED + 3);
   for (let round = 0; round < 300; round++) {
     const arrangement = new Arrangement(COUNT, freshArrays);
     let simple: Simple = { open: [], order: [], called: 0 };

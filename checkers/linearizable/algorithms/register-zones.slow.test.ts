@@ -1,6 +1,7 @@
 /** Compares the algorithm for registers with brute force, and tests its explanations and the omitted operations. */
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
+import { SEED } from '../../../harness/testing/rows.ts';
 import type { Operation } from '../../../histories/op.ts';
 import type { RegisterOps } from '../../../histories/vocabularies.ts';
 import { casRegister } from '../../models/registers.ts';
@@ -183,7 +184,7 @@ const refused = (operation: Operation<RegisterOps>): boolean =>
 
 /** Values repeat in these histories, because the rule does not need unique values. */
 test('dead operations can be omitted without changing the verdict, unless a compare-and-set was refused', () => {
-  const random = randomOf(5);
+  const random = randomOf(SEED + 4);
   const counts = { dropped: 0, legal: 0, illegal: 0, inexact: 0 };
   for (let i = 0; i < 3_000; i++) {
     const operations = randomHistory(casRegister, drawRegister, random, [0.3, 0.6]);

@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
+import { SEED } from '../../../harness/testing/rows.ts';
 import type {
   ListAppendOps,
   ListMicroOp,
@@ -124,7 +125,7 @@ test('on registers with unknown initial values, only legal histories are called 
     cases: 500,
     mayBeUndecided: () => true,
   };
-  const random = randomOf(7);
+  const random = randomOf(SEED + 6);
   const counts = { legal: 0, illegal: 0, undecided: 0 };
   for (let i = 0; i < agreement.cases; i++) {
     const operations = randomHistory(multiRegister, agreement.draw(), random, [0, 0.2]);

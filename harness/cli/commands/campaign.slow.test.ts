@@ -17,6 +17,7 @@ import { targetNamed } from '../../definitions/names.ts';
 import type { CampaignReport } from '../../report/campaign/summary.ts';
 import { build, root } from '../../testing/built.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const SMALL = '--target raft --nodes 3 --time-limit 3 --rate 30 --seed 5';
@@ -47,10 +48,14 @@ test('a campaign of correct code is valid, fits on a screen, and appears in harn
 test.each([
   ['kill', false],
   ['kill:primaries', true],
-])('a campaign with %s on a target without a leader has left kills untried: %s', async (nemesis, isUntried) => {
-  const { out } = await campaign(`--target epaxos --nemesis ${nemesis} --time-limit 4 --runs 3 --seed 1`);
-  expect(/^Not tried .*kill/m.test(out)).toBe(isUntried);
-});
+])(
+  'a campaign with %s on a target without a leader has left kills untried: %s',
+  inGate(1),
+  async (nemesis, isUntried) => {
+    const { out } = await campaign(`--target epaxos --nemesis ${nemesis} --time-limit 4 --runs 3 --seed 1`);
+    expect(/^Not tried .*kill/m.test(out)).toBe(isUntried);
+  },
+);
 
 test('a failure is reported once, can be replayed, and is shrunk to a regression', async () => {
   const typed =
@@ -209,7 +214,7 @@ async function runShards(of: number, options = SHARDED): Promise<string[]> {
 const untimed = (totals: Totals): unknown =>
   JSON.parse(JSON.stringify(totals, (key, value) => (/^(?:wall|at|cpu|elapsed)Ms$/.test(key) ? undefined : value)));
 
-test('merged shards give the same result as one campaign, with their failing runs', async () => {
+test('merged shards give the same result as one campaign, with their failing runs', ONLY_IN_FULL_RUN, async () => {
   const options =
     '--target raft --bug answered-before-replication --nemesis partition,kill --nodes 3 --time-limit 5 --seed 3 ' +
     '--runs 9 --name night --most-kept 1 --effort 1';
@@ -319,7 +324,7 @@ describe('bad input', () => {
   });
 });
 
-test('a campaign shrinks a failure to the same reproduction as its replay line', async () => {
+test('a campaign shrinks a failure to the same reproduction as its replay line', ONLY_IN_FULL_RUN, async () => {
   // A busy machine would reach the time limit of `harness test`.
   const unlimited = vi
     .spyOn(timeLimit, 'withTimeLimit')

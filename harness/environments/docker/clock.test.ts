@@ -22,30 +22,33 @@ vi.mock('../real/vdso.ts', () => ({
 const reason = await whyNoContainers();
 const wallMs = (answer: Answer | undefined): number => answer?.wallMs ?? Number.NaN;
 
-describe.skipIf(reason !== undefined)(`libfaketime${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
-  test('bumps a clock, keeps it over a restart, and resets it', async () => {
-    await build();
-    await withCluster(docker, async ({ cluster, commander, sleep }) => {
-      const clock = faultsOf(cluster, 'clock');
-      const skewMs = async () => wallMs(await commander.call('n1', { do: 'clocks' })) - Date.now();
-      const settles = (low: number, high: number) => async () => {
-        await sleep(10);
-        const skew = await skewMs();
-        expect(skew).toBeGreaterThan(low);
-        expect(skew).toBeLessThan(high);
-      };
-      await clock.bump('n1', 60_000);
-      await vi.waitFor(settles(50_000, 70_000), { timeout: 10_000 });
-      await faultsOf(cluster, 'process').kill('n1');
-      await faultsOf(cluster, 'process').start('n1');
-      await vi.waitFor(settles(50_000, 70_000), { timeout: 10_000 });
-      await clock.drift('n1', 1_000_000);
-      await vi.waitFor(settles(60_500, 1e9), { timeout: 10_000 });
-      await clock.reset('n1');
-      await vi.waitFor(settles(-10_000, 10_000), { timeout: 10_000 });
-    });
-  }, 120_000);
-});
+describe.skipIf(reason !== undefined)(
+  `libfaketime in containers${reason === undefined ? '' : ` (skipped: ${reason})`}`,
+  () => {
+    test('bumps a clock, keeps it over a restart, and resets it', async () => {
+      await build();
+      await withCluster(docker, async ({ cluster, commander, sleep }) => {
+        const clock = faultsOf(cluster, 'clock');
+        const skewMs = async () => wallMs(await commander.call('n1', { do: 'clocks' })) - Date.now();
+        const settles = (low: number, high: number) => async () => {
+          await sleep(10);
+          const skew = await skewMs();
+          expect(skew).toBeGreaterThan(low);
+          expect(skew).toBeLessThan(high);
+        };
+        await clock.bump('n1', 60_000);
+        await vi.waitFor(settles(50_000, 70_000), { timeout: 10_000 });
+        await faultsOf(cluster, 'process').kill('n1');
+        await faultsOf(cluster, 'process').start('n1');
+        await vi.waitFor(settles(50_000, 70_000), { timeout: 10_000 });
+        await clock.drift('n1', 1_000_000);
+        await vi.waitFor(settles(60_500, 1e9), { timeout: 10_000 });
+        await clock.reset('n1');
+        await vi.waitFor(settles(-10_000, 10_000), { timeout: 10_000 });
+      });
+    }, 120_000);
+  },
+);
 
 test('refuses clock faults for services, with the reason', () => {
   const holder = { id: 'none', pid: process.pid } as unknown as Parameters<typeof chooseContainerClock>[0];

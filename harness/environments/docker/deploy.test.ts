@@ -11,6 +11,7 @@ import { losesWhatWasNotSynced, mountedDisks } from '../../testing/environments/
 import { whyNoContainers } from '../../testing/environments/docker.ts';
 import { exercise, exerciseOrigin } from '../../testing/environments/exercise.ts';
 import { reasonToSkip } from '../../testing/optional.ts';
+import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import type { DeployRequest } from '../environment.ts';
 import { findResources } from './clean.ts';
 import { whyNoDisks } from './disks.ts';
@@ -145,7 +146,7 @@ describe.skipIf(reason !== undefined)(`containers${reason === undefined ? '' : `
     }
   }, 60_000);
 
-  test('are removed when the runner is killed', async () => {
+  test('are removed when the runner is killed', ONLY_IN_FULL_RUN, async () => {
     const runner = execa(
       process.execPath,
       [fileURLToPath(new URL('../../testing/environments/abandoned.mjs', import.meta.url))],
@@ -162,5 +163,5 @@ describe.skipIf(reason !== undefined)(`containers${reason === undefined ? '' : `
     await runner;
     const all = async () => [...(await left()), ...mountedDisks()];
     await vi.waitFor(async () => expect(await all()).toEqual([]), { timeout: 20_000, interval: 100 });
-  }, 60_000);
+  });
 });

@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { targetNamed } from '../../definitions/names.ts';
 import { build, root } from '../../testing/built.ts';
 import { ADDRESSES, eventually, HOSTS, Lab, titled, whyNoLab } from '../../testing/environments/lab.ts';
+import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { missing, serviceOf } from '../../testing/servers/running.ts';
 import { quotedAll } from './agent.ts';
 
@@ -107,16 +108,20 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
     ['etcd', 'etcd', [2379, 2380]],
     ['redis', 'redis-server', [6379, 26379]],
     ['postgres', 'postgres', [5432]],
-  ])('the target %s admits only the run, and does not run as root', async (target, program, ports) => {
-    const warnings = await during(target, HOSTS, async () => {
-      for (const port of ports) {
-        const script = connects(ADDRESSES.b, port);
-        expect([await lab.from('other', script), await lab.on('a', script)]).toEqual(['no', 'yes']);
-      }
-      expect(await usersOf(program, 'b')).toEqual(new Set(['65534']));
-    });
-    expect(warnings).not.toMatch(/anyone|as root/);
-  });
+  ])(
+    'the target %s admits only the run, and does not run as root',
+    ONLY_IN_FULL_RUN,
+    async (target, program, ports) => {
+      const warnings = await during(target, HOSTS, async () => {
+        for (const port of ports) {
+          const script = connects(ADDRESSES.b, port);
+          expect([await lab.from('other', script), await lab.on('a', script)]).toEqual(['no', 'yes']);
+        }
+        expect(await usersOf(program, 'b')).toEqual(new Set(['65534']));
+      });
+      expect(warnings).not.toMatch(/anyone|as root/);
+    },
+  );
 
   test('a runner behind NAT is admitted, although SSH comes from another address', async (context) => {
     const nat = `ip address add 192.0.2.67/24 dev eth0 &&

@@ -15,6 +15,7 @@ import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../../testing/browser.ts';
 import { FAILED_RUNS, storeFailedRun } from '../../testing/failed-runs.ts';
+import { inGate } from '../../testing/rows.ts';
 import { STALE_READ, STALE_READ_HEADLINE, staleReadIn } from '../../testing/stale-read.ts';
 import { unreadableTexts } from '../../testing/unreadable-texts.ts';
 import { reportHtml } from '../html/index.ts';
@@ -202,6 +203,7 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
 
   test.each(SIZES.flatMap((size) => SCHEMES.map((scheme) => [size.width, scheme, size] as const)))(
     'is accessible at %i pixels in the %s scheme',
+    inGate(1),
     async (width, scheme, size) => {
       const page = await open(size, scheme);
       await page.getByRole('button', { name: 'Show on the timeline' }).first().click();
@@ -230,7 +232,7 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
       ['lost write', '.row.affected', /acknowledged, then lost/],
       ['cycle of transactions', '.dependency', /T\d+ before T\d+, because T\d+ read key/],
       ['race of statements', '.statement', /select id/],
-    ] as const)('shows the finding (%s), and no text is covered or cut off', async (name, part, text) => {
+    ] as const)('shows the finding (%s), and no text is covered or cut off', inGate(1), async (name, part, text) => {
       const file = join(folder, `${name}.html`);
       writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
       await page.goto(pathToFileURL(file).href);

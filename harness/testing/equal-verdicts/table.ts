@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { build } from '../built.ts';
+import { ONLY_IN_FULL_RUN } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { SYSTEMS } from './systems.ts';
 import { WAYS } from './ways.ts';
@@ -11,11 +12,11 @@ import { WAYS } from './ways.ts';
 /** The names of a system and of a way. */
 export type Cell = readonly [system: string, way: string];
 
-export const ALL_CELLS: readonly Cell[] = SYSTEMS.flatMap((system) =>
+const ALL_CELLS: readonly Cell[] = SYSTEMS.flatMap((system) =>
   WAYS.filter(({ fits }) => fits?.(system) ?? true).map((way): Cell => [system.name, way.name]),
 );
 
-export function testCells(cells: readonly Cell[]): void {
+export function testCells(gateCells: readonly Cell[]): void {
   let parent = '';
   beforeAll(async () => {
     parent = realpathSync(mkdtempSync(join(tmpdir(), 'harness-verdicts-')));
@@ -23,13 +24,20 @@ export function testCells(cells: readonly Cell[]): void {
   });
   afterAll(() => rmSync(parent, { recursive: true, force: true }));
   const noPostgres = reasonWithout('postgres');
-  for (const [systemName, wayName] of cells) {
+  for (const [systemName, wayName] of new Map(
+    [...gateCells, ...ALL_CELLS].map((cell) => [String(cell), cell]),
+  ).values()) {
     const [system, way] = [SYSTEMS.find(({ name }) => name === systemName), WAYS.find(({ name }) => name === wayName)];
     if (system === undefined || way === undefined) throw new Error(`the table has no cell ${systemName}, ${wayName}`);
     const expected = system.fails === undefined ? 'valid' : 'invalid';
     const obstacle = system.postgres && noPostgres;
-    test.skipIf(obstacle)(`${system.name} is ${expected}: ${obstacle || way.name}`, async () => {
-      expect(await way.verdictOf(system, parent)).toBe(expected);
-    });
+    const isInGate = gateCells.some((cell) => cell[0] === systemName && cell[1] === wayName);
+    test.skipIf(obstacle)(
+      `${system.name} is ${expected}: ${obstacle || way.name}`,
+      isInGate ? {} : ONLY_IN_FULL_RUN,
+      async () => {
+        expect(await way.verdictOf(system, parent)).toBe(expected);
+      },
+    );
   }
 }

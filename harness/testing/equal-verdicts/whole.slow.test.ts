@@ -1,4 +1,18 @@
-/** The whole table of equal verdicts. */
-import { ALL_CELLS, testCells } from './table.ts';
+/** The whole table of equal verdicts. The gate runs these cells: one for each cause of a wrong verdict so far. */
+import { testCells } from './table.ts';
 
-testCells(ALL_CELLS);
+testCells([
+  ['register', 'YAML'],
+  ['node-that-dies', 'check'],
+  ['set-that-keeps-refused-adds', '.mjs'],
+  ['set-with-outage', '--fail-fast'],
+  ['set-with-outage', 'campaign'],
+  ['serializable-lists', 'check without the target file'],
+  ['queue-that-may-repeat', 'check of an old plan'],
+  ['own-workload-named-register', 'check'],
+  ['api-that-grants-rights', 'secret that is a common word'],
+  ['api-with-race', 'without fsync'],
+  ['api-with-race', 'episodes'],
+  ['users-who-race-for-a-coupon', 'episodes'],
+  ['api-whose-migrations-collide', 'check'],
+]);

@@ -1,6 +1,7 @@
 /** Each exercise in the simulation, with its flags and rate, but cut to a few hundred operations. */
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
+import { inGate } from '../rows.ts';
 import { exercises, pathOf } from './exercises.ts';
 
 const OPERATIONS = 300;
@@ -20,13 +21,13 @@ describe.each(exercises)('exercise $name', ({ name, bin, flags, seconds, rate, f
       `maelstrom test --bin ${bin} ${flags} ${load} --seed 1 --no-shrink --store ${sandbox.path('store')} ${fault}`,
     );
 
-  test('the correct node is valid', async () => {
+  test('the correct node is valid', inGate(7), async () => {
     const { code, result } = await run('');
     expect(Object.entries(result.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
     expect({ code, env: result.plan.env }).toEqual({ code: 0, env: 'sim' });
   });
 
-  test.each(Object.entries(faults))('the fault %s is found as %s', async (fault, kind) => {
+  test.each(Object.entries(faults))('the fault %s is found as %s', inGate(9), async (fault, kind) => {
     const { code, result } = await run(fault);
     const kinds = Object.values(result.checkers).map((verdict) => verdict.valid === false && verdict.finding?.kind);
     expect(kinds).toContain(kind);

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { build, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { programFor } from '../optional.ts';
-import { few } from '../rows.ts';
+import { inGate } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { type Examples, examplesOf, fileIn, judge, makeProject } from './examples.ts';
 import { RELEASES } from './releases.ts';
@@ -15,12 +15,14 @@ import { RELEASES } from './releases.ts';
 const sandbox = new Sandbox();
 
 /** The gate runs some of what was new in each release. */
-const IN_GATE: { readonly [release: string]: RegExp } = {
-  '85fa564': /primary\.ts|my-store.*--nodes 2/,
-  '094d887': /counter|my-service.*--nodes 2/,
-  b3cee7bd: /echo\.mjs|workloads-api|payments\/target/,
-  '9e83dc99': /two-generals|charges.*first/,
-};
+const IN_GATE = new RegExp(
+  [
+    '85fa564.*(primary\\.ts|my-store.*--nodes 2)',
+    '094d887.*(counter|my-service.*--nodes 2)',
+    'b3cee7bd.*(echo\\.mjs|workloads-api|payments/target)',
+    '9e83dc99.*(two-generals|charges.*first)',
+  ].join('|'),
+);
 
 const works = (program: string, word: string): boolean => !execaSync(program, [word], { reject: false }).failed;
 
@@ -52,16 +54,15 @@ beforeAll(build);
 describe.each(RELEASES)('examples of %s', (release) => {
   const { files, verdicts } = examplesOf(release);
   const lines = Object.keys(verdicts);
-  const inGate = IN_GATE[release];
 
   test('each target has a verdict', () => {
     const targets = Object.keys(files).filter((path) => /\.(?:ts|yaml)$/.test(path));
     expect(targets.filter((path) => !lines.map(fileIn).includes(path))).toEqual([]);
   });
 
-  for (const line of few(lines, inGate === undefined ? 3 : (one) => inGate.test(one))) {
+  for (const line of lines) {
     const canRun = NEEDS.every(([file, isInstalled]) => !file.test(fileIn(line)) || isInstalled());
-    test.runIf(canRun)(line, async () => {
+    test.runIf(canRun)(line, inGate(IN_GATE), async () => {
       const { because, ...judged } = await judgedToday(line, files);
       // More checkers may fail: later versions add some, and examples/payments has a second, rarer bug.
       const { valid, failing = [] } = verdicts[line] ?? {};

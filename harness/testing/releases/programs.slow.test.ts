@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { build, root } from '../built.ts';
+import { buildWithDeclarations, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { copyProject, printedBy, RELEASES } from './releases.ts';
 
@@ -10,7 +10,7 @@ const sandbox = new Sandbox();
 const node = (...words: string[]) => execa(process.execPath, words, { cwd: sandbox.path(), reject: false, all: true });
 const harness = (line: string) => printedBy(line, sandbox.path());
 
-beforeAll(build);
+beforeAll(buildWithDeclarations);
 
 describe.each(RELEASES)('written for %s', (release) => {
   beforeEach(() => copyProject(release, sandbox.path()));

@@ -9,6 +9,7 @@ import { storedCause } from '../../explain/cause/stored-cause.ts';
 import { formats } from '../../report/formats/index.ts';
 import { build } from '../built.ts';
 import { Sandbox } from '../cli.ts';
+import { inGate } from '../rows.ts';
 import { fromPage, serverOf } from '../serve/serve.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { copyProject, fixtureOf, printedBy, RELEASES } from './releases.ts';
@@ -62,7 +63,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
         expect(storedCause(stored)).toEqual(jsonIn(`${stored.path}/cause.json`));
     });
 
-    test('export, report and serve show it', async () => {
+    test('export, report and serve show it', inGate(4), async () => {
       for (const format of Object.keys(formats)) {
         const { file } = await harness(`export ${run} --format ${format} --out ${sandbox.path(`out.${format}`)}`);
         expect(readFileSync(file).length, format).toBeGreaterThan(100);
@@ -100,7 +101,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     });
   });
 
-  test('shrink and debug repeat the latest run', async () => {
+  test('shrink and debug repeat the latest run', inGate(2), async () => {
     expect(await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path())).toMatchObject(
       { node: 'n1' },
     );

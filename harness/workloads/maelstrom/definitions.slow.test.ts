@@ -18,6 +18,7 @@ import { drawHistory, type Subject, type System, statesOf } from '../../../check
 import type { Invocation, Op, Vocabulary } from '../../../histories/op.ts';
 import type { GrowOnlySetOps, LogRecord, TransactionOps } from '../../../histories/vocabularies.ts';
 import { type Random, randomOf } from '../../core/random.ts';
+import { inGate, SEED } from '../../testing/rows.ts';
 import { kafkaLogs } from './kafka-anomalies.ts';
 
 const SEEDS = Array.from({ length: 3_000 }, (_, seed) => seed);
@@ -183,7 +184,7 @@ test.each([
     ],
   ],
   ['committed offsets', commits, ['lost-commit', 'uncommitted-offset']],
-])('%s', async (_name, subject, kinds) => {
+])('%s', inGate(1), async (_name, subject, kinds) => {
   const outcomes = new Set<unknown>();
   for (const seed of SEEDS) {
     const { valid, finding, difference } = await compare(subject, seed);
@@ -196,7 +197,7 @@ test.each([
 test('final values', async () => {
   const outcomes = new Set<unknown>();
   for (const seed of SEEDS) {
-    const random = randomOf(seed);
+    const random = randomOf(SEED - 1 + seed);
     const write = random.pick(['w', 'append'] as const);
     const read = () => ({ f: 'txn' as const, value: [['r' as const, random.int(2), null] as const] });
     let value = 0;
@@ -236,7 +237,7 @@ test('final values', async () => {
 
 test('stable and lost elements, and their latencies', () => {
   for (const seed of SEEDS) {
-    const random = randomOf(seed);
+    const random = randomOf(SEED - 1 + seed);
     let count = 0;
     const system: System<GrowOnlySetOps> = {
       request: (): Invocation<GrowOnlySetOps> =>
@@ -269,7 +270,7 @@ test('stable and lost elements, and their latencies', () => {
 
 test('the acceptable values of a counter are the sums of all subsets', () => {
   for (const seed of SEEDS) {
-    const random = randomOf(seed);
+    const random = randomOf(SEED - 1 + seed);
     const deltas = Array.from({ length: random.int(7) }, () => random.between(-9, 9));
     const sums = new Set(deltas.reduce((some, delta) => some.flatMap((sum) => [sum, sum + delta]), [3]));
     const sorted = [...sums].sort((a, b) => a - b);

@@ -1,5 +1,6 @@
 /** A short run of `npm run fuzz checker`, and tests of the fuzzer itself. */
 import { expect, test } from 'vitest';
+import { SEED } from '../../../../harness/testing/rows.ts';
 import { algorithms } from '../../../linearizable/algorithms/index.ts';
 import { coreFromFile } from '../../../linearizable/platform.ts';
 import { modelsWithWrongHints } from './broken.ts';
@@ -13,7 +14,7 @@ import { subjects } from './subjects.ts';
 const HISTORIES = 13_000;
 
 test('finds no wrong verdict', async () => {
-  const { counts, found } = await fuzz({ seed: 20_261, from: 0, to: HISTORIES }, { core: await coreFromFile() });
+  const { counts, found } = await fuzz({ seed: SEED + 20_260, from: 0, to: HISTORIES }, { core: await coreFromFile() });
   expect(found?.code).toBeUndefined();
   expect(counts.histories).toBe(HISTORIES);
   // Both verdicts must occur for each model, or the comparison proves little.

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run, type TestOptions } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
 import { reasonToSkip } from '../../../testing/optional.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
 
@@ -38,7 +39,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const brief: TestOptions = { seed: 1, timeLimitSeconds: 0.5, recoverySeconds: 1, nemesis: 'none', store };
 const log = (): string => readFileSync(join(store, 'latest/nodes/api.log'), 'utf8');
 
-test('hashes, errors and aborts are those of a real process', async () => {
+test('hashes, errors and aborts are those of a real process', ONLY_IN_FULL_RUN, async () => {
   const seen = (text: string): unknown => JSON.parse(/seen (.*)/.exec(text)?.[1] ?? '');
   const real = seen((await execaNode(join(folder, 'signup.mjs'), { env: { HASH: 'observe' } })).stdout);
   expect(real).toMatchObject({ 'bcrypt 3': { resolved: [true, false, false] } });
@@ -48,6 +49,7 @@ test('hashes, errors and aborts are those of a real process', async () => {
 
 test.each(['bcrypt', 'bcryptjs', 'bcryptjs-required', 'argon2', 'rust-argon2', 'rust-bcrypt'])(
   'a race in the window of a hash shows: %s',
+  inGate(1),
   async (hash) => {
     const { valid, checkers } = await run(file, { ...brief, settings: { hash } });
     expect([valid, JSON.stringify(checkers)]).toEqual([false, expect.stringContaining('a name is given once')]);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { Sandbox } from '../../../testing/cli.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { reasonWithout } from '../../../testing/sim/server/servers.ts';
 
@@ -63,7 +64,7 @@ const BRIEF = { nodes: 3, nemesis: 'none', timeLimitSeconds: 0.1, recoverySecond
 const brief = (file: string, options: object = {}) => fingerprint(file, { ...BRIEF, threads: 'new', ...options });
 
 describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', () => {
-  test('give the same bytes as new ones, and are made again after each change', async () => {
+  test('give the same bytes as new ones, and are made again after each change', ONLY_IN_FULL_RUN, async () => {
     const file = project();
     const first = await brief(file);
     const later = await brief(file, { seed: 2 });
@@ -99,7 +100,7 @@ describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', ()
     ['calls Redis', { migrate: 'environment: { CACHE: "{{cache.url}}" }', more: 'cache: redis' }],
     ['alters the settings of the server', { sql: "alter system set work_mem = '8MB'" }],
     ['runs beside another service', { more: 'worker: { command: node api.cjs }' }],
-  ])('are not used if the service %s', async (_, options) => {
+  ])('are not used if the service %s', inGate(1), async (_, options) => {
     expect(new Set(await draws(project(options))).size).toBe(2);
   });
 

@@ -6,9 +6,10 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
 import { missing } from '../../../testing/environments/namespaces.ts';
+import { fewer } from '../../../testing/rows.ts';
 import { compareSockets, socketService } from '../../../testing/sim/process/sockets.ts';
 
-const SEQUENCES = 1_000;
+const SEQUENCES = fewer(1_000, 100);
 
 let store = '';
 beforeAll(build);

@@ -1,9 +1,11 @@
 /** No way to send a message gives it to the wrong request or line, or changes the run that is recorded. */
 import { expect, test } from 'vitest';
 import { attributedIn, expectNoneWrong, runSenders } from '../../../testing/explain/services.ts';
+import { inGate } from '../../../testing/rows.ts';
 
 test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
   'knows all messages of: %s',
+  inGate(2),
   async (way) => {
     const { records, hash } = await runSenders(way);
     const messages = attributedIn(records);
@@ -11,13 +13,12 @@ test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
     expect(messages.filter(({ code }) => code.length === 0)).toEqual([]);
     expect((await runSenders(way, { isRecorded: false })).hash).toBe(hash);
   },
-  60_000,
 );
 
 test.each(['forget', 'forget-others', 'forget-refused', 'limit', 'lock', 'debounce', 'interval', 'driver'])(
   'does not guess if one request sends for others: %s',
+  inGate(6),
   async (way) => {
     expect(expectNoneWrong(attributedIn((await runSenders(way)).records))).toBeLessThan(1);
   },
-  60_000,
 );

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { build, buildWithDeclarations, root } from '../../built.ts';
 import { Sandbox } from '../../cli.ts';
-import { few } from '../../rows.ts';
+import { inGate } from '../../rows.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -20,7 +20,7 @@ beforeEach(() => cpSync(new URL('fixtures', import.meta.url), sandbox.path(), { 
 
 /** `old` and `later` are the exit codes of 0.2.0 and 0.3.0. `notes` are the differences that today's run has to name. */
 const FILES = [
-  { file: 'chain.mjs', old: INVALID, later: VALID, now: INVALID, notes: ['cookies'] },
+  { file: 'chain.mjs', old: INVALID, later: VALID, now: INVALID, notes: ['cookies', 'mixing'] },
   { file: 'redis-rule.mjs', old: VALID, later: UNKNOWN, now: VALID, missing: reasonWithout('redis-server') },
   { file: 'f-logger.json', old: VALID, later: UNKNOWN, now: VALID },
   { file: 'own-post.mjs', old: INVALID, later: VALID, now: VALID, notes: ['cookies', 'references'] },
@@ -52,14 +52,18 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     expect(await resultOf(file, flags)).toEqual([now, notes]);
   });
 
-  for (const [release, code] of few([
+  for (const [release, code] of [
     ['0.2.0', old],
     ['0.3.0', later],
-  ] as const)) {
+  ] as const) {
     if (notes !== undefined) {
-      test(`has the verdict of ${release} with writtenFor, and no note`, async () => {
-        expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
-      });
+      test(
+        `has the verdict of ${release} with writtenFor, and no note`,
+        inGate(/verdict of 0\.2\.0|one-node/),
+        async () => {
+          expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
+        },
+      );
     }
     const checkout = process.env[`HARNESS_${release.replaceAll('.', '_')}`];
     if (checkout !== undefined) {
@@ -82,6 +86,15 @@ test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-co
       expect(text).toMatch(/started\s+five[^#]+writtenFor/);
   },
 );
+
+test('users do not meet if the probe has seen too little of a rare request', async () => {
+  const rare = '{ ...target.requests.like, weight: 0.01 }';
+  sandbox.write(
+    'rare.mjs',
+    `import target from './chain.mjs'; export default { ...target, requests: { ...target.requests, rare: ${rare} } };`,
+  );
+  expect((await resultOf('rare.mjs'))[1]).toEqual(['cookies', 'references']);
+});
 
 test('programs compile that build a context without its later members, and that read these', async () => {
   await buildWithDeclarations();

@@ -17,6 +17,7 @@ import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';
 import { runTest } from '../../../../runner/run.ts';
 import { reasonToSkip } from '../../../../testing/optional.ts';
+import { inGate } from '../../../../testing/rows.ts';
 import { reasonWithout } from '../../../../testing/sim/server/servers.ts';
 import { Attribution } from '../attribution.ts';
 import type { Exchange } from '../exchange.ts';
@@ -104,9 +105,13 @@ async function check(file: string, way: string): Promise<number> {
 
 const OPTIONS = { timeout: 300_000, skip: reasonWithout('postgres', 'redis-server') !== undefined };
 
-test.each(['pg pool', 'pg client', 'ioredis', 'ioredis with automatic pipelines'])('%s', OPTIONS, async (way) => {
-  expect(await check(FIXTURE, way)).toBe(1);
-});
+test.each(['pg pool', 'pg client', 'ioredis', 'ioredis with automatic pipelines'])(
+  '%s',
+  { ...OPTIONS, ...inGate(1) },
+  async (way) => {
+    expect(await check(FIXTURE, way)).toBe(1);
+  },
+);
 
 test('a request that works off a queue does not get the statements of the others', OPTIONS, async () => {
   expect(await check(FIXTURE, 'own queue')).toBeLessThan(1);
@@ -135,7 +140,7 @@ test.for([
   ['node-redis', 'new'],
   ['node-redis', 'old'],
   ['ioredis', 'new'],
-] as const)('%s, among the %s packages', OPTIONS, async ([way, name], { skip }) => {
+] as const)('%s, among the %s packages', { ...OPTIONS, ...inGate(1) }, async ([way, name], { skip }) => {
   if (!installed.has(name)) installed.set(name, install(name));
   const reason = reasonToSkip('registry', await installed.get(name));
   skip(reason !== undefined, reason);
