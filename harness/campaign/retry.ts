@@ -3,7 +3,7 @@
  * nights, so only its own failing run can show that it is gone. Runs of real processes cannot show that.
  */
 
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { type JsonObject, openRun } from '../../histories/index.ts';
 import type { Op } from '../../histories/op.ts';
 import { reproductionOf } from '../../histories/runs/opened-run.ts';
@@ -43,6 +43,7 @@ export function failingPlans(campaign: Campaign, findings: readonly Finding[]): 
 
 interface RetryOptions extends Pick<Campaign, 'entries'> {
   readonly store: string;
+  readonly cwd: string;
   readonly signal: AbortSignal;
   /** Those of shards, or of the time before an interruption. Their causes are not tried again. */
   readonly failedReplays: readonly FailedReplay[];
@@ -98,11 +99,14 @@ interface Replay {
 }
 
 /** Undefined if the campaign does not test what has failed, or if the plan is lost. */
-function replayOf(cause: OpenCause, { entries, store, warn }: RetryOptions): Replay | undefined {
+function replayOf(cause: OpenCause, { entries, store, cwd, warn }: RetryOptions): Replay | undefined {
+  // `target.yaml` and `./target.yaml` are one file.
+  const placeOf = (name: string): string => (isTargetFile(name) ? resolve(cwd, name) : name);
+  const { target } = entries.find((entry) => placeOf(entry.target) === placeOf(cause.target)) ?? cause;
   // The files of other targets are not loaded.
-  if (entriesFor(entries, cause.target).length === 0) return undefined;
+  if (entriesFor(entries, target).length === 0) return undefined;
   try {
-    const stored = planOf(cause, store);
+    const stored = planOf({ ...cause, target }, store);
     const plan = stored && withinScope(entries, stored);
     return plan && { cause, plan };
   } catch (error) {

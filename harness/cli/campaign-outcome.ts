@@ -163,6 +163,7 @@ async function followEarlier(
   const earlier = all.filter((other) => other.id !== id);
   const tried = await retryCauses(stored, earlier, {
     entries: campaign.entries,
+    cwd: session.io.cwd,
     store: found.store,
     signal: session.io.interrupted,
     failedReplays: finished.failedReplays,

@@ -8,6 +8,8 @@ const CLAUSES = {
   cookies: 'requests send the cookies of their earlier steps (0.2.0 sent none)',
   encoding: 'values in a body are encoded for its content type (0.2.0 sent them as written)',
   references: "users do not meet on each other's objects (0.2.0 drew each reference by itself)",
+  'invalid-probe':
+    "users do not meet on each other's objects, because a short run in which they did, as in 0.2.0, was invalid",
   mixing: "users also meet on each other's objects, as in 0.2.0 (0.3.0 did not test that)",
   tmpdir: 'each node has its own TMPDIR (in 0.2.0 the nodes shared one)',
 };

@@ -292,5 +292,5 @@ function adviceOn(error: unknown): string | undefined {
     return 'let the rule see all rows: put the URL of a superuser or of a role with BYPASSRLS into databases, and read no view whose owner is neither';
   }
   if (!/ can write$|not allowed from read-only scripts|with write flag using/.test(textOf(error))) return undefined;
-  return "use commands that only read, such as lrange in place of lpop, or write to a key that only rules use (from Redis 7 on); writtenFor: '0.2.0' allows every command";
+  return "use commands that only read, such as lrange in place of lpop, or write to a key that only rules use (outside of scripts, from Redis 7 on); writtenFor: '0.2.0' allows every command";
 }

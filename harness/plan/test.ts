@@ -8,6 +8,7 @@ import { diskOfServices } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import type { Target } from '../../targets/target.ts';
+import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from '../definitions/names.ts';
 import { promiseIn } from '../definitions/promise.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
@@ -22,8 +23,8 @@ export interface Targeted<Plan extends TestPlan = TestPlan> {
 }
 
 export interface Test {
-  /** @internal A probe has chosen the workload `mixed`. */
-  readonly hasMixedUsers?: true;
+  /** @internal Whether users meet on each other's objects, if the target leaves that open. */
+  readonly meaningOfUsers?: ChangedMeaning;
   readonly plan: TestPlan;
   readonly target: Target;
   readonly workload: AnyWorkload;

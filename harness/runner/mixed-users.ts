@@ -4,6 +4,8 @@
  * Only the system and its rules tell the two apart, so a probe asks them: one client sends mixed requests to a cluster of
  * its own. Users meet only if that run is valid. The probe is a sample, so the run names its decision.
  */
+
+import type { Validity } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { DEFAULTS, hasEpisodes, type TestPlan } from '../plan/plan.ts';
@@ -14,36 +16,30 @@ import { drawnOf, type RequestShape, shapesOf, usedBy } from '../workloads/api/s
 import type { AnyWorkload } from '../workloads/workload.ts';
 
 /** Makes a run and stores nothing. Resolves with undefined if the run did not start, or was interrupted. */
-export type Probe = (test: Test) => Promise<{ readonly isValid: boolean; readonly history: readonly Op[] } | undefined>;
+export type Probe = (test: Test) => Promise<{ readonly valid: Validity; readonly history: readonly Op[] } | undefined>;
 
 const PROBE = { seed: 1, concurrency: 1, rate: 50, timeLimitSeconds: 5, failFast: true, minOkRate: 0 };
 
 /** By workload and by the plan of the probe. */
-const answers = new WeakMap<AnyWorkload, Map<string, boolean>>();
+const answers = new WeakMap<AnyWorkload, Map<string, ChangedMeaning>>();
 
-/** The test with its mixed workload if the probe allows that, and else the test itself. */
+/** The test with its mixed workload if the probe allows that. */
 export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
   const { mixed } = test.workload;
-  // In an existing cluster, the run would see what the probe has left.
-  if (mixed === undefined || !keepsUsersApart(test) || test.plan.env === 'existing') return test;
+  if (mixed === undefined || test.plan.reproduction !== undefined || hasEpisodes(test.plan)) return test;
   const plan = probePlan(test.plan);
   const key = JSON.stringify(plan);
-  const known = answers.get(mixed) ?? new Map<string, boolean>();
+  const known = answers.get(mixed) ?? new Map<string, ChangedMeaning>();
   answers.set(mixed, known);
-  if (!known.has(key)) {
+  // In an existing cluster, the run would see what the probe has left.
+  if (!known.has(key) && plan.env !== 'existing') {
     const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });
-    if (run !== undefined) known.set(key, run.isValid && hasTriedMixing(run.history, shapesOf(mixed.requests ?? {})));
+    const mayMix = run?.valid === true && hasTriedMixing(run.history, shapesOf(mixed.requests ?? {}));
+    if (run !== undefined) known.set(key, mayMix ? 'mixing' : run.valid === false ? 'invalid-probe' : 'references');
   }
-  return known.get(key) ? { ...test, workload: mixed, hasMixedUsers: true } : test;
+  const meaningOfUsers = known.get(key) ?? 'references';
+  return { ...test, meaningOfUsers, ...(meaningOfUsers === 'mixing' && { workload: mixed }) };
 }
-
-/** Whether the random load of this test takes references from one chain, although its target may mean any object. */
-const keepsUsersApart = ({ workload, plan }: Test): boolean =>
-  workload.mixed !== undefined && plan.reproduction === undefined && !hasEpisodes(plan);
-
-/** How the users of this test differ from those of a release. */
-export const meaningOfUsers = (test: Test): readonly ChangedMeaning[] =>
-  test.hasMixedUsers ? ['mixing'] : keepsUsersApart(test) ? ['references'] : [];
 
 /** A rule about a rare request would hold in the probe only because it saw too few of them. */
 const FEWEST_ANSWERS = 8;

@@ -158,7 +158,7 @@ const probeOf =
       const run = await recordRun(test, { store: null, abandon, ...(signal && { signal }) }, writer);
       if ('start' in run || signal?.aborted) return undefined;
       const { valid } = await judgeRun(test, run.history, run.report, new AbortController().signal);
-      return { isValid: valid === true, history: run.history };
+      return { valid, history: run.history };
     } catch (error) {
       // The run itself reports the mistake, with the logs of its nodes.
       if (error instanceof UserError) return undefined;

@@ -17,7 +17,6 @@ import { merged } from '../core/lists.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
-import { meaningOfUsers } from './mixed-users.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
@@ -91,7 +90,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
   const changed = [
     ...(isAlone ? ['nodes' as const] : []),
-    ...meaningOfUsers(test),
+    ...(test.meaningOfUsers === undefined ? [] : [test.meaningOfUsers]),
     ...(observed.changedMeanings ?? []),
   ];
   return {

@@ -150,3 +150,11 @@ test('a merge replays failures, and keeps its verdict if the history cannot be w
   const { err } = await sandbox.run(`campaign merge ${merged.directory} --store ${sandbox.path('again')}`);
   expect(err).toContain('cannot read the failed replays');
 });
+
+test('an open failure is replayed if the path of the target is spelled in another way', async () => {
+  await failOnce();
+  expect(await campaign(`--target target.mjs ${SMALL} --seed 2 --rate 20`)).toMatchObject({
+    code: 1,
+    replays: [{ checker: 'chosen' }],
+  });
+});

@@ -23,7 +23,7 @@ const FILES = [
   { file: 'chain.mjs', old: INVALID, later: VALID, now: INVALID, notes: ['cookies', 'mixing'] },
   { file: 'redis-rule.mjs', old: VALID, later: UNKNOWN, now: VALID, missing: reasonWithout('redis-server') },
   { file: 'f-logger.json', old: VALID, later: UNKNOWN, now: VALID },
-  { file: 'own-post.mjs', old: INVALID, later: VALID, now: VALID, notes: ['cookies', 'references'] },
+  { file: 'own-post.mjs', old: INVALID, later: VALID, now: VALID, notes: ['cookies', 'invalid-probe'] },
   { file: 'one-node.yaml', old: INVALID, later: VALID, now: VALID, notes: ['nodes'] },
   { file: 'visitor.mjs', old: VALID, later: INVALID, now: INVALID, notes: ['cookies'] },
   { file: 'form.mjs', old: VALID, later: INVALID, now: INVALID, notes: ['encoding'] },
