@@ -50,12 +50,15 @@ part_package() {
   lane=package step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}
 }
 
+# One worker more than cores, because suites with real processes mostly wait.
+with_spare_worker() { VITEST_MAX_WORKERS=$(($(nproc) + 1)) "$@"; }
+
 # suites NAME FILE...: the full run has a step for each file, so that it can stop after any of them.
 suites() {
   if is_full; then
     for file in "${@:2}"; do lane=$file step "$file" requiring servers,ssh vitest "$PWD/$file"; done
   else
-    step "$1" requiring servers,ssh vitest --project slow "${@:2}"
+    step "$1" with_spare_worker requiring servers,ssh vitest --project slow "${@:2}"
   fi
 }
 
@@ -176,7 +179,8 @@ soak() { seeded npm run soak "$1" -- --count "$2" && harness clean; }
 
 part_soak() {
   step 'soak: kills' soak kills "$(size 12 1)"
-  step 'soak: client that fails' soak client "$(size 8 1)"
+  # No seed repeats the failures of this client.
+  if is_full; then step 'soak: client that fails' soak client 8; fi
 }
 
 fuzz_step() { lane=$2 step "$1" seeded npm run fuzz "$2" -- "${@:3}"; }

@@ -60,7 +60,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
     },
   );
 
-  test('the repaired API passes', () => expectSeedsToPass('payments/repaired/target.yaml'));
+  test('the repaired API passes', ONLY_IN_FULL_RUN, () => expectSeedsToPass('payments/repaired/target.yaml'));
 });
 
 const withoutRedis = reasonWithout('redis-server');

@@ -56,7 +56,7 @@ test('plants each written mistake alone, and ends one that hangs', ONLY_IN_FULL_
   expect(Object.fromEntries(endings)).toEqual({ spins: 'hung', 'never-starts': 'found' });
 });
 
-test('counts a mutant apart that fails without faults', async () => {
+test('counts a mutant apart that fails without faults', ONLY_IN_FULL_RUN, async () => {
   const { apart, shares } = await bench('raft/elections:campaign:update:074ad6', '--max-runs', '1');
   expect(apart).toContainEqual(expect.objectContaining({ ending: 'obvious', searches: 1 }));
   expect(shares).toMatchObject([{ searches: 0 }]);

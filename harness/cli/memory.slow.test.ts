@@ -42,7 +42,7 @@ test('the check of one small file, which begins in the main thread, is unknown b
   expect(await harness('check history.gz')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
 });
 
-test('check goes on with the next file', async () => {
+test('check goes on with the next file', ONLY_IN_FULL_RUN, async () => {
   sandbox.write('long.txt', writes(700_000));
   sandbox.write('short.txt', writes(1));
   const { exitCode, stdout } = await harness('check short.txt long.txt short.txt');

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import { root } from '../testing/built.ts';
 import { expectRefusal, freePort, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeEach(() => cpSync(join(root, 'examples', 'http-kv'), sandbox.path('kv'), { recursive: true }));
@@ -143,7 +143,7 @@ describe('an existing cluster', () => {
   let server: ChildProcess | undefined;
   afterEach(() => server?.kill('SIGKILL'));
 
-  test('can be tested repeatedly, and no run reads values of an earlier one', async () => {
+  test('can be tested repeatedly, and no run reads values of an earlier one', ONLY_IN_FULL_RUN, async () => {
     const port = await freePort();
     const environment = { ...process.env, LISTEN: `127.0.0.1:${port}` };
     server = spawn(process.execPath, [sandbox.path('kv/server.mjs')], { env: environment, stdio: 'ignore' });

@@ -8,7 +8,7 @@ import { build, root } from '../testing/built.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { missing } from '../testing/environments/namespaces.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const TARGET = join(root, 'harness/testing/servers/gated/target.mjs');
@@ -43,9 +43,10 @@ describe.for([
   beforeAll(() => (reason === undefined ? build() : undefined), TIMEOUT_MS);
   const run = `test --target ${TARGET} --env ${where} --place ${place} --seed 1 --time-limit 300 --op-timeout 30`;
 
-  test('a race is found, shown and replayed, and its repair passes', { ...inGate(1), timeout: TIMEOUT_MS }, async ({
-    skip,
-  }) => {
+  test('a race is found, shown and replayed, and its repair passes', {
+    ...ONLY_IN_FULL_RUN,
+    timeout: TIMEOUT_MS,
+  }, async ({ skip }) => {
     skip(reason !== undefined, reason);
     const found = await json(`${run} --episodes 100`);
     expect(found.checkers[RULE]?.valid).toBe(false);

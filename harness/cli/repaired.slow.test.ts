@@ -166,7 +166,7 @@ describe('a failure of real processes', () => {
     }
   });
 
-  test('loses its nemeses and time by shrinking', async () => {
+  test('loses its nemeses and time by shrinking', ONLY_IN_FULL_RUN, async () => {
     const run = await failedRun('--time-limit 2 --nemesis pause --nemesis-interval 0.5');
     const { code, result } = await sandbox.json(`shrink ${run} --store ${sandbox.path('store')}`);
     expect({ code, ...result }).toMatchObject({ code: 0, runs: 2, plan: { nemesis: 'none', timeLimitSeconds: 1 } });

@@ -14,7 +14,7 @@ import { failureOf } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { type Shrunk, shrink } from '../search/shrink.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -160,23 +160,27 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     expect(clusterEventsIn({ fromNs: 0, toNs: Number.POSITIVE_INFINITY }, [], starts, 0)).toEqual([]);
   });
 
-  test.runIf(env === 'sim')('shrinking begins with the witness, and its hashes are those of a replay', async () => {
-    // The budget allows one try. With some seeds the race needs more than the requests of the witness.
-    const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge --seed 1'));
-    const failure = failureOf(result.checkers);
-    if (failure === undefined) throw new Error('the run fails');
-    const { history } = openRun(String(result.run)).history();
-    const passes: string[] = [];
-    const shrunk = await shrink(
-      { plan: result.plan, target: targetIn(result.plan), history, failure },
-      { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
-    );
-    if (shrunk === undefined) throw new Error('the run fails again');
-    expect(passes).toEqual(['other requests']);
-    expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
-    expect(shrunk.answers).toHaveProperty('db');
-    expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);
-  });
+  test.runIf(env === 'sim')(
+    'shrinking begins with the witness, and its hashes are those of a replay',
+    ONLY_IN_FULL_RUN,
+    async () => {
+      // The budget allows one try. With some seeds the race needs more than the requests of the witness.
+      const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge --seed 1'));
+      const failure = failureOf(result.checkers);
+      if (failure === undefined) throw new Error('the run fails');
+      const { history } = openRun(String(result.run)).history();
+      const passes: string[] = [];
+      const shrunk = await shrink(
+        { plan: result.plan, target: targetIn(result.plan), history, failure },
+        { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
+      );
+      if (shrunk === undefined) throw new Error('the run fails again');
+      expect(passes).toEqual(['other requests']);
+      expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
+      expect(shrunk.answers).toHaveProperty('db');
+      expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);
+    },
+  );
 
   test.runIf(env === 'sim')('crash hits only the service that it names', async () => {
     const { result } = await sandbox.json(testOf(RULES, '--nemesis crash:pause+cache+down=5@0.1 --seed 1'));

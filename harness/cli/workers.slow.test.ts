@@ -92,17 +92,21 @@ test('a campaign records the runs that ended their workers, and all others', ONL
   expect(totals.outcomes.valid).toBeGreaterThan(15);
 });
 
-test('a search finds the same first failure with any number of jobs, and its program ends', async () => {
-  targetWith('factor = 2;');
-  const program = `import { search } from '${pathToFileURL(join(root, 'dist/harness/index.js'))}';
+test(
+  'a search finds the same first failure with any number of jobs, and its program ends',
+  ONLY_IN_FULL_RUN,
+  async () => {
+    targetWith('factor = 2;');
+    const program = `import { search } from '${pathToFileURL(join(root, 'dist/harness/index.js'))}';
     for (const jobs of [1, 3]) {
       const options = { nodes: 1, nemesis: 'pause', timeLimitSeconds: 1, seconds: 600, jobs };
       const { valid, replay, searched } = await search('./target.ts', options);
       console.log(JSON.stringify({ valid, replay, searched }));
     }`;
-  const { stdout, stderr, exitCode } = await node(['--input-type=module', '--eval', program]);
-  expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
-  const [alone = '', parallel] = stdout.split('\n');
-  expect(JSON.parse(alone)).toMatchObject({ valid: false, replay: expect.stringContaining('--target ./target.ts') });
-  expect(parallel).toBe(alone);
-});
+    const { stdout, stderr, exitCode } = await node(['--input-type=module', '--eval', program]);
+    expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
+    const [alone = '', parallel] = stdout.split('\n');
+    expect(JSON.parse(alone)).toMatchObject({ valid: false, replay: expect.stringContaining('--target ./target.ts') });
+    expect(parallel).toBe(alone);
+  },
+);

@@ -1,7 +1,7 @@
 /** The nemeses `crash`, `slow` and `late` with a Node.js service. */
 import { expect, test } from 'vitest';
 import { toldFaults } from '../explain/faults.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { firstFailure, follow, tinyRun } from '../testing/search/event-faults.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 import { shrink } from './shrink.ts';
@@ -44,7 +44,7 @@ test.each([
     },
   ],
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', { faults: [], messages: [{ name: 'PUT /kv/#' }] }],
-])('a failure of %s under %s shrinks to one entry', inGate(1), async (mode, nemesis, expected) => {
+])('a failure of %s under %s shrinks to one entry', ONLY_IN_FULL_RUN, async (mode, nemesis, expected) => {
   const found = await firstFailure(front, optionsOf(mode, nemesis), 10);
   const shrunk = found && (await shrink(found, { budget: 400_000 }));
   if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');

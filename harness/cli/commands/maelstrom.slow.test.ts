@@ -214,14 +214,20 @@ describe('the simulation', () => {
 });
 
 describe('real processes', () => {
-  test('the steps of a failure name the messages, and the run keeps them for its diagram', async () => {
-    const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
-    const { code, out } = await sandbox.run(command(`--env local ${words}`));
-    expect(code).toBe(1);
-    const text = out.replaceAll(/\s+/g, ' ');
-    expect(text).toMatch(/n\d sends gossip \(message (\d+)\) to (n\d) \(lost\).* Nobody sends element \1 to \2 again/);
-    expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
-  });
+  test(
+    'the steps of a failure name the messages, and the run keeps them for its diagram',
+    ONLY_IN_FULL_RUN,
+    async () => {
+      const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
+      const { code, out } = await sandbox.run(command(`--env local ${words}`));
+      expect(code).toBe(1);
+      const text = out.replaceAll(/\s+/g, ' ');
+      expect(text).toMatch(
+        /n\d sends gossip \(message (\d+)\) to (n\d) \(lost\).* Nobody sends element \1 to \2 again/,
+      );
+      expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
+    },
+  );
 
   test('the output and the log of a node keep their order through many pauses', async () => {
     const load = '-w echo --node-count 2 --rate 1000 --concurrency 4n --op-timeout 600 --time-limit 4';

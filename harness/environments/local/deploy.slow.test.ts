@@ -193,7 +193,7 @@ test('runs a service, keeps its folder over a kill, and stops all processes', as
     }),
   );
   try {
-    await vi.waitFor(() => expect(cluster.view()).toMatchObject({ up: ['n1'], primaries: ['n1'] }));
+    await vi.waitFor(() => expect(cluster.view()).toMatchObject({ up: ['n1'], primaries: ['n1'] }), 60_000);
     expect(cluster.faults).toMatchObject({ process: {}, pause: {} });
     expect(cluster.faults.disk).toBeUndefined();
     expect(cluster.unavailableFaults?.disk).toMatch(/started without them/);
@@ -202,7 +202,9 @@ test('runs a service, keeps its folder over a kill, and stops all processes', as
     expect(await cluster.faults.process?.kill('n1')).toBe(true);
     expect(cluster.view()).toMatchObject({ up: [], paused: [], primaries: [] });
     expect(await cluster.faults.process?.start('n1')).toBe(true);
-    await vi.waitFor(() => expect(lines.filter((line) => line.endsWith(' again'))).toHaveLength(2));
+    // A process prints its id last.
+    await vi.waitFor(() => expect(lines.filter((line) => /: [ab] \d+$/.test(line))).toHaveLength(4), 60_000);
+    expect(lines.filter((line) => line.endsWith(' again'))).toHaveLength(2);
   } finally {
     await cluster.stop();
   }

@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
 import { programFor } from '../optional.ts';
-import { inGate } from '../rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { exercises, IDS, pathOf } from './exercises.ts';
 
 const sandbox = new Sandbox();
@@ -31,7 +31,7 @@ describe('other languages', () => {
     expect(await problemsOf(pathOf('echo.py'), `${words} previous`)).toEqual(['wrong-echo']);
   });
 
-  test('exercise 2 in Go, with ids that differ only in their last digits', async ({ skip }) => {
+  test('exercise 2 in Go, with ids that differ only in their last digits', ONLY_IN_FULL_RUN, async ({ skip }) => {
     const bin = sandbox.path('unique-ids');
     skip((await execa('go', ['version'], { reject: false })).failed, 'go is not on the PATH');
     await execa('go', ['build', '-o', bin, pathOf('unique-ids.go')]);

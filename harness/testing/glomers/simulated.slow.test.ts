@@ -1,7 +1,7 @@
 /** Each exercise in the simulation, with its flags and rate, but cut to a few hundred operations. */
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
-import { inGate } from '../rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { exercises, pathOf } from './exercises.ts';
 
 const OPERATIONS = 300;
@@ -35,7 +35,7 @@ describe.each(exercises)('exercise $name', ({ name, bin, flags, seconds, rate, f
   });
 });
 
-test('a lost broadcast shrinks to two operations, which the correct node passes', async () => {
+test('a lost broadcast shrinks to two operations, which the correct node passes', ONLY_IN_FULL_RUN, async () => {
   const store = sandbox.path('store');
   const flags = '-w broadcast --node-count 3 --time-limit 1 --rate 10 --nemesis partition --seed 1 --no-shrink';
   // The fault is in a file of its own, so that the test can repair it.

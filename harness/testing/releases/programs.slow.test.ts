@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { buildWithDeclarations, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
+import { inGate } from '../rows.ts';
 import { copyProject, printedBy, RELEASES } from './releases.ts';
 
 const sandbox = new Sandbox();
@@ -27,7 +28,7 @@ describe.each(RELEASES)('written for %s', (release) => {
     expect(exitCode, all).toBe(0);
   });
 
-  test('a target file gets its verdicts in a project without the package', async () => {
+  test('a target file gets its verdicts in a project without the package', inGate(1), async () => {
     const line = 'test --target ./target.ts --seed 1 --time-limit 1 --no-shrink';
     expect(await harness(`${line} --nodes 1`)).toMatchObject({ valid: true });
     expect(await harness(`${line} --nodes 2`)).toMatchObject({ checkers: { linearizable: { valid: false } } });

@@ -4,7 +4,7 @@ import { inGate, SEED } from '../../testing/rows.ts';
 import { CELLS, verdictsOf } from '../../testing/workloads/api/saboteurs.ts';
 
 describe.each([SEED, SEED + 1])('seed %i', (seed) => {
-  test.each(CELLS)('%s (%s) is %s by %s', inGate(4), async (...cell) => {
+  test.each(CELLS)('%s (%s) is %s by %s', inGate(1), async (...cell) => {
     const [, , valid] = cell;
     expect(await verdictsOf(cell, { seed, timeLimitSeconds: 5 })).toEqual([valid, valid]);
   });

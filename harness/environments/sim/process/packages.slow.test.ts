@@ -47,7 +47,7 @@ test.each([
 /** The documents are only in memory, so nodes must not be killed. */
 const documents = { nemesis: 'partition,pause', recoverySeconds: 10 };
 
-test('a document of Hocuspocus has all changes on all nodes after partitions', async () => {
+test('a document of Hocuspocus has all changes on all nodes after partitions', ONLY_IN_FULL_RUN, async () => {
   const options = { ...documents, settings: { package: 'hocuspocus' } };
   const { valid, checkers } = await recordTwice(join(services, 'sets.mjs'), options);
   expect([valid, checkers]).toEqual([true, expect.anything()]);

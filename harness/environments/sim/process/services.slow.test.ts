@@ -38,7 +38,7 @@ test.each([
   expect([...new Set(ops.flatMap((op) => (op.type === 'ok' && op.node) || []))].sort()).toEqual(expected);
 });
 
-test('finds writes that were acknowledged before they were durable', async () => {
+test('finds writes that were acknowledged before they were durable', ONLY_IN_FULL_RUN, async () => {
   const options: TestOptions = { ...faults, nemesis: 'disk:lose-unsynced', seeds: 5, store };
   expect((await run(logService({ SYNC: 'no' }), options)).valid).toBe(false);
   for (const SYNC of ['promise', 'blocking']) {

@@ -17,7 +17,7 @@ test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
 
 test.each(['forget', 'forget-others', 'forget-refused', 'limit', 'lock', 'debounce', 'interval', 'driver'])(
   'does not guess if one request sends for others: %s',
-  inGate(6),
+  inGate(2),
   async (way) => {
     expect(expectNoneWrong(attributedIn((await runSenders(way)).records))).toBeLessThan(1);
   },

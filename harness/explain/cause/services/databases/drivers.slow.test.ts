@@ -17,7 +17,7 @@ import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';
 import { runTest } from '../../../../runner/run.ts';
 import { reasonToSkip } from '../../../../testing/optional.ts';
-import { inGate } from '../../../../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../../../testing/rows.ts';
 import { reasonWithout } from '../../../../testing/sim/server/servers.ts';
 import { Attribution } from '../attribution.ts';
 import type { Exchange } from '../exchange.ts';
@@ -140,7 +140,7 @@ test.for([
   ['node-redis', 'new'],
   ['node-redis', 'old'],
   ['ioredis', 'new'],
-] as const)('%s, among the %s packages', { ...OPTIONS, ...inGate(1) }, async ([way, name], { skip }) => {
+] as const)('%s, among the %s packages', { ...OPTIONS, ...ONLY_IN_FULL_RUN }, async ([way, name], { skip }) => {
   if (!installed.has(name)) installed.set(name, install(name));
   const reason = reasonToSkip('registry', await installed.get(name));
   skip(reason !== undefined, reason);
