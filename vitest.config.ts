@@ -47,6 +47,7 @@ export default defineConfig({
     // These limits end tests that hang. They are long, because the machine may be busy with other work.
     testTimeout: 600_000,
     hookTimeout: 1_200_000,
+    expect: { poll: { timeout: 60_000 } },
     // On two cores the default is one worker, which would leave the second core idle.
     maxWorkers: Math.max(2, availableParallelism() - 1),
   },

@@ -12,7 +12,7 @@ import { Results } from './results.mjs';
 /** @typedef {import('./results.mjs').Step} Step */
 
 const SIDE_BY_SIDE = 2;
-/** The exit code of a step that this machine cannot run. */
+/** The exit code of a suite that this machine cannot run. */
 const SKIPPED = 77;
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
@@ -84,7 +84,8 @@ async function run(step) {
   const [exitCode] = await once(shell, 'exit');
   closeSync(output);
   const { idle, ...tests } = testsIn(report, step);
-  const isSkipped = exitCode === SKIPPED;
+  const isSkipped = exitCode === SKIPPED && step.name.endsWith('.test.ts');
+  if (isSkipped) tests.skipped++;
   results.add(step, {
     ok: isSkipped || (exitCode === 0 && idle.length === 0),
     isSkipped,

@@ -345,7 +345,8 @@ export type StartedNode = Partial<RunningNode>;
 /** How a real system is deployed: what runs on each node, and how the harness finds out that the cluster is ready. */
 export interface Deployment {
   /**
-   * The release whose meaning the file has where releases differ. The default is that of 0.3.0, with a note in each run that
+   * The release whose meaning the file has where releases differ. The default is that of 0.3.0, except that users
+   * may also meet on each other's objects. Without the field, there is a note in each run that
    * depends on a difference. docs/stability.md lists them.
    */
   readonly writtenFor?: '0.2.0' | '0.3.0' | undefined;

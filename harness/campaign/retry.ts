@@ -28,7 +28,7 @@ import type { FailedReplay } from './failed-replays.ts';
 import type { Finding } from './findings.ts';
 import { withoutNemeses } from './real-lane.ts';
 import type { Cause } from './record.ts';
-import { entriesFor, withinScope } from './scope.ts';
+import { withinScope } from './scope.ts';
 
 /** The history keeps the reproduction or the plan of each failure, because CI often keeps only that file. */
 export function failingPlans(campaign: Campaign, findings: readonly Finding[]): readonly PlanRow[] {
@@ -102,13 +102,15 @@ interface Replay {
 function replayOf(cause: OpenCause, { entries, store, cwd, warn }: RetryOptions): Replay | undefined {
   // `target.yaml` and `./target.yaml` are one file.
   const placeOf = (name: string): string => (isTargetFile(name) ? resolve(cwd, name) : name);
-  const { target } = entries.find((entry) => placeOf(entry.target) === placeOf(cause.target)) ?? cause;
   // The files of other targets are not loaded.
-  if (entriesFor(entries, target).length === 0) return undefined;
+  const own = entries.filter(({ target }) => placeOf(target) === placeOf(cause.target));
   try {
-    const stored = planOf({ ...cause, target }, store);
-    const plan = stored && withinScope(entries, stored);
-    return plan && { cause, plan };
+    for (const target of new Set(own.map((entry) => entry.target))) {
+      const stored = planOf({ ...cause, target }, store);
+      const plan = stored && withinScope(own, stored);
+      if (plan !== undefined) return { cause, plan };
+    }
+    return undefined;
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`an earlier failure was not tried again: ${error.message}`);

@@ -16,7 +16,7 @@ import { type Entry, isFixed, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
 
-export const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
+const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && entry.bugs.length === 0);
 
 /** The plan to replay. Undefined if no entry tests its environment, workload, settings, faults and number of nodes. */

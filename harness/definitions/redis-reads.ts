@@ -42,7 +42,7 @@ export class RedisReads {
       if (value !== 'QUEUED') await this.#scratch.noteContents();
       return value;
     });
-    this.#turn = reply.catch(() => undefined);
+    this.#turn = reply.catch(() => this.#scratch.withdrawClaims());
     return reply;
   }
 

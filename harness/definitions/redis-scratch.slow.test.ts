@@ -42,6 +42,7 @@ withRedis.each([
   ['incrby n 0; !incr n; incrby n 0', 'refused'],
   ['del jobs; !rpush jobs x; del jobs', 'refused'],
   ['!select 1; !set a 1; select 1; set a 2', 'refused'],
+  ['incrby n x; !set n 1; del n', 'refused'],
   ['flushall', 'refused'],
 ])('%s gives %s', async (commands, expected) => {
   const { system, rule } = await connected();

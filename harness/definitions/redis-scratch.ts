@@ -48,6 +48,11 @@ export class ScratchKeys {
     }
   }
 
+  /** Call it after an error. What these keys hold later may be the system's. */
+  withdrawClaims(): void {
+    this.#unread.clear();
+  }
+
   /** The bytes are sorted, because a set changes its order when the server resizes its table. */
   async #contentOf(key: string): Promise<string | null> {
     const dump: Buffer | null = await (await this.#connect()).dumpBuffer(key);

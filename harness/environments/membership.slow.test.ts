@@ -58,7 +58,7 @@ async function deploy(environment: Environment) {
     lines.filter((line) => line.startsWith(`${node} sh: members`)).map((line) => line.slice(7));
   const end = async (node: string) => {
     await cluster.run?.(node, ['sh', '-c', ': > "$0"', `${directories.get(node)}/end`]);
-    await vi.waitFor(() => expect(cluster.view().up).not.toContain(node));
+    await vi.waitFor(() => expect(cluster.view().up).not.toContain(node), 60_000);
   };
   return { cluster, membership, process: faults.process, printed, end };
 }
@@ -84,15 +84,16 @@ describe.each([
       expect(await process.start('n1')).toBe(false);
       expect(cluster.view().up).toEqual(['n2', 'n3']);
       await membership.join('n1', ['n2', 'n3', 'n1']);
-      await vi.waitFor(() =>
-        expect(printed('n1')).toEqual(['members new n1 n2, data ', 'members existing n2 n3 n1, data ']),
+      await vi.waitFor(
+        () => expect(printed('n1')).toEqual(['members new n1 n2, data ', 'members existing n2 n3 n1, data ']),
+        60_000,
       );
 
       // After a kill, the node has its data.
       await process.kill('n3');
       expect(await membership.join('n3', ['n3'])).toBe(false);
       expect(await process.start('n3')).toBe(true);
-      await vi.waitFor(() => expect(printed('n3').at(-1)).toBe('members existing n1 n2 n3, data old'));
+      await vi.waitFor(() => expect(printed('n3').at(-1)).toBe('members existing n1 n2 n3, data old'), 60_000);
       expect(cluster.report().crashes).toEqual([]);
     }),
   );

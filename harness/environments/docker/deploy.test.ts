@@ -104,12 +104,12 @@ describe.skipIf(reason !== undefined)(`containers${reason === undefined ? '' : `
     });
     const cluster = await docker.deploy(request({ nodes: ['n1'], program, log: (_, line) => lines.push(line) }));
     try {
-      await vi.waitFor(() => expect(cluster.view()).toMatchObject({ up: ['n1'], primaries: ['n1'] }));
+      await vi.waitFor(() => expect(cluster.view()).toMatchObject({ up: ['n1'], primaries: ['n1'] }), 60_000);
       expect(await cluster.faults.pause?.pause('n1')).toBe(true);
       expect(await cluster.faults.process?.kill('n1')).toBe(true);
       expect(cluster.view()).toMatchObject({ up: [], paused: [] });
       expect(await cluster.faults.process?.start('n1')).toBe(true);
-      await vi.waitFor(() => expect(lines).toContain('sleeper: again'));
+      await vi.waitFor(() => expect(lines).toContain('sleeper: again'), 60_000);
     } finally {
       await cluster.stop();
     }

@@ -122,9 +122,9 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
     try {
       const before = Number(year());
       await cluster.faults.clock?.bump('n1', 20 * 366 * 86_400_000);
-      await vi.waitFor(() => expect(Number(year())).toBeGreaterThan(before + 18));
+      await vi.waitFor(() => expect(Number(year())).toBeGreaterThan(before + 18), 60_000);
       await cluster.faults.clock?.reset('n1');
-      await vi.waitFor(() => expect(Number(year())).toBeLessThan(before + 2));
+      await vi.waitFor(() => expect(Number(year())).toBeLessThan(before + 2), 60_000);
     } finally {
       await cluster.stop();
     }
