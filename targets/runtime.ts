@@ -41,6 +41,28 @@ export interface Runtime {
    * fixed names in camel case. Undefined if nothing is measured. A call never changes the behaviour of the node.
    */
   measured?(name: string, ms: number): void;
+  /**
+   * States a value that never changes, never falls, or is the same on all nodes. The simulation compares it with earlier
+   * statements, also over restarts, and fails the run if they contradict each other. State a value only when a crash may
+   * no longer undo it: a vote when it is sent. Undefined for clients and in real processes, where nothing is checked.
+   * Throws a TypeError if the statement is malformed. Otherwise a call never changes the behaviour of the node.
+   */
+  invariant?(statement: InvariantStatement): void;
+}
+
+/** What a node passes to `Runtime.invariant`. It is plain JSON. */
+export interface InvariantStatement {
+  /** Names the invariant in findings, such as `one vote per term`. Use a few fixed names, each with one kind. */
+  readonly name: string;
+  /**
+   * `never-changes`: this node always states the same value for the key. `never-falls`: this node never states a lower
+   * value than before. `agreed`: all nodes always state the same value.
+   */
+  readonly kind: 'never-changes' | 'never-falls' | 'agreed';
+  /** Only statements with equal keys are compared. A finding shows `{ term: 3 }` as "term 3". */
+  readonly key?: Json | undefined;
+  /** For `never-falls`: a number, or a list of numbers and strings that is compared element by element, as a ballot is. */
+  readonly value: Json;
 }
 
 /** The clocks of a node. */

@@ -73,8 +73,9 @@ export class CausalRecorder {
     this.#current(host).status = status && copyOf(status);
   }
 
+  /** Keeps the first violation of an event, as the finding does. */
   broke(host: NamedHost, violation: Violation): void {
-    this.#current(host).violation = violation;
+    this.#current(host).violation ??= violation;
   }
 
   begin(host: NamedHost, trigger: Trigger, cause?: number): OpenEvent {

@@ -12,10 +12,11 @@ import type { Supervisor } from '../launch/supervisor.ts';
 import { CausalRecorder } from './causal-recorder.ts';
 import type { HostClock } from './clock.ts';
 import { ClientHost, type Host, type HostedNode, Incarnation, rescheduleTimers, type SimContext } from './host.ts';
+import { Invariants } from './invariants.ts';
 import { messageKindOf } from './message-kind.ts';
 import { MessageTiming } from './message-timing.ts';
 import { type NetworkHooks, SimNetwork } from './network.ts';
-import { type Crash, Invariants, NodeHost, StateReporter } from './node.ts';
+import { type Crash, NodeHost, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from './scheduler.ts';
@@ -71,7 +72,6 @@ export class SimCluster implements Cluster {
       timing,
       latencyOf,
     });
-    const monitor = program.kind === 'program' ? program.monitor?.() : undefined;
     this.nodes = request.nodes;
     const states = observer && new StateReporter(observer, scheduler);
     this.#context = {
@@ -88,7 +88,7 @@ export class SimCluster implements Cluster {
       measured: program.kind === 'program' ? request.measured : undefined,
     };
     this.#driver = new Driver(scheduler, counts, request.abandon);
-    this.#invariants = monitor && new Invariants(monitor, scheduler, counts);
+    this.#invariants = program.kind === 'program' ? new Invariants(program) : undefined;
     for (const id of this.nodes) {
       if (this.#hosts.has(id)) throw new Error(`duplicate node name: ${id}`);
       const peers = this.nodes.filter((other) => other !== id);

@@ -3,7 +3,7 @@
  * back their events while it is paused. Messages are addressed to the host, so a message sent before a restart reaches
  * the new incarnation, as a datagram would.
  */
-import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
+import type { InvariantStatement, NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
 import type { RunningNode } from '../../../targets/target.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
@@ -185,9 +185,9 @@ export class Incarnation {
   node: HostedNode | undefined;
 
   /** `label` names the random stream, so that each incarnation draws different numbers. */
-  constructor(host: Host, label: string, peers: readonly NodeId[]) {
+  constructor(host: Host, label: string, peers: readonly NodeId[], invariant?: Runtime['invariant']) {
     this.host = host;
-    this.runtime = runtimeOf(this, label, peers);
+    this.runtime = runtimeOf(this, label, peers, invariant);
   }
 
   /**
@@ -240,7 +240,12 @@ export interface HostedNode extends RunningNode {
   end?(): Promise<void>;
 }
 
-function runtimeOf(incarnation: Incarnation, label: string, peers: readonly NodeId[]): Runtime {
+function runtimeOf(
+  incarnation: Incarnation,
+  label: string,
+  peers: readonly NodeId[],
+  invariant: Runtime['invariant'],
+): Runtime {
   const { host } = incarnation;
   const { scheduler, random, reached, measured, causes } = host.context;
   return {
@@ -248,6 +253,7 @@ function runtimeOf(incarnation: Incarnation, label: string, peers: readonly Node
     // Not first: V8 gives each object that begins with a spread a shape of its own, which slows every use of it.
     ...(reached && { reached: (situation: string) => void (incarnation.retired || reached(situation)) }),
     ...(measured && { measured: (name: string, ms: number) => measured(host.id, name, ms) }),
+    ...(invariant && { invariant: (stated: InvariantStatement) => void (incarnation.retired || invariant(stated)) }),
     peers,
     random: random.fork(label),
     clock: {

@@ -7,17 +7,17 @@
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import type { Monitor, RunningNode, Violation } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
 import type { CrashKind, CrashLoss } from '../disk-faults.ts';
-import type { ClusterObserver, ClusterReport, DeployRequest } from '../environment.ts';
+import type { ClusterObserver, DeployRequest } from '../environment.ts';
 import type { Supervisor } from '../launch/supervisor.ts';
 import { stackOf } from '../stack.ts';
 import { Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
+import type { Invariants } from './invariants.ts';
 import { ProcessEnded } from './process/service.ts';
-import { type Counts, type Scheduler, scheduleAt } from './scheduler.ts';
+import { type Scheduler, scheduleAt } from './scheduler.ts';
 
 export interface Crash {
   readonly node: NodeId;
@@ -71,7 +71,9 @@ export class NodeHost extends Host {
     this.context.counts.starts++;
     this.hasEndedAfterDamage = false;
     this.disk.hadErrors = this.disk.hasErrors;
-    const incarnation = new Incarnation(this, `node/${this.id}/${++this.#incarnations}`, this.#options.peers);
+    const { peers, invariants } = this.#options;
+    const label = `node/${this.id}/${++this.#incarnations}`;
+    const incarnation = new Incarnation(this, label, peers, invariants?.checkerFor(this, this.#incarnations));
     this.incarnation = incarnation;
     this.context.causes?.begin(this, { kind: 'start' });
     try {
@@ -82,8 +84,7 @@ export class NodeHost extends Host {
     }
     this.context.causes?.finished(this, incarnation.node.status());
     this.reportState();
-    const violation = this.#options.invariants?.started(this.id, incarnation.node);
-    if (violation !== undefined) this.context.causes?.broke(this, violation);
+    invariants?.started(this, incarnation.node);
     return true;
   }
 
@@ -107,6 +108,7 @@ export class NodeHost extends Host {
     if (this.kill('kill') === undefined) return undefined;
     const what = this.disk.corrupt(damage, randomOf(seed).fork(this.id), files);
     this.#isDamaged ||= what !== undefined;
+    if (what !== undefined) this.#options.invariants?.damaged(this.id);
     return what;
   }
 
@@ -166,10 +168,7 @@ export class NodeHost extends Host {
     this.context.causes?.finished(this, this.incarnation?.node?.status());
     this.reportState();
     // Not inside the `try`: if an invariant check throws, that is an error of the harness and not of the node.
-    if (this.#options.invariants !== undefined && this.incarnation?.node !== undefined) {
-      const violation = this.#options.invariants.step(this.id, this.incarnation.node);
-      if (violation !== undefined) this.context.causes?.broke(this, violation);
-    }
+    if (this.incarnation?.node !== undefined) this.#options.invariants?.step(this, this.incarnation.node);
     return false;
   }
 
@@ -215,56 +214,6 @@ export class NodeHost extends Host {
     this.context.counts.writesLost += loss.writes;
     this.context.causes?.begin(this, { kind: 'crash', lostWrites: loss.writes, lost });
     return loss;
-  }
-}
-
-/**
- * Runs the monitor of the program after every event on a node. Records only the first violation of each invariant,
- * because a broken state would be reported again at every step.
- */
-export class Invariants {
-  readonly violations: ClusterReport['violations'][number][] = [];
-  readonly #monitor: Monitor;
-  readonly #scheduler: Scheduler;
-  readonly #counts: Counts;
-  readonly #broken = new Set<string>();
-
-  constructor(monitor: Monitor, scheduler: Scheduler, counts: Counts) {
-    this.#monitor = monitor;
-    this.#scheduler = scheduler;
-    this.#counts = counts;
-  }
-
-  /** Also checks the invariants once, because the state recovered from disk may violate them. */
-  started(id: NodeId, node: RunningNode): Violation | undefined {
-    this.#monitor.started(id, node);
-    return this.step(id, node);
-  }
-
-  /** Returns the violation, if it is the first one of its invariant. */
-  step(id: NodeId, node: RunningNode): Violation | undefined {
-    const violation = this.#monitor.step(id, node);
-    if (violation === undefined || this.#broken.has(violation.invariant)) return undefined;
-    this.#broken.add(violation.invariant);
-    const { invariant, message, nodes, facts } = violation;
-    this.violations.push({
-      invariant,
-      message,
-      ...(nodes && { nodes }),
-      ...(facts && { facts }),
-      timeNs: this.#scheduler.now,
-      step: this.#counts.events,
-      node: id,
-    });
-    return violation;
-  }
-
-  ended(id: NodeId): void {
-    this.#monitor.ended?.(id);
-  }
-
-  counts(): { readonly [name: string]: number } {
-    return this.#monitor.counts();
   }
 }
 
