@@ -45,7 +45,10 @@ export function nemesisBites(plan: readonly NemesisPromise[]): Checker {
         const more = others.length === 0 ? '' : ` ${others.length} more faults did not work either.`;
         return { valid: 'unknown', because: `${missed}${more}`, evidence };
       }
-      const withoutEffect = plan.filter(({ name }) => (counts.get(name)?.bites ?? 0) === 0);
+      const hasBitten = (name: string): boolean => (counts.get(name)?.bites ?? 0) > 0;
+      const hasAimed = (name: string): boolean =>
+        events.some(({ nemesis, decision }) => fieldsIn(decision)?.aimedBy === name && hasBitten(nemesis));
+      const withoutEffect = plan.filter(({ name }) => !hasBitten(name) && !hasAimed(name));
       if (withoutEffect.length === 0) return { valid: true, evidence };
       const texts = withoutEffect.map(({ name, bites }) => {
         const told = events.findLast(({ nemesis, outcome }) => nemesis === name && outcome.detail.noEffect);

@@ -40,7 +40,8 @@ export function faultEventOf<V extends Vocabulary>(op: Op<V>): FaultEvent | unde
   const value = nemesisValue(op);
   if (typeof value?.nemesis !== 'string') return undefined;
   const { index, time, f } = op;
-  return { index, time, f, ...stepOf(f), nemesis: value.nemesis, decision: value.decision, outcome: outcomeIn(value) };
+  const { phase, family } = stepOf(f);
+  return { index, time, f, phase, family, nemesis: value.nemesis, decision: value.decision, outcome: outcomeIn(value) };
 }
 
 function outcomeIn({ bites, effects, detail, missed }: Fields): Outcome | undefined {

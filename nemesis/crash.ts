@@ -6,6 +6,7 @@
  * one. It then waits for that event, while later decisions wait for others.
  */
 import type { Random } from '../harness/core/random.ts';
+import { cueOf, cueText, eventFilterOf, lagMsOf } from './cue.ts';
 import { fieldsOf, isStop, nodesOf, numberOf, textOf } from './decision.ts';
 import { cutPower, POWER_IS_BACK } from './disk.ts';
 import { type EventFilter, type Faults, NODE_ACTIONS } from './faults.ts';
@@ -49,9 +50,9 @@ export const crash: BuiltInFamily<Needs> = {
     'kill+send+kind=PUT+down=5': 'several of these, only for this kind of message or file, and back after 5 ms',
   },
   describe(op) {
-    const [nodes, node] = [nodesOf(op), textOf(op, 'node')];
+    const nodes = nodesOf(op);
     const { text, ...rest } = TEXTS[faultOf(op)](nodes);
-    return { ...rest, text: `${text} right after ${nodes.join() === node ? 'it' : node} ${eventText(op)}` };
+    return { ...rest, text: `${text} ${cueText(op, nodes.join())}` };
   },
   takesService: true,
   isCostly: true,
@@ -124,31 +125,22 @@ function drawEvent({ words, kind }: CrashShape, { events = [] }: ClusterView, ra
 
 const trigger: Trigger = {
   filterOf(op): EventFilter {
-    const { after, kind, word, node, nodes, skip } = fieldsOf(op);
-    const actions = NODE_ACTIONS.filter((action) => [after].flat().includes(action));
-    if (actions.length === 0) throw new Error(`"after" of ${op.f} must be one of ${NODE_ACTIONS.join(', ')}`);
+    const { node, nodes } = fieldsOf(op);
     if (!(numberOf(op, 'downMs') >= 0)) throw new Error(`"downMs" of ${op.f} must not be negative`);
     const isVictim = node === undefined || nodes === undefined || nodesOf(op).includes(textOf(op, 'node'));
-    return {
-      actions,
-      kind: kind === undefined ? undefined : textOf(op, 'kind'),
-      word: word === undefined ? undefined : textOf(op, 'word'),
-      node: node === undefined ? undefined : textOf(op, 'node'),
-      skip: skip === undefined ? 0 : numberOf(op, 'skip'),
-      halts: isVictim && faultOf(op) !== 'pause',
-    };
+    return eventFilterOf(op, isVictim && faultOf(op) !== 'pause');
   },
-  decide(op, { action, kind, node, skip, leadMs }, { up, paused, realDisks = [] }) {
-    const drawn = faultOf(op);
+  decide(op, event, { up, paused, realDisks = [] }) {
+    const [drawn, lagMs, { aimedBy }] = [faultOf(op), lagMsOf(op), fieldsOf(op)];
     // Nodes that another fault has stopped stay stopped until that one ends.
-    const nodes = (fieldsOf(op).nodes === undefined ? [node] : nodesOf(op)).filter(
+    const nodes = (fieldsOf(op).nodes === undefined ? [event.node] : nodesOf(op)).filter(
       (one) => up.includes(one) && !(drawn === 'pause' && paused.includes(one)),
     );
     // These disks lose nothing, so the crash is recorded as the kill that it is.
     const fault = drawn !== 'pause' && nodes.some((one) => realDisks.includes(one)) ? 'kill' : drawn;
-    const event = { node, after: action, kind, ...(skip > 0 && { skip }) };
-    const value = { nemesis: textOf(op, 'nemesis'), fault, nodes, ...event, downMs: numberOf(op, 'downMs'), leadMs };
-    return { f: op.f, value };
+    const times = { downMs: numberOf(op, 'downMs'), leadMs: event.leadMs + lagMs };
+    const value = { nemesis: textOf(op, 'nemesis'), fault, nodes, ...cueOf(event, lagMs), ...times };
+    return { f: op.f, value: aimedBy === undefined ? value : { ...value, aimedBy } };
   },
   endOf(op) {
     const { nemesis, fault, nodes, node } = fieldsOf(op);
@@ -185,19 +177,3 @@ const TEXTS = {
   kill: killText,
   pause: pauseText,
 };
-
-/** `sends the answer 200`, `syncs log` */
-/** In the kind of a file, `#` stands for a word with a digit: it is the whole kind of `k0`. */
-function fileText(kind: string): string {
-  if (!kind.includes('#')) return kind;
-  return /[a-z]/i.test(kind) ? `a file ${kind.replaceAll('#', '*')}` : 'a file';
-}
-
-function eventText(op: FaultOp): string {
-  const [after, kind] = [textOf(op, 'after'), String(fieldsOf(op).kind ?? 'something')];
-  if (after === 'write' && kind.startsWith('the length of ')) return `sets ${kind}`;
-  if (after === 'write' || after === 'sync') return `${after}s ${fileText(kind)}`;
-  if (/^\d{3}$/.test(kind)) return `${after}s the answer ${kind}`;
-  if (kind.startsWith('{')) return `${after}s a message with the fields ${kind}`;
-  return `${after}s ${/^(?:up to|type) \d/.test(kind) ? `a message of ${kind}` : kind}`;
-}

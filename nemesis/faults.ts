@@ -5,6 +5,10 @@
  */
 import type { Json } from '../harness/core/json.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
+import type { EventFilter, NodeEvent } from './node-event.ts';
+import type { MessageAim, Steps } from './steps.ts';
+
+export { type EventFilter, type EventKind, NODE_ACTIONS, type NodeAction, type NodeEvent } from './node-event.ts';
 
 /** The faults that an environment can offer, by kind. */
 export interface Faults {
@@ -203,41 +207,6 @@ export interface TwinFaults {
   split(node: NodeId, peersOfCopy: readonly NodeId[]): Promise<void>;
 }
 
-/** What a node can do at an event. */
-export const NODE_ACTIONS = ['send', 'receive', 'write', 'sync'] as const;
-/** One of `NODE_ACTIONS`. */
-export type NodeAction = (typeof NODE_ACTIONS)[number];
-
-/** A kind of event at which a fault can strike. */
-export interface EventKind {
-  readonly action: NodeAction;
-  /** The kind of message, such as `Vote` or `PUT /kv/#`, or the name of the file. */
-  readonly kind: string;
-  /** In the view of a cluster: the nodes on which it has happened. */
-  readonly seenOn?: readonly NodeId[];
-}
-
-/** Selects events of nodes. Without `kind` and `word`, it selects each event that is the first of its kind. */
-export interface EventFilter {
-  readonly actions: readonly NodeAction[];
-  readonly kind?: string | undefined;
-  /** A word of the kind, such as `PUT`. */
-  readonly word?: string | undefined;
-  readonly node?: NodeId | undefined;
-  /** The number of selected events that pass first. */
-  readonly skip: number;
-  /** Whether the node sends and writes nothing more after the event. The caller must then kill it at the same instant. */
-  readonly halts: boolean;
-}
-
-/** An event of one node. */
-export interface NodeEvent extends EventKind {
-  readonly node: NodeId;
-  /** A wait that begins `leadMs` before this event, and lets `skip` events of this kind and node pass, finds it again. */
-  readonly leadMs: number;
-  readonly skip: number;
-}
-
 /** Faults that strike at an event of a node, and not at a time. */
 export interface EventFaults {
   /**
@@ -245,6 +214,8 @@ export interface EventFaults {
    * false if the event has happened already.
    */
   waitFor(filter: EventFilter, happened: (event: NodeEvent) => void): () => boolean;
+  /** @internal */
+  readonly steps?: Steps;
 }
 
 /** Means of exponential distributions. Each message and each sync takes such a time longer. */
@@ -277,6 +248,8 @@ export type LateCounts = { readonly [fate in 'once' | 'twice']: { readonly [kind
 export interface TimingFaults {
   setScale(layer: string, scale: TimeScale | undefined): Promise<number>;
   setLateness(layer: string, lateness: Lateness | undefined): Promise<LateCounts>;
+  /** @internal As `setLateness`, which also heals it, but the fates follow from the steps of the nodes. */
+  aim?(layer: string, aimOf: (steps: Steps) => MessageAim): Promise<LateCounts>;
 }
 
 /** What happens to the calls of a system to the stand-ins for these hosts. */

@@ -7,9 +7,11 @@ import { UserError } from '../harness/core/errors.ts';
 import { didYouMean, parseDecimal } from '../harness/core/input.ts';
 import { joinNames } from '../harness/core/wording.ts';
 import { type FaultEvent, fieldsIn } from '../histories/faults.ts';
+import { ADVERSARY, adversary } from './adversary/index.ts';
 import { clock } from './clock.ts';
 import { compound } from './compound.ts';
 import { crash } from './crash.ts';
+import { cueText, hasCue } from './cue.ts';
 import { familyOf } from './decision.ts';
 import { disk } from './disk.ts';
 import { kill } from './kill.ts';
@@ -37,6 +39,7 @@ const builtIn = {
   crash,
   slow,
   late,
+  adversary,
 } as const satisfies Record<string, BuiltInFamily>;
 /** The name of a built-in nemesis. */
 export type NemesisName = keyof typeof builtIn;
@@ -60,8 +63,12 @@ export const traitsOf = (name: string): Traits => TRAITS.get(familyOf(name)) ?? 
 export const aimsAtLeader = (name: string): boolean =>
   needsLeader(name) || (traitsOf(name).leaderShapes ?? []).some((shape) => name.split(/[:+]/).includes(shape));
 
-/** Whether this word has a meaning in `--nemesis`, or can get one from a field of the target. */
-export const isBuiltInName = (name: string): boolean => TRAITS.has(name) || name === 'all' || name === 'none';
+/**
+ * Whether this word has a meaning in `--nemesis`, or can get one from a field of the target. A scenario may replace the
+ * adversary, because that name was free in 0.3.0.
+ */
+export const isBuiltInName = (name: string): boolean =>
+  (TRAITS.has(name) && name !== ADVERSARY) || name === 'all' || name === 'none';
 
 /** The words of a name such as `kill:n1+n3` that are the names of nodes. */
 export function nodesNamedBy(name: string): readonly string[] {
@@ -76,7 +83,9 @@ export function sentencesOf({ nemesis, f, phase, decision = null, outcome }: Fau
   const text = names && (phase === 'once' ? `${nemesis} hits ${names}` : `${nemesis} is active on ${names}`);
   const plain = { text: text ?? `${nemesis} is active`, over: `${nemesis} has ended` };
   try {
-    return { ...plain, ...traitsOf(nemesis).describe?.({ f, value: decision }, outcome?.detail ?? {}) };
+    const op = { f, value: decision };
+    const told = { ...plain, ...traitsOf(nemesis).describe?.(op, outcome?.detail ?? {}) };
+    return hasCue(op) ? { ...told, text: `${told.text}, ${cueText(op)}` } : told;
   } catch {
     // The history is edited, or a target has its own nemesis with the name of a built-in one.
     return plain;

@@ -86,7 +86,7 @@ function latenessOf(op: FaultOp): Lateness {
   };
 }
 
-function outcomeOf({ once, twice }: LateCounts): FaultOutcome {
+export function outcomeOf({ once, twice }: LateCounts): FaultOutcome {
   const copies = sum(Object.values(twice));
   const bites = sum(Object.values(once)) + copies;
   if (bites === 0) return { bites };

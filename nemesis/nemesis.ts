@@ -17,6 +17,7 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
+import type { Steps } from './steps.ts';
 
 export type { FaultOp, FaultOutcome } from './faults.ts';
 
@@ -69,6 +70,26 @@ export interface RoundCounter {
   total(): FaultOutcome;
 }
 
+/** @internal For a nemesis that injects the faults of others in reaction to the steps of nodes. */
+export interface Reactions {
+  /** Its faults are recorded as theirs, and each of them heals its own. */
+  readonly nemeses: readonly Nemesis[];
+  /** Called once in a run, and never in a reproduction. The result gets each of its own decisions. */
+  begin(context: ReactionContext): (op: FaultOp) => void;
+}
+
+/** @internal Nothing of this has an effect after the load. */
+export interface ReactionContext {
+  readonly steps: Steps;
+  readonly random: Random;
+  view(): ClusterView;
+  after(ms: number, act: () => void): void;
+  /** A decision with a cue needs the event that has just happened. Others are injected at once. */
+  inject(op: FaultOp, event?: NodeEvent): void;
+  /** A new client sends one operation to this node, if the workload allows that. `then` follows its success. */
+  visit(node: NodeId, access: 'read' | 'write', then?: () => void): void;
+}
+
 /** Injects one kind of fault, and heals it. */
 export interface Nemesis<C extends FaultKind = FaultKind> {
   /** The full name with the shape, as in `--nemesis`: `partition`, `partition:bridge`. */
@@ -81,6 +102,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly startsAtOnce?: boolean;
   readonly trigger?: Trigger;
   readonly scenario?: Scenario;
+  /** @internal */
+  readonly reactions?: Reactions;
   /** Alternative sets of link effects. The environment must support all effects of at least one set. */
   readonly effects?: readonly (readonly LinkEffect[])[];
   /** It has to know which messages compete, so the target must define `attemptOf`. */

@@ -56,10 +56,10 @@ export function scenarioFamily(name: string, steps: readonly string[], families:
   };
 }
 
-/** The nemeses under whose names decisions are recorded: also the steps of scenarios, each one once. */
+/** The nemeses under whose names decisions are recorded: also those that others play, each one once. */
 export const withSteps = (nemeses: readonly Nemesis[]): readonly Nemesis[] =>
   nemeses
-    .flatMap((one) => [...(one.scenario?.steps ?? []), one])
+    .flatMap((one) => [...(one.scenario?.steps ?? one.reactions?.nemeses ?? []), one])
     .filter((one, index, all) => all.findIndex(({ name }) => name === one.name) === index);
 
 function scenarioNemesis(name: string, texts: readonly string[], moves: readonly Move[]): Nemesis {

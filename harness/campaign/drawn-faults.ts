@@ -3,11 +3,21 @@
  * faults that the variant promises to survive, and if the user has named some, only those.
  */
 
+import { ADVERSARY, meansFor } from '../../nemesis/adversary/index.ts';
+import type { Means } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
-import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
+import {
+  aimsAtLeader,
+  nemeses as builtIn,
+  type NemesisFamilies,
+  resolveNemesis,
+  shapesOf,
+  traitsOf,
+} from '../../nemesis/index.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
+import { adversaryWith, meansWithin, survives } from '../plan/survived-faults.ts';
 import { type Amount, drawAmount, drawableShapes, type Entry, isFixed, isRealTime } from './entry.ts';
 import type { Way } from './ways.ts';
 
@@ -25,7 +35,7 @@ export interface FaultDraw {
 /** Returns the value of `--nemesis`: whole families or their shapes, each with its own interval. */
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
-  const sure = sureFaults(draw, random);
+  const sure = way.hasAdversary ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
   const all = faultsOf(entry, variant).filter((name) => nodes > 1 || !traitsOf(name).isBetweenNodes);
@@ -50,6 +60,27 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const names = [...new Set(drawn.filter((name, index) => entry.draws === undefined || !isSecond(name, index)))];
   const timed = (name: string): string => withInterval(name, draw, random);
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
+}
+
+/** The adversary, and at times a nemesis of the target, such as changes of members. Empty if it may use nothing. */
+function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
+  const { entry, target, variant } = draw;
+  const means = meansOf(entry, variant, target);
+  if (means.length === 0) return [];
+  const own = faultsOf(entry, variant).filter((name) => {
+    const { scenario } = resolveNemesis(name, target.nemeses) ?? {};
+    return !Object.hasOwn(builtIn, familyOf(name)) && scenario === undefined;
+  });
+  const hasOwn = own.length > 0 && random.chance(variant.faults === undefined ? 0.15 : 0.9);
+  return [adversaryWith(means), ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : [])];
+}
+
+/** What the adversary may use: what the variant survives, and if the user has named faults, only those. */
+export function meansOf(entry: Entry, variant: Variant, target: Target): readonly Means[] {
+  const promised = meansWithin(variant, target);
+  return isFixed(entry, 'nemeses')
+    ? promised.filter((one) => entry.nemeses.some((name) => meansFor(name).includes(one)))
+    : promised;
 }
 
 function sureFaults(
@@ -104,23 +135,13 @@ export const mayDraw = (entry: Entry, variant: Variant, name: string): boolean =
   (traitsOf(name).sharpens !== undefined && !isFixed(entry, 'nemeses') && survives(variant, name)) ||
   faultsOf(entry, variant).some((fault) => name === fault || name.startsWith(`${fault}:`));
 
-/** Whether the variant promises to survive this nemesis. */
-export function survives({ faults }: Variant, name: string): boolean {
-  if (faults === undefined) return true;
-  const isListed = (one: string): boolean => faults.some((fault) => one === fault || one.startsWith(`${fault}:`));
-  if (isListed(name)) return true;
-  const equals = Object.entries(traitsOf(name).sharpens ?? {});
-  const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));
-  return equals.length > 0 && (named.length > 0 ? named : equals).every(([, fault]) => isListed(fault));
-}
-
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {
   const { entry, variant, way } = draw;
   if (way.sharpFaults === undefined || isFixed(entry, 'nemeses')) return [];
   const { offers } = environmentOf(draw.target, entry.env, entry.options);
   return Object.keys(builtIn).flatMap((family) => {
     const { sharpens: equals, likelyWord, lastsWholeRun } = traitsOf(family);
-    if (equals === undefined) return [];
+    if (equals === undefined || family === ADVERSARY) return [];
     const isOffered = families[family]?.needs.every((kind) => offers.has(kind));
     const isListed = faultsOf(entry, variant).some((name) => familyOf(name) === family);
     const all = Object.keys(equals);

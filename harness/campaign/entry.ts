@@ -16,8 +16,10 @@ import type { EnvironmentOptions } from '../environments/options.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 
 /** Increase it if the same seed and number give another plan than in the last release. */
-export const DRAWS_VERSION = 3;
-/** It has the same mix, but begins with it. */
+export const DRAWS_VERSION = 4;
+/** That of 0.3.0. */
+export const DRAWS_WITHOUT_ADVERSARY = 3;
+/** It has the mix of 0.3.0, but begins with it. */
 export const DRAWS_WITHOUT_CLASSICS = 2;
 
 export type Amounts = { readonly [field in keyof typeof SWARM]: Amount };
@@ -46,7 +48,7 @@ export interface Entry extends Amounts {
   readonly usesAllMinutes?: true;
   /** Left out in campaigns of 0.2.0 and earlier, whose runs are all drawn in one way. */
   readonly draws?: {
-    readonly version: typeof DRAWS_VERSION | typeof DRAWS_WITHOUT_CLASSICS;
+    readonly version: typeof DRAWS_VERSION | typeof DRAWS_WITHOUT_ADVERSARY | typeof DRAWS_WITHOUT_CLASSICS;
     /** The fields that the user has set. A way to draw replaces only the others. */
     readonly fixed: readonly string[];
   };

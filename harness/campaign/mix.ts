@@ -6,11 +6,21 @@ import type { Target } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { showsSteps } from '../plan/survived-faults.ts';
 import { repeatedClassics } from './classics.ts';
 import { costOf } from './cost.ts';
-import { type Entry, isFixed, isRealTime } from './entry.ts';
+import { meansOf } from './drawn-faults.ts';
+import { DRAWS_WITHOUT_ADVERSARY, type Entry, isFixed, isRealTime, variantsOf } from './entry.ts';
 import { drawPlan } from './swarm.ts';
-import { DURABILITY_WAYS, FIRST_WAY, REAL_WAYS, SERVICE_WAYS, SIMULATED_WAYS, type Way } from './ways.ts';
+import {
+  DURABILITY_WAYS,
+  FIRST_WAY,
+  PROTOCOL_WAYS,
+  REAL_WAYS,
+  SERVICE_WAYS,
+  SIMULATED_WAYS,
+  type Way,
+} from './ways.ts';
 
 /** The number of plans from which the mean cost of a way is estimated. */
 const SAMPLES = 12;
@@ -60,9 +70,16 @@ function wayAt(position: number, weights: Weights): Way {
 
 function waysOf(entry: Entry, target: Target): readonly Way[] {
   if (isRealTime(entry)) return REAL_WAYS;
+  if ((entry.draws?.version ?? 0) > DRAWS_WITHOUT_ADVERSARY && mayHaveAdversary(entry, target)) return PROTOCOL_WAYS;
   const ways = target.services === undefined ? SIMULATED_WAYS : SERVICE_WAYS;
   return mayKeepOwnFiles(target) && !isFixed(entry, 'nemeses') ? [...ways, ...DURABILITY_WAYS] : ways;
 }
+
+/** Faults at steps have no interval, so a user who sets one gets faults by the clock. */
+const mayHaveAdversary = (entry: Entry, target: Target): boolean =>
+  showsSteps(target, entry.env) &&
+  !isFixed(entry, 'nemesisIntervalSeconds') &&
+  variantsOf(target).some((variant) => meansOf(entry, variant, target).length > 0);
 
 const mayKeepOwnFiles = (target: Target): boolean =>
   target.isNodeService === true &&

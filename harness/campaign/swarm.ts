@@ -16,6 +16,7 @@ import type { Random } from '../core/random.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { DEFAULTS, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
+import { meansWithin } from '../plan/survived-faults.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
 import { drawNemeses, faultsOf, mayDraw } from './drawn-faults.ts';
@@ -192,7 +193,15 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
     : sized;
   const { onlyFault } = way;
   const allowing = onlyFault ? preferring(fitting, (one) => mayDraw(entry, one, onlyFault.name)) : fitting;
-  return allowing.flatMap((one) => Array<Variant>((one.weight ?? 1) * (one.isExtreme ? way.extremes : 1)).fill(one));
+  const weightOf = (one: Variant): number =>
+    (one.weight ?? 1) * (one.isExtreme ? way.extremes : 1) * (way.hasAdversary ? fitForAdversary(one, target) : 1);
+  return allowing.flatMap((one) => Array<Variant>(weightOf(one)).fill(one));
+}
+
+/** Chains of faults need many means, and are much more likely among few nodes. */
+function fitForAdversary(variant: Variant, target: Target): number {
+  const isSmall = variant.nodes?.some((size) => size <= 3) ?? true;
+  return 1 + meansWithin(variant, target).length * (isSmall ? 2 : 1);
 }
 
 const preferring = <T>(all: readonly T[], isPreferred: (one: T) => boolean): readonly T[] =>

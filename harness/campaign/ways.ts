@@ -38,6 +38,8 @@ export interface Way {
   readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
   /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. */
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
+  /** Its runs have the adversary. Other nemeses are drawn only if the variant survives none of its means. */
+  readonly hasAdversary?: true;
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
   /** Its runs may be too small for a checker to have anything to judge. */
@@ -147,6 +149,32 @@ export const SIMULATED_WAYS: readonly Way[] = [
   // Large clusters, long logs, and faults that outlast every timeout.
   { ...FIRST_WAY, share: 12, maxCost: 20_000, extremes: 1, sharpFaults: 0.1, readBack: 0.5 },
 ];
+
+/** A few clients on one or two keys, so that each wrong value is read, and most steps belong to recoveries. */
+export const ADVERSARIAL_WAY: Way = {
+  ...SMALL,
+  name: 'adversarial',
+  share: 200,
+  hasAdversary: true,
+  amounts: {
+    nodes: choices(3, 3, 3, 3, 3, 4, 5, 5),
+    clients: range(2, 5),
+    rate: range(4, 40),
+    timeLimitSeconds: range(3, 8),
+    nemesisIntervalSeconds: range(0.2, 1),
+    keyCount: choices(1, 1, 1, 1, 2, 3),
+    opsPerKey: choices(10, 50, 200),
+    opTimeoutSeconds: choices(0.3, 0.5, 2, 4),
+  },
+  maxCost: 300,
+  nemesisCounts: [1, 2],
+  failoverSeconds: [0, 0, 0.1],
+  readerShares: [undefined, undefined, undefined, 0.4],
+  readBack: 0.1,
+  extremes: 2,
+};
+
+export const PROTOCOL_WAYS: readonly Way[] = [ADVERSARIAL_WAY, ...SIMULATED_WAYS];
 
 /** So much load that a fault finds work in progress, and faults so long that another replica takes the work over. */
 const BUSY = {

@@ -318,6 +318,8 @@ export interface MessageFate {
   readonly repeatAfterNs?: number;
   /** Whether the later segments of its TCP connection wait for it. */
   readonly holdsConnection?: boolean;
+  /** @internal Gets a function that makes a copy arrive, at any later time, and also if the message is lost. */
+  readonly keep?: (repeat: (afterNs: number) => void) => void;
 }
 
 /**
@@ -330,6 +332,8 @@ export interface ClusterObserver {
   sent(timeNs: number, message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void;
   /** The nemesis `late` has given this fate to the message that was just sent. */
   late?(fate: MessageFate): void;
+  /** @internal A nemesis has just decided that a copy of this earlier message arrives at `arrivalNs`. */
+  repeated?(message: number, arrivalNs: number): void;
   /** Called once for each copy that arrives. */
   delivered(timeNs: number, message: number): void;
   dropped(timeNs: number, message: number, why: DropReason): void;

@@ -42,6 +42,7 @@ import {
   type TestPlan,
   threadsOf,
 } from './plan.ts';
+import { withPromisedMeans } from './survived-faults.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -62,7 +63,12 @@ export function planOf(options: PlanOptions): TestPlan {
   });
   if (objection !== undefined) throw new UserError(objection);
   const environment = checkedEnvironment(target, options);
-  const nemesis = checkedNemeses({ target, environment, options });
+  const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options }), target, {
+    env: environment.name,
+    workload: workload.name,
+    settings,
+    nodes: options.nodes,
+  });
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
   return {
     version: RUN_VERSION,

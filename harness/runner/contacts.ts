@@ -1,4 +1,6 @@
 /** Tells which node a client contacts first. Clients are spread over the nodes. */
+
+import { isAdversary } from '../../nemesis/adversary/index.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Target } from '../../targets/target.ts';
 import { zonesOf } from '../environments/zones.ts';
@@ -8,7 +10,7 @@ import { contactAfterFailover } from './failover.ts';
 
 interface ContactContext {
   readonly plan: TestPlan;
-  readonly target: Pick<Target, 'contacts'>;
+  readonly target: Pick<Target, 'contacts'> & Partial<Pick<Target, 'nemeses'>>;
 }
 
 /**
@@ -16,13 +18,17 @@ interface ContactContext {
  * with `failoverSeconds` the next one.
  */
 export function contactOf(context: ContactContext, process: number): NodeId {
-  const { concurrency, failoverSeconds, reproduction } = context.plan;
+  const { concurrency, reproduction } = context.plan;
   const nodes = contactsOf(context);
-  if (reproduction === undefined && failoverSeconds && !hasEpisodes(context.plan)) {
+  if (reproduction === undefined && hasVisitors(context) && !hasEpisodes(context.plan)) {
     return contactAfterFailover({ nodes, concurrency, zones: zonesOf(context.plan, nodes) }, process);
   }
   return homeOf(context, process);
 }
+
+/** Whether new clients may read from any node. The number of a process must then tell its contact. */
+export const hasVisitors = ({ plan, target }: ContactContext): boolean =>
+  Boolean(plan.failoverSeconds) || plan.nemesis.split(/[,@]/).some((name) => isAdversary(name, target.nemeses));
 
 /** The node that the first process of this client's thread contacts. */
 export function homeOf(context: ContactContext, process: number): NodeId {

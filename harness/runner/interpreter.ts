@@ -135,28 +135,29 @@ export class Interpreter {
   }
 
   /**
-   * A new client reads from this node, as part of the load. Resolves after its operation, or at once without `failover`
-   * and after the load.
+   * A new client sends one operation to this node, as part of the load. Resolves with whether it has succeeded, or at
+   * once without `failover` and after the load.
    */
-  async visit(node: NodeId): Promise<void> {
+  async visit(node: NodeId, access: 'read' | 'write' = 'read'): Promise<boolean> {
     const { clock, failover, reads } = this.#options;
-    if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return;
+    if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return false;
     try {
       this.#workers.time = clock.now();
-      const invocation = this.#drawRead(reads);
+      const invocation = this.#drawVisit(reads, access);
       const process = failover.visitor(node);
-      if (invocation === undefined) return;
-      await this.#send({ process, invocation, invokedAtNs: this.#workers.time, thread: undefined });
+      if (invocation === undefined) return false;
+      return (await this.#send({ process, invocation, invokedAtNs: this.#workers.time, thread: undefined })) === 'ok';
     } catch (error) {
       this.#fail(error);
+      return false;
     }
   }
 
   /**
-   * Draws operations from the load until one is a read. A read does not change the generator, so visits leave the load
-   * as it is. If the load has no reads, the last operation is taken from it, without delaying the next one.
+   * Draws operations from the load until one fits. A read does not change the generator, so it leaves the load as it
+   * is. A write, or the last operation of a load without reads, is taken from it, without delaying the next one.
    */
-  #drawRead(reads: readonly string[]): Invocation | undefined {
+  #drawVisit(reads: readonly string[], access: 'read' | 'write'): Invocation | undefined {
     const { threads, random, time } = this.#workers;
     const context = {
       time,
@@ -170,8 +171,9 @@ export class Interpreter {
       const next = this.#generator?.op(context) ?? null;
       if (next === null || next.scheduled === 'pending') return undefined;
       const { op } = next.scheduled;
-      if (reads.includes(op.f)) return op;
-      if (draw < MAX_DRAWS) continue;
+      const isRead = reads.includes(op.f);
+      if (isRead && access === 'read') return op;
+      if (access === 'read' ? draw < MAX_DRAWS : isRead || this.#options.awaited?.includes(op.f)) continue;
       this.#generator = next.rest;
       return op;
     }
@@ -318,9 +320,9 @@ export class Interpreter {
   #watch(call: Call): void {
     const { clock, failover, reads, awaited } = this.#options;
     if (failover === undefined || reads === undefined || !this.#mayLeave) return;
-    if (awaited?.includes(call.invocation.f)) return;
+    if (awaited?.includes(call.invocation.f) || failover.stays(call.thread ?? 0)) return;
     clock.at(clock.now() + failover.patienceNs, () => {
-      if (call.thread === undefined || failover.stays(call.thread)) return;
+      if (call.thread === undefined) return;
       if (!failover.isWorthLeaving(call.invokedAtNs, clock.now())) return this.#watch(call);
       this.#completions.push({ call, outcome: undefined });
       this.#step();

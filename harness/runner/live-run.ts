@@ -20,7 +20,7 @@ import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
-import { contactOf, contactsOf } from './contacts.ts';
+import { contactOf, contactsOf, hasVisitors } from './contacts.ts';
 import type { Coverage } from './coverage.ts';
 import type { Deployment } from './deployment.ts';
 import { runEpisodes } from './episode-phases.ts';
@@ -159,6 +159,7 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
+      visit: (node, access) => this.#interpreter.visit(node, access),
     });
   }
 
@@ -446,14 +447,14 @@ const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(no
 
 function failoverOf(test: Test): Failover | undefined {
   const { concurrency, failoverSeconds, opTimeoutSeconds } = test.plan;
-  if (!failoverSeconds) return undefined;
+  if (!hasVisitors(test)) return undefined;
   const nodes = contactsOf(test);
   return new Failover({
     nodes,
     zones: zonesOf(test.plan, nodes),
     concurrency,
-    patienceNs: secondsToNs(failoverSeconds),
+    patienceNs: secondsToNs(failoverSeconds || opTimeoutSeconds),
     retryNs: secondsToNs(opTimeoutSeconds),
-    staying: readersOf(test.plan),
+    staying: failoverSeconds ? readersOf(test.plan) : concurrency,
   });
 }

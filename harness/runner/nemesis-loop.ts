@@ -5,8 +5,10 @@
  */
 
 import { HEAL_ALL } from '../../histories/faults.ts';
-import type { Faults } from '../../nemesis/faults.ts';
-import type { FaultOp, FaultOutcome, Nemesis, RoundCounter, Trigger } from '../../nemesis/nemesis.ts';
+import { isReaction, triggerOf } from '../../nemesis/cue.ts';
+import { textOf } from '../../nemesis/decision.ts';
+import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
+import type { FaultOp, FaultOutcome, Nemesis, RoundCounter } from '../../nemesis/nemesis.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import {
   type FaultSchedule,
@@ -14,10 +16,11 @@ import {
   type RandomScheduleOptions,
   type ScheduledFault,
 } from '../../nemesis/schedule.ts';
-import type { Zone } from '../../targets/runtime.ts';
+import type { NodeId, Zone } from '../../targets/runtime.ts';
 import type { Json } from '../core/json.ts';
+import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
-import type { Recorder } from './interpreter.ts';
+import type { Interpreter, Recorder } from './interpreter.ts';
 import { TriggeredFaults } from './triggered-faults.ts';
 
 interface NemesisLoopOptions extends RandomScheduleOptions {
@@ -28,6 +31,12 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
+  readonly visit?: Interpreter['visit'];
+}
+
+interface EventOptions {
+  readonly event?: NodeEvent | undefined;
+  readonly missed?: ScheduledFault['missed'] | undefined;
 }
 
 export class NemesisLoop {
@@ -36,6 +45,8 @@ export class NemesisLoop {
   readonly #triggered: TriggeredFaults;
   /** By the name of the scenario. */
   readonly #rounds = new Map<string, RoundCounter>();
+  /** By the name of the nemesis. */
+  readonly #reactors = new Map<string, (op: FaultOp) => void>();
   #wakeUp: (() => void) | undefined;
   #stopped = false;
 
@@ -108,32 +119,69 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { nemesis, decide } = fault;
-    const { cluster, faults = cluster.faults, zones } = this.#options;
+    const { cluster, zones, schedule } = this.#options;
+    const { nemesis, decide, missed } = fault;
     const op = decide(zones === undefined ? cluster.view() : { ...cluster.view(), zones });
     if (op === undefined) return;
-    if (nemesis.trigger !== undefined) return this.#injectAtEvent(fault, op, nemesis.trigger);
-    const { name } = nemesis.scenario?.stepOf(op) ?? nemesis;
-    this.#record(op.f, { nemesis: name, decision: op.value });
-    const outcome = await nemesis.invoke(faults as Faults, op);
-    this.#rounds.get(nemesis.name)?.add(op, outcome);
-    this.#record(op.f, { nemesis: name, decision: op.value, ...this.#outcomeFields(outcome) });
+    if (this.#injectsAtEvent(nemesis, op, { missed })) return;
+    this.#recordDecision(nemesis, op);
+    const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
+    this.#recordOutcome(nemesis, op, outcome);
+    // A given schedule has the reactions among its faults.
+    if (schedule === undefined) this.#reactorOf(nemesis)?.(op);
   }
 
-  /** The end of such a fault follows from its decision, so the history has only its outcome. */
-  #injectAtEvent({ nemesis, missed }: ScheduledFault, op: FaultOp, trigger: Trigger): void {
-    const { cluster, faults = cluster.faults } = this.#options;
-    // Visits would put off a pause, which has to begin at the instant of its event.
-    const exact = { ...faults, pause: cluster.faults.pause } as Faults;
-    const carryOut = async (one: FaultOp): Promise<void> => {
-      const outcome = await nemesis.invoke(exact, one);
-      this.#record(one.f, { nemesis: nemesis.name, decision: one.value, ...this.#outcomeFields(outcome) });
-    };
+  /** Returns false if the decision waits for no event. If the fault ends by itself, the history has only the outcome of its end. */
+  #injectsAtEvent(nemesis: Nemesis, op: FaultOp, { event, missed }: EventOptions): boolean {
+    const trigger = triggerOf(nemesis, op);
+    if (trigger === undefined) return false;
+    const faults = this.#faultsFor(nemesis, op);
+    const end = async (one: FaultOp): Promise<void> =>
+      this.#recordOutcome(nemesis, one, await nemesis.invoke(faults, one));
     const begin = (decided: FaultOp): Promise<void> => {
-      this.#record(decided.f, { nemesis: nemesis.name, decision: decided.value });
-      return carryOut(decided);
+      this.#recordDecision(nemesis, decided);
+      return end(decided);
     };
-    this.#triggered.add({ op, trigger, begin, end: carryOut, missed: () => missed?.() });
+    this.#triggered.add({ op, trigger, event, begin, end, missed: () => missed?.() });
+    return true;
+  }
+
+  /** Visits would put off a fault that has to begin at its instant. */
+  #faultsFor({ trigger }: Nemesis, op: FaultOp): Faults {
+    const { cluster, faults = cluster.faults } = this.#options;
+    if (isReaction(op)) return cluster.faults as Faults;
+    return (trigger === undefined ? faults : { ...faults, pause: cluster.faults.pause }) as Faults;
+  }
+
+  #reactorOf({ name, reactions }: Nemesis): ((op: FaultOp) => void) | undefined {
+    if (reactions === undefined || this.#reactors.has(name)) return this.#reactors.get(name);
+    const { cluster, random, visit } = this.#options;
+    const { clock } = cluster;
+    const reactor = reactions.begin({
+      steps: offered(cluster.faults.event?.steps),
+      random: random.fork(`reactions/${name}`),
+      view: () => cluster.view(),
+      after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
+      visit: (node, access, then) => void visit?.(node, access).then((hasSucceeded) => hasSucceeded && then?.()),
+      inject: (op, event) => {
+        const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
+        if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);
+        if (this.#stopped || this.#injectsAtEvent(nemesis, op, { event })) return;
+        this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide: () => op }));
+      },
+    });
+    this.#reactors.set(name, reactor);
+    return reactor;
+  }
+
+  #recordDecision(nemesis: Nemesis, op: FaultOp): void {
+    this.#record(op.f, { nemesis: (nemesis.scenario?.stepOf(op) ?? nemesis).name, decision: op.value });
+  }
+
+  #recordOutcome(nemesis: Nemesis, op: FaultOp, outcome: FaultOutcome): void {
+    this.#rounds.get(nemesis.name)?.add(op, outcome);
+    const { name } = nemesis.scenario?.stepOf(op) ?? nemesis;
+    this.#record(op.f, { nemesis: name, decision: op.value, ...this.#outcomeFields(outcome) });
   }
 
   /**

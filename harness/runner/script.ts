@@ -25,6 +25,7 @@ import {
   type ScriptedOperation,
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
+import { CuedCopies } from './cued-copies.ts';
 
 export class Script {
   readonly reproduction: Reproduction;
@@ -225,24 +226,37 @@ class ScriptedMessages implements MessageOverrides {
   readonly latencyNs?: number;
   readonly syncNs?: number;
   readonly #names: MessageNames;
+  readonly #copies: CuedCopies;
   /** Events that have not found their message, by link and in the order of their times. */
   readonly #pending = new Map<string, MessageEvent[]>();
 
   constructor({ messages, timing }: Pick<Reproduction, 'messages' | 'timing'>, names: MessageNames) {
     this.#names = names;
+    this.#copies = new CuedCopies(messages);
     if (timing.messages === 'constant') this.latencyNs = LATENCY_NS;
     if (timing.syncs === 'constant') this.syncNs = SYNC_NS;
     for (const event of messages.toSorted((a, b) => a.afterMs - b.afterMs)) {
+      if (event.cue !== undefined) continue;
       const link = linkOf(event.from, event.to);
       this.#pending.set(link, [...(this.#pending.get(link) ?? []), event]);
     }
   }
 
   fateOf(timeNs: number, from: NodeId, to: NodeId, bytes: Uint8Array): MessageFate | undefined {
+    const keep = this.#copies.keeperOf(timeNs, from, to, () => this.#namesOf(bytes));
+    const fate = this.#takeFate(timeNs, from, to, bytes);
+    return keep === undefined ? fate : { ...fate, keep };
+  }
+
+  #namesOf(bytes: Uint8Array): readonly (string | undefined)[] {
+    return [undefined, this.#names.nameOf(bytes), this.#names.kindOf?.(bytes)];
+  }
+
+  #takeFate(timeNs: number, from: NodeId, to: NodeId, bytes: Uint8Array): MessageFate | undefined {
     if (this.#pending.size === 0) return undefined;
     const pending = this.#pending.get(linkOf(from, to));
     if (pending?.[0] === undefined || nsOf(pending[0].afterMs) > timeNs) return undefined;
-    const names = [undefined, this.#names.nameOf(bytes), this.#names.kindOf?.(bytes)];
+    const names = this.#namesOf(bytes);
     const index = pending.findIndex(
       (event) => nsOf(event.afterMs) <= timeNs && names.some((name) => isKind(event.name, name)),
     );
@@ -253,7 +267,7 @@ class ScriptedMessages implements MessageOverrides {
   }
 
   neverSent(): Mismatch[] {
-    return [...this.#pending.values()].flat().map((event) => ({
+    return [...this.#pending.values(), this.#copies.unfinished].flat().map((event) => ({
       event: `${event.fate} of ${event.name ?? 'a message'} from ${event.from} to ${event.to} after ${event.afterMs / 1000} s`,
       why: 'no such message was sent',
     }));

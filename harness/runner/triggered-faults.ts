@@ -2,14 +2,18 @@
  * Carries out faults that wait for an event of a node. They wait beside the schedule, so other faults go on meanwhile.
  * The history gets a fault at the instant of its event, and nothing if the event never happens.
  */
+
+import { type CueTrigger, lagMsOf } from '../../nemesis/cue.ts';
 import { type NodeEvent, offered } from '../../nemesis/faults.ts';
-import type { FaultOp, Trigger } from '../../nemesis/nemesis.ts';
+import type { FaultOp } from '../../nemesis/nemesis.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 
 export interface TriggeredFault {
   readonly op: FaultOp;
-  readonly trigger: Trigger;
+  readonly trigger: CueTrigger;
+  /** Its event, if that is happening now. */
+  readonly event?: NodeEvent | undefined;
   begin(op: FaultOp): Promise<void>;
   end(op: FaultOp): Promise<void>;
   /** Called if the run ends before the event. */
@@ -32,8 +36,13 @@ export class TriggeredFaults {
   add(fault: TriggeredFault): void {
     const filter = fault.trigger.filterOf(fault.op);
     const events = offered(this.#cluster.faults.event);
-    const event = this.#wait<NodeEvent>((happened) => events.waitFor(filter, happened));
-    const task = this.#carryOut(fault, event)
+    const event = fault.event ?? this.#wait<NodeEvent>((happened) => events.waitFor(filter, happened));
+    this.track(this.#carryOut(fault, event));
+  }
+
+  /** `finished` also waits for this fault, and throws its error. */
+  track(injection: Promise<void>): void {
+    const task = injection
       .catch((error: unknown) => void this.#errors.push(error))
       .finally(() => this.#tasks.delete(task));
     this.#tasks.add(task);
@@ -56,22 +65,31 @@ export class TriggeredFaults {
     });
   }
 
-  async #carryOut({ op, trigger, begin, end, missed }: TriggeredFault, awaited: Promise<NodeEvent | undefined>) {
-    const event = await awaited;
+  async #carryOut(
+    { op, trigger, begin, end, missed }: TriggeredFault,
+    awaited: NodeEvent | Promise<NodeEvent | undefined>,
+  ) {
+    // No promise continues at the instant of a node's step, so the lag must begin in this call.
+    const event = awaited instanceof Promise ? await awaited : awaited;
     if (event === undefined) return missed();
+    if (lagMsOf(op) > 0 && !(await this.#sleep(lagMsOf(op)))) return;
     const decision = trigger.decide(op, event, this.#cluster.view());
     await begin(decision);
-    if (this.#isStopped) return;
-    const ending = trigger.endOf(decision);
+    const ending = trigger.endOf?.(decision);
+    if (ending !== undefined && (await this.#sleep(ending.afterMs))) await end(ending.op);
+  }
+
+  /** Undefined after `stop`. */
+  #sleep(ms: number): Promise<true | undefined> | undefined {
+    if (this.#isStopped) return undefined;
     const { clock } = this.#cluster;
-    const isDue = await this.#wait<true>((due) => {
-      const timer = clock.at(clock.now() + msToNs(ending.afterMs), () => due(true));
+    return this.#wait<true>((due) => {
+      const timer = clock.at(clock.now() + msToNs(ms), () => due(true));
       return () => {
         timer.cancel();
         return true;
       };
     });
-    if (isDue) await end(ending.op);
   }
 
   /** Resolves with undefined after `stop`. `start` returns a function that cancels the wait, unless it is too late. */

@@ -27,7 +27,7 @@ export interface VisitOptions {
   readonly nodes: readonly NodeId[];
   readonly clock: RunClock;
   /** Resolves when the visitor has its answer. */
-  visit(node: NodeId): Promise<void>;
+  visit(node: NodeId): Promise<unknown>;
   readonly failover?: { avoid(node: NodeId): void; stopAvoiding(node: NodeId): void } | undefined;
 }
 

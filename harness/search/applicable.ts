@@ -3,6 +3,7 @@
  * demand, with zod.
  */
 
+import { triggerOf } from '../../nemesis/cue.ts';
 import { nodesOf as affectedNodes } from '../../nemesis/decision.ts';
 import type { Faults } from '../../nemesis/faults.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../nemesis/index.ts';
@@ -42,7 +43,9 @@ export async function assertApplicable({ plan, target }: Targeted, file: string)
       checkOperation(operation, workload, inputs, (field, text) => reject(`${path}.${field}`, text));
   }
   const endpoints = plan.protocol === undefined ? nodes : [...nodes, ...Object.keys(maelstromServices)];
-  for (const [i, { from, to }] of messages.entries()) {
+  for (const [i, { from, to, cue }] of messages.entries()) {
+    for (const end of cue ? [cue.from, cue.to] : [])
+      checkNode(endpoints, end, (text) => reject(`messages[${i}].cue`, text));
     checkNode(endpoints, from, (text) => reject(`messages[${i}].from`, text));
     checkNode(endpoints, to, (text) => reject(`messages[${i}].to`, text));
   }
@@ -126,7 +129,7 @@ async function checkFault(
     return;
   }
   try {
-    const watched = nemesis.trigger?.filterOf(fault).node;
+    const watched = triggerOf(nemesis, fault)?.filterOf(fault).node;
     if (watched !== undefined && !nodes.includes(watched))
       throw new Error(`unknown node ${watched}; this run has ${nodes.join(', ')}`);
     await nemesis.invoke(dryRunFaults(nodes) as Faults, fault);
@@ -177,6 +180,7 @@ function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
         checkAmounts([scale?.latencyMs ?? 0, scale?.syncMs ?? 0]);
         return 0;
       },
+      aim: async () => ({ once: {}, twice: {} }),
       async setLateness(_layer, lateness) {
         checkAmounts([lateness?.maxMs ?? 0]);
         return { once: {}, twice: {} };

@@ -7,7 +7,7 @@ import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import type { Reproduction, Timing } from '../plan/reproduction/reproduction.ts';
+import { addressesOf, mapAddresses, type Reproduction, type Timing } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { contactsOf } from '../runner/contacts.ts';
 
@@ -134,7 +134,9 @@ function withTimes(
   const { operations, faults, messages, healAtMs, untilMs } = reproduction;
   const events = [
     ...faults.map((event) => ({ event, atMs: event.atMs, lane: 'faults' })),
-    ...messages.map((event, index) => ({ event, atMs: event.afterMs, lane: `message ${index}` })),
+    ...messages.flatMap((one, index) =>
+      addressesOf(one).map((event) => ({ event, atMs: event.afterMs, lane: `message ${index}` })),
+    ),
     ...operations.map((event) => ({ event, atMs: event.atMs, lane: `client ${event.client}` })),
   ]
     .filter(({ atMs }) => healAtMs === undefined || atMs < healAtMs)
@@ -152,7 +154,7 @@ function withTimes(
     ...reproduction,
     operations: operations.map((event) => ({ ...event, atMs: timeOf(event, event.atMs) })),
     faults: faults.map((event) => ({ ...event, atMs: timeOf(event, event.atMs) })),
-    messages: messages.map((event) => ({ ...event, afterMs: timeOf(event, event.afterMs) })),
+    messages: messages.map((one) => mapAddresses(one, (event) => ({ afterMs: timeOf(event, event.afterMs) }))),
     healAtMs: healAtMs === undefined ? undefined : healAtMs + laterMs,
     untilMs: Math.ceil(untilMs + laterMs + (healAtMs === undefined ? SLACK_MS + 3 * operationMs : 0)),
   };

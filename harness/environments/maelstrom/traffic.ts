@@ -110,6 +110,7 @@ export class Traffic {
       },
       state: (timeNs, node, state) => other?.state(timeNs, node, state),
       late: (fate) => other?.late?.(fate),
+      repeated: (message, arrivalNs) => other?.repeated?.(message, arrivalNs),
       ...(other?.event && { event: other.event.bind(other) }),
     };
   }

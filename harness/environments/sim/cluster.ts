@@ -11,7 +11,15 @@ import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest
 import type { Supervisor } from '../launch/supervisor.ts';
 import { CausalRecorder } from './causal-recorder.ts';
 import type { HostClock } from './clock.ts';
-import { ClientHost, type Host, type HostedNode, Incarnation, rescheduleTimers, type SimContext } from './host.ts';
+import {
+  ClientHost,
+  type Host,
+  type HostedNode,
+  Incarnation,
+  pendingTimers,
+  rescheduleTimers,
+  type SimContext,
+} from './host.ts';
 import { Invariants } from './invariants.ts';
 import { messageKindOf } from './message-kind.ts';
 import { MessageTiming } from './message-timing.ts';
@@ -56,9 +64,10 @@ export class SimCluster implements Cluster {
     const attemptOf = program.kind === 'program' ? program.attemptOf : undefined;
     const causes = observer?.event && new CausalRecorder(scheduler, observer.event.bind(observer));
     const watched = { scheduler, nodes: request.nodes, hidden: this.#hidden, kindOf: messageKindOf(program) };
-    const events = new NodeEvents(watched);
+    const events = new NodeEvents({ ...watched, timers: () => pendingTimers(scheduler) });
     const timing = new MessageTiming({
       ...watched,
+      steps: events.steps,
       portsOf: program.kind === 'service' ? portsOf : () => undefined,
       isConstant: overrides?.latencyNs !== undefined,
       repeatsRequests: program.toleratesDuplicates === true,

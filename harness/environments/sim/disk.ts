@@ -43,6 +43,11 @@ export class HostDisk extends DiskWithFaults {
     return file;
   }
 
+  get hasUnsyncedWrites(): boolean {
+    for (const file of this.#files.values()) if (!file.isDurable(file.lastWrite)) return true;
+    return false;
+  }
+
   /** Takes over all files of another disk. */
   copyFrom(other: HostDisk): void {
     for (const [name, source] of other.#files) {

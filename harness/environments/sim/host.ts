@@ -3,6 +3,8 @@
  * back their events while it is paused. Messages are addressed to the host, so a message sent before a restart reaches
  * the new incarnation, as a datagram would.
  */
+
+import type { PendingTimer } from '../../../nemesis/steps.ts';
 import type { InvariantStatement, NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
 import type { RunningNode } from '../../../targets/target.ts';
 import type { Random } from '../../core/random.ts';
@@ -48,15 +50,15 @@ export abstract class Host implements NetworkHost {
     this.networkRandom = context.random.fork(`network/${id}`);
   }
 
-  createDelivery(from: NetworkHost, message: Uint8Array, number: number): SimEvent {
-    return new MessageDelivery(from, this, message, number);
+  createDelivery(from: NetworkHost, message: Uint8Array, number: number, isPastCuts = false): SimEvent {
+    return new MessageDelivery(from, this, message, number, isPastCuts);
   }
 
   /** `sendingNs`: how long the message takes to leave the host. */
   send(to: NodeId, message: Uint8Array, sendingNs?: number): void {
     const { network, events } = this.context;
     network.send(this, to, message, sendingNs);
-    if (events.isWatching) events.saw(this, 'send', events.kindOf(this, to, message));
+    if (events.isWatching) events.saw(this, 'send', events.kindOf(this, to, message), to);
   }
 
   /** Reports a write to a file, or the end of its sync, to the faults that wait for one. */
@@ -384,6 +386,7 @@ class IncarnationEvent extends HostEvent {
 
 /** A timer of a host. Its deadline follows the monotonic clock of the host, so it moves when the drift changes. */
 class HostTimer extends HostEvent implements Timer {
+  readonly ms: number;
   /** On the monotonic clock of the host. */
   readonly #deadlineNs: number;
   readonly #incarnation: Incarnation;
@@ -394,6 +397,7 @@ class HostTimer extends HostEvent implements Timer {
     super(incarnation.host);
     if (!Number.isFinite(ms)) throw new RangeError(`a timer cannot fire after ${ms} ms`);
     this.#incarnation = incarnation;
+    this.ms = ms;
     this.#deadlineNs = incarnation.host.clock.monotonic() + msToNs(Math.max(ms, 0));
     this.#callback = callback;
   }
@@ -428,6 +432,18 @@ export function rescheduleTimers(host: Host): void {
     event instanceof HostTimer && event.host === host ? event.dueAt() : undefined,
   );
 }
+
+/** The timers that will fire, the earliest first. The order does not depend on the other events of the scheduler. */
+export function pendingTimers(scheduler: Scheduler): readonly PendingTimer[] {
+  return scheduler
+    .pending((event): event is HostTimer => event instanceof HostTimer && !event.isStale())
+    .map((timer) => ({ host: timer.host.id, ms: timer.ms, leftMs: nsToMs(timer.dueAt() - scheduler.now) }))
+    .sort((a, b) => a.leftMs - b.leftMs || a.ms - b.ms);
+}
+
+/** The cause of the step that this event begins. Undefined for messages and callbacks. */
+export const causeOfStep = (event: HostEvent): string | undefined =>
+  event instanceof HostTimer ? 'timer' : event instanceof SyncCompletion ? 'sync' : undefined;
 
 /** Lets the messages and syncs that are under way finish now, or after the time that `delayOf` gives them. */
 export function rescheduleInFlight(
@@ -503,9 +519,11 @@ class MessageDelivery extends HostEvent {
   readonly #from: NetworkHost;
   readonly #message: Uint8Array;
   readonly #number: number;
+  readonly #isPastCuts: boolean;
 
-  constructor(from: NetworkHost, to: Host, message: Uint8Array, number: number) {
+  constructor(from: NetworkHost, to: Host, message: Uint8Array, number: number, isPastCuts: boolean) {
     super(to);
+    this.#isPastCuts = isPastCuts;
     this.#from = from;
     this.#message = message;
     this.#number = number;
@@ -513,7 +531,7 @@ class MessageDelivery extends HostEvent {
 
   override fire(): boolean {
     const { context, networkCard } = this.host;
-    if (!context.network.passesCuts(this.#from, this.host, this.#number)) return false;
+    if (!this.#isPastCuts && !context.network.passesCuts(this.#from, this.host, this.#number)) return false;
     if (networkCard === undefined) return this.host.handle(this);
     context.causes?.received(this.host, this.#number);
     context.network.delivered(this.#number);
@@ -533,7 +551,7 @@ class MessageDelivery extends HostEvent {
     // Before the receiver runs, because it may decode in place.
     const kind = events.isWatching ? this.#kind() : undefined;
     this.host.incarnation?.receiver?.(this.#from.id, this.#message);
-    if (kind !== undefined) events.saw(this.host, 'receive', kind);
+    if (kind !== undefined) events.saw(this.host, 'receive', kind, this.#from.id);
   }
 
   #kind(): string | undefined {

@@ -1,20 +1,21 @@
 /**
- * Decides how much later each message arrives under the nemeses `slow` and `late`. A late segment of TCP holds up all
+ * Decides how much later each message arrives under the nemeses `slow`, `late` and `adversary`. A late segment of TCP holds up all
  * later ones of its connection, as a proxy with a full queue does. Otherwise a retransmission would replace it after
  * 200 ms. Segments are never repeated.
  */
 import type { LateCounts, Lateness } from '../../../nemesis/faults.ts';
-import { selectsKind } from '../../../nemesis/parameters.ts';
-import { logUniform } from '../../../nemesis/victims.ts';
+import type { MessageAim, Steps } from '../../../nemesis/steps.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { type Random, randomOf } from '../../core/random.ts';
+import type { Random } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
 import type { ClusterObserver, MessageFate } from '../environment.ts';
+import { AimedLate, type LateMessages, RandomlyLate } from './late-messages.ts';
 import type { MessageKindOf } from './message-kind.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export interface TimingOptions {
   readonly scheduler: Scheduler;
+  readonly steps: Steps;
   readonly nodes: readonly NodeId[];
   /** Hosts of the harness, which no fault affects. */
   readonly hidden: ReadonlySet<NodeId>;
@@ -32,6 +33,8 @@ interface TimedMessage {
   readonly from: { readonly id: NodeId; readonly networkRandom: Random };
   readonly to: NodeId;
   readonly bytes: Uint8Array;
+  readonly number: number;
+  readonly isCut: boolean;
 }
 
 export class MessageTiming {
@@ -57,9 +60,20 @@ export class MessageTiming {
   }
 
   setLateness(layer: string, lateness: Lateness | undefined): LateCounts {
+    return this.#replace(layer, lateness && new RandomlyLate(lateness));
+  }
+
+  setAim(layer: string, aimOf: (steps: Steps) => MessageAim): LateCounts {
+    const { steps, observer, scheduler } = this.#options;
+    const onCopy = (message: number, afterNs: number) => observer?.repeated?.(message, scheduler.now + afterNs);
+    return this.#replace(layer, new AimedLate(aimOf(steps), steps, onCopy));
+  }
+
+  #replace(layer: string, late: LateMessages | undefined): LateCounts {
     const counts = this.#late.get(layer)?.counts ?? { once: {}, twice: {} };
-    if (lateness === undefined) this.#late.delete(layer);
-    else this.#late.set(layer, new LateMessages(lateness));
+    this.#late.get(layer)?.end();
+    if (late === undefined) this.#late.delete(layer);
+    else this.#late.set(layer, late);
     this.#update();
     return counts;
   }
@@ -99,69 +113,26 @@ export class MessageTiming {
       if (slownessNs > 0 || fate?.holdsConnection) this.#heldUntilNs.set(connection, scheduler.now + delayNs);
       this.#update();
     }
-    return delayNs === 0 ? fate : { ...fate, delayNs };
+    return delayNs === (fate?.delayNs ?? 0) ? fate : { ...fate, delayNs };
   }
 
-  #drawLateFate({ from, bytes }: TimedMessage, isSegment: boolean): MessageFate | undefined {
+  #drawLateFate({ from, to, bytes, number, isCut }: TimedMessage, isSegment: boolean): MessageFate | undefined {
     const { kindOf, nodes, repeatsRequests, observer } = this.#options;
     const kind = this.#late.size === 0 ? undefined : kindOf(bytes);
     if (kind === undefined) return undefined;
     const mayRepeat = !isSegment && (repeatsRequests || nodes.includes(from.id));
+    const message = { from: from.id, to, kind, isCut, number, size: bytes.length, mayRepeat };
+    let kept: MessageFate | undefined;
     for (const late of this.#late.values()) {
-      const drawn = late.draw(kind, mayRepeat);
-      if (drawn === undefined) continue;
+      const drawn = late.draw(message);
+      if (!drawn?.delayNs && drawn?.repeatAfterNs === undefined) {
+        kept ??= drawn;
+        continue;
+      }
       const fate = isSegment ? { ...drawn, holdsConnection: true } : drawn;
       observer?.late?.(fate);
       return fate;
     }
-    return undefined;
-  }
-}
-
-/** If this many messages in a row were of kinds that are not picked, the next kind is. A run may have only two kinds. */
-const MAX_UNPICKED = 50;
-/** The shortest delay, as a share of the longest. A copy can also do harm soon after its original, as a second vote. */
-const SHORTEST = { once: 1 / 30, twice: 1 / 1_000 };
-
-/** The late messages of one nemesis. It has its own random stream, so the run stays the same if they become a script. */
-class LateMessages {
-  readonly #lateness: Lateness;
-  readonly #random: Random;
-  /** The share of late messages by kind; 0 if the kind is not picked. */
-  readonly #shares = new Map<string, number>();
-  readonly #counts = { once: new Map<string, number>(), twice: new Map<string, number>() };
-  #unpicked = 0;
-
-  constructor(lateness: Lateness) {
-    if (!(lateness.maxMs > 0)) throw new RangeError(`a message cannot be ${lateness.maxMs} ms late`);
-    this.#lateness = lateness;
-    this.#random = randomOf(lateness.seed);
-  }
-
-  get counts(): LateCounts {
-    return { once: Object.fromEntries(this.#counts.once), twice: Object.fromEntries(this.#counts.twice) };
-  }
-
-  draw(kind: string, mayRepeat: boolean): MessageFate | undefined {
-    const random = this.#random;
-    const { fates, maxMs } = this.#lateness;
-    if (!selectsKind(this.#lateness.kind, kind) || !random.chance(this.#shareOf(kind))) return undefined;
-    const fate = mayRepeat ? random.pick(fates) : 'once';
-    this.#counts[fate].set(kind, (this.#counts[fate].get(kind) ?? 0) + 1);
-    const delayNs = logUniform(msToNs(maxMs) * SHORTEST[fate], msToNs(maxMs), random);
-    return fate === 'once' ? { delayNs } : { repeatAfterNs: delayNs };
-  }
-
-  #shareOf(kind: string): number {
-    let share = this.#shares.get(kind);
-    const isOverdue = this.#unpicked >= MAX_UNPICKED;
-    if (share === undefined || (share === 0 && isOverdue)) {
-      const random = this.#random.fork(kind);
-      const isPicked = random.chance(this.#lateness.kinds) || isOverdue;
-      share = isPicked ? (this.#lateness.share ?? random.between(2, 60) / 100) : 0;
-      this.#shares.set(kind, share);
-    }
-    this.#unpicked = share > 0 ? 0 : this.#unpicked + 1;
-    return share;
+    return kept;
   }
 }

@@ -5,7 +5,8 @@
  *
  * A cut applies when a message is sent and again when it arrives, like a firewall at the receiver. So a cut also loses
  * messages that were sent before it. A message that was sent before the cut and arrives after its end gets through. A
- * message that has reached a paused host counts as arrived.
+ * message that has reached a paused host counts as arrived. A copy that is kept for later waits behind the firewall, so
+ * only a cut that has dropped its original can stop it.
  */
 
 import type { Link } from '../../../nemesis/faults.ts';
@@ -42,7 +43,7 @@ export interface NetworkHost {
   /** Base latency to each other host, by its index. Filled on the first message. */
   readonly baseLatencies: number[];
   /** Creates the event that delivers a message to this host. */
-  createDelivery(from: NetworkHost, message: Uint8Array, number: number): SimEvent;
+  createDelivery(from: NetworkHost, message: Uint8Array, number: number, isPastCuts?: boolean): SimEvent;
 }
 
 /** Optional observer, overrides for single messages, and what the program says about its messages. */
@@ -116,11 +117,21 @@ export class SimNetwork {
       return;
     }
     const path = this.links.from(from.id)?.get(toId);
+    const isCut = path?.some(({ link }) => link.cut) === true;
     let fate = this.#overrides?.fateOf(this.#scheduler.now, from.id, toId, message);
     if (this.#timing?.isActive || fate?.holdsConnection)
-      fate = this.#timing?.fateOf({ from, to: toId, bytes: message }, fate);
+      fate = this.#timing?.fateOf({ from, to: toId, bytes: message, number, isCut }, fate);
+    fate?.keep?.(this.#repeaterOf({ from, to, message: new Uint8Array(message), number }, !isCut));
     if (path === undefined && fate === undefined) this.#dispatch(from, to, message, number, sendingNs);
     else this.#sendThrough(path ?? [], fate, { from, to, message, number, sendingNs });
+  }
+
+  /** A copy draws no latency, so it changes the times of no other message. */
+  #repeaterOf({ from, to, message, number }: Delivery, isPastCuts: boolean): (afterNs: number) => void {
+    return (afterNs) => {
+      this.#counts.messagesDuplicated++;
+      this.#scheduler.push(this.#scheduler.now + afterNs, to.createDelivery(from, message.slice(), number, isPastCuts));
+    };
   }
 
   /** Returns undefined if the receiver talks only to the other copy of the sender. */

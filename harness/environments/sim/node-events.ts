@@ -7,7 +7,8 @@ import { isKind, selectsKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';
-import { type Scheduler, scheduleAt } from './scheduler.ts';
+import { NodeSteps, type StepOptions } from './node-steps.ts';
+import { scheduleAt } from './scheduler.ts';
 
 /** With more kinds, some of them contain data, such as a key. Faults would wait in vain for those. */
 const MAX_KINDS = 200;
@@ -35,9 +36,7 @@ interface Latest {
   beforeNs: number;
 }
 
-interface Options {
-  readonly scheduler: Scheduler;
-  readonly nodes: readonly NodeId[];
+interface Options extends StepOptions {
   readonly kindOf: MessageKindOf;
   /** Hosts of the harness, whose messages do not count. */
   readonly hidden: ReadonlySet<NodeId>;
@@ -46,6 +45,7 @@ interface Options {
 export class NodeEvents implements EventFaults {
   /** Callers check this first, so that other runs pay nothing. */
   isWatching = false;
+  readonly steps: NodeSteps;
   readonly #options: Options;
   readonly #kinds: (EventKind & { readonly seenOn: NodeId[] })[] = [];
   /** By action, kind and node. A joined key would have to be built and hashed for each event. */
@@ -55,6 +55,12 @@ export class NodeEvents implements EventFaults {
 
   constructor(options: Options) {
     this.#options = options;
+    this.steps = new NodeSteps(options, () => this.#beginWatching());
+  }
+
+  #beginWatching(): void {
+    if (!this.isWatching) this.#sinceNs = this.#options.scheduler.now;
+    this.isWatching = true;
   }
 
   /** The kinds that have happened, without those that a fault waits for. */
@@ -66,8 +72,7 @@ export class NodeEvents implements EventFaults {
   }
 
   waitFor(filter: EventFilter, happened: (event: NodeEvent) => void): () => boolean {
-    if (!this.isWatching) this.#sinceNs = this.#options.scheduler.now;
-    this.isWatching = true;
+    this.#beginWatching();
     const waiter = { filter, happened, toSkip: filter.skip, hasHappened: false };
     // Faults that wait for a new kind would pile up, and then hit every new kind. Only the latest one stays.
     if (filter.kind === undefined) {
@@ -90,7 +95,12 @@ export class NodeEvents implements EventFaults {
     if (name !== undefined && this.#options.nodes.includes(host.id)) this.saw(host, action, fileKind(name));
   }
 
-  saw({ id: node, incarnation, paused }: WatchedHost, action: NodeAction, kind: string | undefined): void {
+  saw(
+    { id: node, incarnation, paused }: WatchedHost,
+    action: NodeAction,
+    kind: string | undefined,
+    peer?: NodeId,
+  ): void {
     if (kind === undefined || incarnation === undefined || incarnation.retired) return;
     const byNode = this.#latestOf(action, kind);
     const isNew = byNode.size === 0 && this.#kinds.length < MAX_KINDS;
@@ -101,8 +111,14 @@ export class NodeEvents implements EventFaults {
     newOnNode?.seenOn.push(node);
     const latest = this.#note(byNode, node);
     if (paused) return;
+    const leadNs = Math.min(Math.floor((latest.timeNs - latest.beforeNs) / 2), MAX_LEAD_NS);
+    const event = { node, action, kind, skip: latest.simultaneous, leadMs: leadNs / NS_PER_MS };
+    // A sync ends before the step in which its node learns of it.
+    if (this.steps.isWatched && action !== 'sync') this.steps.add(event, peer);
+    let isTaken = false;
     for (const waiter of this.#waiters) {
       const { filter } = waiter;
+      if (isTaken && !filter.isShared) continue;
       if (!filter.actions.includes(action) || (filter.node ?? node) !== node) continue;
       const isNamed = (filter.kind ?? filter.word) !== undefined;
       const isFirst = filter.node === undefined ? isNew : newOnNode !== undefined;
@@ -111,11 +127,9 @@ export class NodeEvents implements EventFaults {
       waiter.hasHappened = true;
       this.#waiters.delete(waiter);
       if (filter.halts) incarnation.halt();
-      const leadNs = Math.min(Math.floor((latest.timeNs - latest.beforeNs) / 2), MAX_LEAD_NS);
-      const event = { node, action, kind, skip: latest.simultaneous, leadMs: leadNs / NS_PER_MS };
       // As an event of its own, because the code of the node is running now.
       scheduleAt(this.#options.scheduler, latest.timeNs, () => waiter.happened(event));
-      return;
+      isTaken ||= !filter.isShared;
     }
   }
 

@@ -14,7 +14,7 @@ import type { CrashKind, CrashLoss } from '../disk-faults.ts';
 import type { ClusterObserver, DeployRequest } from '../environment.ts';
 import type { Supervisor } from '../launch/supervisor.ts';
 import { stackOf } from '../stack.ts';
-import { Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
+import { causeOfStep, Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
 import type { Invariants } from './invariants.ts';
 import { ProcessEnded } from './process/service.ts';
 import { type Scheduler, scheduleAt } from './scheduler.ts';
@@ -84,6 +84,7 @@ export class NodeHost extends Host {
     }
     this.context.causes?.finished(this, incarnation.node.status());
     this.reportState();
+    this.#finishStep('start');
     invariants?.started(this, incarnation.node);
     return true;
   }
@@ -167,9 +168,18 @@ export class NodeHost extends Host {
     }
     this.context.causes?.finished(this, this.incarnation?.node?.status());
     this.reportState();
+    this.#finishStep(event);
     // Not inside the `try`: if an invariant check throws, that is an error of the harness and not of the node.
     if (this.incarnation?.node !== undefined) this.#options.invariants?.step(this, this.incarnation.node);
     return false;
+  }
+
+  #finishStep(event: HostEvent | 'start'): void {
+    const { steps } = this.context.events;
+    if (!steps.isWatched) return;
+    const status = this.incarnation?.retired === false ? this.incarnation.node?.status() : undefined;
+    if (status === undefined) steps.discard();
+    else steps.finish(this.id, status, event === 'start' ? event : causeOfStep(event), this.disk.hasUnsyncedWrites);
   }
 
   /** A service is right to end when its disk returns errors. It starts again when the disk works. */
@@ -196,6 +206,7 @@ export class NodeHost extends Host {
   }
 
   #recordCrash(error: unknown): void {
+    this.context.events.steps.discard();
     if (this.disk.hasPageCache && this.disk.hadErrors) {
       this.#endAfterDiskErrors(error);
       return;

@@ -95,6 +95,13 @@ export class Scheduler {
     this.#rebuild();
   }
 
+  /** The selected events that are still to fire, in no particular order. */
+  pending<E extends SimEvent>(isSelected: (event: SimEvent) => event is E): E[] {
+    return this.#events
+      .slice(0, this.#size)
+      .filter((event): event is E => event?.scheduled === true && isSelected(event));
+  }
+
   /** Removes all events. */
   clear(): void {
     for (let i = 0; i < this.#size; i++) (this.#events[i] as SimEvent).scheduled = false;

@@ -29,6 +29,7 @@ export function timingFaults(
       if (scale !== undefined && scheduler.now === 0) slowDownStart(scale);
       return slowed;
     },
+    aim: async (layer, aimOf) => timing.setAim(layer, aimOf),
     async setLateness(layer, lateness) {
       const counts = timing.setLateness(layer, lateness);
       if (lateness === undefined) finishInFlight();

@@ -11,6 +11,7 @@ import {
   DURATIONS,
   FATES,
   type Failure,
+  type MessageAddress,
   type MessageEvent,
   type Original,
   REPRODUCTION_VERSION,
@@ -136,19 +137,41 @@ function faultIn(fields: JsonReader): ScriptedFault {
 }
 
 function messageIn(fields: JsonReader): MessageEvent {
-  fields.allowOnly('afterMs', 'from', 'to', 'name', 'fate', 'delayMs', 'againMs', 'holds');
-  const name = fields.optionalText('name');
+  if (fields.has('cue')) return cuedCopyIn(fields);
+  fields.allowOnly(...ADDRESS, 'fate', 'delayMs', 'againMs', 'holds', 'cue');
   const delayMs = fields.optionalTime('delayMs');
   const againMs = fields.optionalTime('againMs');
+  return {
+    ...addressIn(fields),
+    fate: fields.oneOf('fate', FATES),
+    ...(delayMs === undefined ? {} : { delayMs }),
+    ...(againMs === undefined ? {} : { againMs }),
+    ...(fields.optionalText('holds') === undefined ? {} : { holds: fields.oneOf('holds', ['connection'] as const) }),
+  };
+}
+
+function cuedCopyIn(fields: JsonReader): MessageEvent {
+  const cue = fields.field('cue');
+  const lagMs = cue.time('lagMs');
+  fields.allowOnly(...ADDRESS, 'skip', 'fate', 'cue');
+  cue.allowOnly(...ADDRESS, 'skip', 'lagMs');
+  return {
+    ...addressIn(fields),
+    fate: fields.oneOf('fate', ['duplicate'] as const),
+    cue: { ...addressIn(cue), lagMs },
+  };
+}
+
+const ADDRESS = ['afterMs', 'from', 'to', 'name'];
+
+function addressIn(fields: JsonReader): MessageAddress {
+  const name = fields.optionalText('name');
   return {
     afterMs: fields.time('afterMs'),
     from: fields.text('from'),
     to: fields.text('to'),
     ...(name === undefined ? {} : { name }),
-    fate: fields.oneOf('fate', FATES),
-    ...(delayMs === undefined ? {} : { delayMs }),
-    ...(againMs === undefined ? {} : { againMs }),
-    ...(fields.optionalText('holds') === undefined ? {} : { holds: fields.oneOf('holds', ['connection'] as const) }),
+    ...(fields.has('skip') && { skip: fields.wholeNumber('skip') }),
   };
 }
 

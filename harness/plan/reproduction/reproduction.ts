@@ -113,6 +113,30 @@ export interface MessageEvent {
   readonly againMs?: number;
   /** For `delay` of a TCP segment. `connection`: the later segments wait for it, retransmissions included. */
   readonly holds?: 'connection';
+  /** With `cue`: so many matching messages pass first. */
+  readonly skip?: number;
+  /** For `duplicate`: the copy waits for another message. One message can have several such events, and one other. */
+  readonly cue?: MessageCue;
+}
+
+/** Selects a message as an event does. A copy arrives `lagMs` after that message was sent. */
+export interface MessageCue extends Pick<MessageEvent, 'afterMs' | 'from' | 'to' | 'name' | 'skip'> {
+  readonly lagMs: number;
+}
+
+export type MessageAddress = Omit<MessageCue, 'lagMs'>;
+
+/** The messages that an event selects: its own, and its cue. */
+export const addressesOf = (event: MessageEvent): readonly MessageAddress[] =>
+  event.cue === undefined ? [event] : [event, event.cue];
+
+/** Makes the same change to both of them. */
+export function mapAddresses(
+  event: MessageEvent,
+  change: (address: MessageAddress) => Partial<MessageAddress>,
+): MessageEvent {
+  const { cue } = event;
+  return { ...event, ...change(event), ...(cue && { cue: { ...cue, ...change(cue) } }) };
 }
 
 type Fate = 'drop' | 'delay' | 'duplicate';

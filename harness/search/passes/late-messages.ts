@@ -1,5 +1,5 @@
 /**
- * A shrinking pass that replaces the nemesis `late` by the single messages that it has made late. The run stays the same,
+ * A shrinking pass that replaces `late` and `adversary` by the single messages that they have made late. The run stays the same,
  * and afterwards each of these messages can be removed by itself.
  */
 
@@ -7,7 +7,13 @@ import { stepOf } from '../../../histories/faults.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { MessageFate } from '../../environments/environment.ts';
 import { messageKindOf } from '../../environments/sim/message-kind.ts';
-import { type MessageEvent, msOf, type ScriptedFault } from '../../plan/reproduction/reproduction.ts';
+import {
+  type MessageAddress,
+  type MessageEvent,
+  msOf,
+  nsOf,
+  type ScriptedFault,
+} from '../../plan/reproduction/reproduction.ts';
 import { tryRun } from '../../runner/run.ts';
 import type { Search } from '../search.ts';
 
@@ -35,12 +41,14 @@ async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
   const events: MessageEvent[] = [];
   /** The messages of the present instant that have no event. */
   let sent: Address[] = [];
+  const addresses = new Addresses();
   await tryRun(best, search, {
     isTrial: true,
     judging: { only: 'none' },
     observer: {
-      sent(timeNs, _number, from, to, bytes) {
+      sent(timeNs, number, from, to, bytes) {
         const [afterMs, name] = [msOf(timeNs), kindOf(bytes)];
+        addresses.add(number, { afterMs, from, to, ...(name !== undefined && { name }) });
         if (sent[0]?.afterMs !== afterMs) sent = [];
         sent.push({ afterMs, from, to, ...(name !== undefined && { name }) });
       },
@@ -54,12 +62,53 @@ async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
         sent = sent.filter((earlier) => !isAlike(earlier));
         events.push({ ...message, ...fateOf(fate, healAtMs - message.afterMs) });
       },
+      repeated: (number, arrivalNs) => void events.push(addresses.copyOf(number, Math.min(msOf(arrivalNs), healAtMs))),
       delivered: () => undefined,
       dropped: () => undefined,
       state: () => undefined,
     },
   });
   return events;
+}
+
+/** An event begins to wait at most this long before its message, so that it still finds one that is a little earlier. */
+const MAX_LEAD_MS = 50;
+
+interface Addressed {
+  readonly address: MessageAddress;
+  readonly sentMs: number;
+}
+
+/** Gives each message of a run an address that selects it. */
+class Addresses {
+  readonly #all: Addressed[] = [];
+  readonly #latestAlike = new Map<string, Addressed>();
+
+  add(number: number, message: Address): void {
+    const { afterMs: sentMs, from, to, name } = message;
+    const key = `${from} ${to} ${name}`;
+    const before = this.#latestAlike.get(key);
+    const leadMs = Math.min((sentMs - (before?.sentMs ?? 0)) / 3, MAX_LEAD_MS);
+    const address =
+      before?.sentMs === sentMs
+        ? { ...before.address, skip: (before.address.skip ?? 0) + 1 }
+        : { ...message, afterMs: msOf(nsOf(sentMs - leadMs)) };
+    this.#all[number] = { address, sentMs };
+    this.#latestAlike.set(key, { address, sentMs });
+  }
+
+  /** The cue is the latest message from or to the receiver of the copy. */
+  copyOf(number: number, arrivalMs: number): MessageEvent {
+    const original = this.#all[number];
+    if (original === undefined) throw new RangeError(`message ${number} was not sent`);
+    const { to } = original.address;
+    const cue = this.#all.findLast(({ address }) => address.from === to || address.to === to) ?? original;
+    return {
+      ...original.address,
+      fate: 'duplicate',
+      cue: { ...cue.address, lagMs: msOf(nsOf(arrivalMs - cue.sentMs)) },
+    };
+  }
 }
 
 /** `maxMs` is the time until the healing, at which all late messages arrive. */

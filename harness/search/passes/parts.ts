@@ -4,6 +4,7 @@
  */
 
 import { fieldsIn, stepOf } from '../../../histories/faults.ts';
+import { cueNodeOf } from '../../../nemesis/cue.ts';
 import { isStop } from '../../../nemesis/decision.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -11,7 +12,9 @@ import type { Json } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { nodeNames } from '../../plan/plan.ts';
 import {
+  addressesOf,
   keyOf,
+  mapAddresses,
   type Reproduction,
   removeNodeNames,
   replaceNames,
@@ -158,9 +161,11 @@ function withoutNodes(
     nodes: remaining,
     operations: operations.map((operation) => ({ ...operation, contact: replacement(operation.contact) })),
     faults: faults
-      .filter(({ value }) => !removed.includes(Object(value).node))
+      .filter((fault) => !removed.some((node) => node === cueNodeOf(fault)))
       .map((fault) => ({ ...fault, value: removeNodeNames(fault.value, removed) })),
-    messages: messages.filter(({ from, to }) => !removed.includes(from) && !removed.includes(to)),
+    messages: messages.filter((event) =>
+      addressesOf(event).every(({ from, to }) => !removed.includes(from) && !removed.includes(to)),
+    ),
   };
 }
 
@@ -219,7 +224,7 @@ export async function renumberNodes(search: Search): Promise<void> {
     nodes: nodes.map(of),
     operations: operations.map((operation) => ({ ...operation, contact: of(operation.contact) })),
     faults: faults.map((fault) => ({ ...fault, value: replaceNames(fault.value, names) })),
-    messages: messages.map((message) => ({ ...message, from: of(message.from), to: of(message.to) })),
+    messages: messages.map((message) => mapAddresses(message, ({ from, to }) => ({ from: of(from), to: of(to) }))),
   });
 }
 
@@ -236,7 +241,7 @@ export async function renumberClients(search: Search): Promise<void> {
     {
       operations: operations.map((operation) => ({ ...operation, client: numbers.get(operation.client) ?? 0 })),
       faults: faults.map((fault) => ({ ...fault, value: replaceNames(fault.value, names) })),
-      messages: messages.map((message) => ({ ...message, from: of(message.from), to: of(message.to) })),
+      messages: messages.map((message) => mapAddresses(message, ({ from, to }) => ({ from: of(from), to: of(to) }))),
     },
     { plan },
   );

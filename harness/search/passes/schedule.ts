@@ -13,7 +13,9 @@ import type { Random } from '../../core/random.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import {
+  addressesOf,
   type MessageEvent,
+  mapAddresses,
   msOf,
   type Reproduction,
   type ScriptedFault,
@@ -87,7 +89,7 @@ export function cutAt(
   return {
     operations: operations.filter(({ atMs }) => atMs <= untilMs),
     faults: faults.filter(({ atMs }) => atMs <= untilMs),
-    messages: messages.filter(({ afterMs }) => afterMs <= untilMs),
+    messages: messages.filter((event) => addressesOf(event).every(({ afterMs }) => afterMs <= untilMs)),
     healAtMs: healAtMs !== undefined && healAtMs > untilMs ? undefined : healAtMs,
     untilMs,
   };
@@ -129,7 +131,7 @@ function eventTimes(search: Search): number[] {
   const all = [
     ...operations.map(({ atMs }) => atMs),
     ...faults.map(({ atMs }) => atMs),
-    ...messages.map(({ afterMs }) => afterMs),
+    ...messages.flatMap(addressesOf).map(({ afterMs }) => afterMs),
     ...(healAtMs === undefined ? [] : [healAtMs]),
     ...(hasRecovery(search) ? [] : [untilMs]),
   ];
@@ -144,7 +146,7 @@ function mapTimes(
   return {
     operations: operations.map((operation) => ({ ...operation, atMs: to(operation.atMs) })),
     faults: faults.map((fault) => ({ ...fault, atMs: to(fault.atMs) })),
-    messages: messages.map((message) => ({ ...message, afterMs: to(message.afterMs) })),
+    messages: messages.map((message) => mapAddresses(message, ({ afterMs }) => ({ afterMs: to(afterMs) }))),
     healAtMs: healAtMs === undefined ? undefined : to(healAtMs),
     untilMs: to(untilMs),
   };
@@ -246,7 +248,9 @@ function keepWindows(
     faults: faults.flatMap((one) =>
       eventAt(newTime(one.atMs) ?? (lastsWholeRun(one) ? 0 : undefined), (atMs) => ({ ...one, atMs })),
     ),
-    messages: messages.flatMap((one) => eventAt(newTime(one.afterMs), (afterMs) => ({ ...one, afterMs }))),
+    messages: messages
+      .filter((one) => addressesOf(one).every(({ afterMs }) => newTime(afterMs) !== undefined))
+      .map((one) => mapAddresses(one, ({ afterMs }) => ({ afterMs: newTime(afterMs) ?? 0 }))),
     healAtMs: healAtMs === undefined ? undefined : newTime(healAtMs),
     untilMs: newTime(untilMs) ?? 0,
   };

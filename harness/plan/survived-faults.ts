@@ -1,0 +1,76 @@
+/** Tells which faults a target promises to survive, and keeps the adversary within them. */
+import { ADVERSARY, isAdversary } from '../../nemesis/adversary/index.ts';
+import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
+import { familyOf } from '../../nemesis/decision.ts';
+import { traitsOf } from '../../nemesis/index.ts';
+import { isService, type Target, type Variant } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
+import { nemesesOf } from '../definitions/names.ts';
+import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
+import { DEFAULTS, type TestPlan } from './plan.ts';
+
+/** Whether the variant promises to survive this nemesis. */
+export function survives({ faults }: Pick<Variant, 'faults'>, name: string): boolean {
+  if (faults === undefined) return true;
+  const isListed = (one: string): boolean => faults.some((fault) => one === fault || one.startsWith(`${fault}:`));
+  if (isListed(name)) return true;
+  const equals = Object.entries(traitsOf(name).sharpens ?? {});
+  const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));
+  return equals.length > 0 && (named.length > 0 ? named : equals).every(([, fault]) => isListed(fault));
+}
+
+/** Whether the adversary can watch this target. The messages of other services are streams of TCP, which allow no copies. */
+export const showsSteps = (target: Target, env: string): boolean =>
+  env === DEFAULTS.env && (!isService(target) || speaksMaelstrom(target)) && isAdversary(ADVERSARY, target.nemeses);
+
+/** What the adversary may use under this promise. Without a list, that is none of the faults that must be named. */
+export function meansWithin(promise: Pick<Variant, 'faults'>, target: Target): readonly Means[] {
+  const families = nemesesOf(target);
+  return MEANS.filter((means) => {
+    const family = families[familyOf(ORDINARY_FAULTS[means])];
+    // A nemesis of the target with the name of a built-in one would get the decisions in a reproduction.
+    if (nemesesFor([means]).some(({ name }) => families[familyOf(name)]?.needs.includes('access'))) return false;
+    return promise.faults === undefined ? !family?.mustBeNamed : survives(promise, `${ADVERSARY}:${means}`);
+  });
+}
+
+export const adversaryWith = (means: readonly Means[]): string =>
+  means.length === MEANS.length ? ADVERSARY : `${ADVERSARY}:${means.join('+')}`;
+
+/** Gives an adversary without a shape the means that the target promises to survive in this plan. Throws UserError. */
+export function withPromisedMeans(nemesis: string, target: Target, plan: Promised): string {
+  const limited = (text: string): string => {
+    const [name = '', ...interval] = text.split('@');
+    if (!isAdversary(name, target.nemeses)) return text;
+    if (!showsSteps(target, plan.env)) {
+      throw new UserError(
+        `nemesis ${name} watches the steps of a protocol in the simulation, which this run of ${target.name} does not have: use partition, kill or pause`,
+      );
+    }
+    if (name !== ADVERSARY) return text;
+    const means = promisedMeans(target, plan);
+    if (means.length > 0) return [adversaryWith(means), ...interval].join('@');
+    throw new UserError(
+      `${target.name} promises to survive no fault of the adversary with these options: name what it may use, as in ${ADVERSARY}:partition+kill`,
+    );
+  };
+  return nemesis.split(',').map(limited).join(',');
+}
+
+type Promised = Pick<TestPlan, 'env' | 'workload' | 'settings' | 'nodes'>;
+
+/** The widest promise of the variants that contain the plan, or else of those with its workload. */
+function promisedMeans(target: Target, { workload, settings, nodes }: Promised): readonly Means[] {
+  const ofWorkload = target.variants.filter(({ workloads }) => workloads.includes(workload));
+  const containing = ofWorkload.filter(
+    (variant) =>
+      (variant.nodes?.includes(nodes) ?? true) &&
+      Object.entries(settings).every(([name, value]) =>
+        (variant.settings[name] ?? [target.settings[name]?.fallback]).includes(value),
+      ),
+  );
+  const [widest = meansWithin({}, target)] = (containing.length > 0 ? containing : ofWorkload)
+    .map((variant) => meansWithin(variant, target))
+    .sort((a, b) => b.length - a.length);
+  return widest;
+}

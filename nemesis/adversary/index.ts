@@ -1,0 +1,115 @@
+/**
+ * The adversary watches each step of a simulated protocol, and strikes at steps instead of times. It knows no message,
+ * role or target. Each of its decisions draws a strategy for the next seconds: messages.ts then gives fates to messages,
+ * as `late` does, and reactions.ts injects the faults of other nemeses.
+ *
+ * A reproduction has those faults as ordinary decisions. It repeats the fates from the seed in the strategy, until
+ * shrinking replaces them by single events. So messages.ts must depend on nothing but what the nodes do.
+ */
+import { joinNames } from '../../harness/core/wording.ts';
+import { familyOf, fieldsOf, isStop, numberOf } from '../decision.ts';
+import { offered } from '../faults.ts';
+import { outcomeOf } from '../late.ts';
+import type { Nemesis } from '../nemesis.ts';
+import { namedOrAll, parseShape } from '../parameters.ts';
+import type { BuiltInFamily } from '../traits.ts';
+import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
+import { AimedMessages, MESSAGE_RATES, messageStrategyOf } from './messages.ts';
+import { AimedFaults } from './reactions.ts';
+import { strategyOf } from './strategy.ts';
+
+export const ADVERSARY = 'adversary';
+
+/** Takes a name with or without a shape. One of the target's `own` nemeses may have taken that name. */
+export const isAdversary = (name: string, own: object = {}): boolean =>
+  familyOf(name) === ADVERSARY && !Object.hasOwn(own, ADVERSARY);
+
+/** The means that aim the faults of this nemesis, and add no others. A shape that chooses its own victims has none. */
+export function meansFor(name: string): readonly Means[] {
+  if (familyOf(name) === ADVERSARY) return namedOrAll(name.split(/[:+]/), MEANS);
+  // Plain `pause` spares the clients.
+  return MEANS.filter(
+    (one) => name === ORDINARY_FAULTS[one] || (name === familyOf(ORDINARY_FAULTS[one]) && one !== 'clients'),
+  );
+}
+
+const NEEDS = ['event', 'timing'] as const;
+type Needs = (typeof NEEDS)[number];
+
+export const adversary: BuiltInFamily<Needs> = {
+  summary:
+    'watches the steps of a protocol, and aims old messages, partitions, crashes and pauses at them (simulation)',
+  needs: NEEDS,
+  mustBeNamed: true,
+  shapes: {
+    twice: 'only copies of old messages, when a node asks or changes its role',
+    once: 'only messages that are held, often until a timer of their receiver',
+    partition: 'only partitions and cuts of single links',
+    power: 'only power failures, mostly after a send with un-synced writes',
+    torn: 'only power failures in the middle of a write',
+    kill: 'only kills',
+    pause: 'only pauses: of one node across a deadline, or of many, so that timers and requests collide',
+    clients: 'only pauses of clients, right after an answer',
+    clock: 'only jumps of a wall clock across a deadline',
+    network: 'only a slow network',
+    disk: 'only slow syncs',
+    'partition+twice': 'several of these; without a shape, all that the target promises to survive',
+  },
+  describe(op) {
+    const { answers, requests, floods, holds, deadlines } = fieldsOf(op);
+    const fates = [
+      ...(answers || requests || floods ? ['repeats old messages'] : []),
+      ...(holds || deadlines ? ['holds messages'] : []),
+    ];
+    return {
+      text: `the adversary ${joinNames(fates.length > 0 ? fates : ['watches the nodes'])}`,
+      over: 'the adversary stops',
+    };
+  },
+  lastsWholeRun: true,
+  sharpens: ORDINARY_FAULTS,
+  optionalAmounts: MESSAGE_RATES,
+  drawsFates: 'late',
+  tries: (words) => (words.length === 0 || words.includes('once') || words.includes('twice') ? ['packet'] : []),
+  of(text) {
+    const shape = parseShape(text, { family: ADVERSARY, words: MEANS, numbers: {} });
+    const name = text === undefined ? ADVERSARY : `${ADVERSARY}:${text}`;
+    return shape && adversaryNemesis(name, namedOrAll(shape.words, MEANS));
+  },
+};
+
+/** A chain of faults needs several elections under one strategy. */
+const STRATEGY_SECONDS = 12;
+
+function adversaryNemesis(name: string, means: readonly Means[]): Nemesis<Needs> {
+  const heal: Nemesis<Needs>['heal'] = async ({ timing }) =>
+    outcomeOf(await offered(timing).setLateness(name, undefined));
+  return {
+    name,
+    summary: adversary.summary,
+    needs: NEEDS,
+    bites: 'messages late',
+    everySeconds: STRATEGY_SECONDS,
+    startsAtOnce: true,
+    reactions: {
+      nemeses: nemesesFor(means),
+      begin(context) {
+        const faults = new AimedFaults(context, name, means);
+        return (op) => faults.changeStrategy(strategyOf(numberOf(op, 'seed'), means));
+      },
+    },
+    next(_view, previous, random) {
+      const seed = random.int(2 ** 31);
+      const strategy = strategyOf(seed, means);
+      const rates = Object.fromEntries(MESSAGE_RATES.map((field) => [field, strategy[field]]));
+      const value = { nemesis: name, theme: strategy.theme, ...rates, seed };
+      return { f: `${previous === undefined ? 'start' : 'change'}-${ADVERSARY}`, value };
+    },
+    async invoke(faults, op) {
+      if (isStop(op)) return heal(faults, [], []);
+      const strategy = messageStrategyOf(op);
+      return outcomeOf(await offered(faults.timing?.aim)(name, (steps) => new AimedMessages(steps, strategy)));
+    },
+    heal,
+  };
+}

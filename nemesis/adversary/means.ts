@@ -1,0 +1,44 @@
+/** What the adversary may use. Each means is a word of its shape, and does what an ordinary fault does at other moments. */
+import { clock } from '../clock.ts';
+import { crash } from '../crash.ts';
+import { disk } from '../disk.ts';
+import type { Nemesis } from '../nemesis.ts';
+import { partition } from '../partition.ts';
+import { pause } from '../pause.ts';
+import { slow } from '../slow.ts';
+
+/** A target must promise to survive the ordinary fault. */
+export const ORDINARY_FAULTS = {
+  twice: 'packet:duplicate',
+  once: 'packet:reorder',
+  partition: 'partition',
+  power: 'disk:lose-unsynced',
+  torn: 'disk:torn-write',
+  kill: 'kill',
+  pause: 'pause',
+  clients: 'pause:clients',
+  clock: 'clock:bump',
+  network: 'packet:delay',
+  disk: 'disk:slow-sync',
+} as const;
+
+export type Means = keyof typeof ORDINARY_FAULTS;
+export const MEANS = Object.keys(ORDINARY_FAULTS) as readonly Means[];
+
+/** The nemeses that carry out its decisions. */
+const NEMESES: { readonly [means in Means]: readonly (Nemesis | undefined)[] } = {
+  twice: [],
+  once: [],
+  partition: [partition.of()],
+  power: [crash.of('power')],
+  torn: [crash.of('torn')],
+  kill: [crash.of('kill')],
+  pause: [crash.of('pause')],
+  clients: [pause.of('clients')],
+  clock: [clock.of('bump')],
+  network: [slow.of()],
+  disk: [slow.of(), disk.of('slow-sync')],
+};
+
+export const nemesesFor = (means: readonly Means[]): readonly Nemesis[] =>
+  means.flatMap((one) => NEMESES[one]).filter((nemesis) => nemesis !== undefined);

@@ -1,0 +1,160 @@
+/**
+ * Makes messages arrive when their receiver can mistake them. A node that asks gets an old answer at once, or its peer
+ * gets the old request, and answers that one. A node that changes its role or restarts gets old messages of many kinds.
+ * Other messages are held, often until a timer of their receiver.
+ */
+import { type Random, randomOf } from '../../harness/core/random.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { numberOf } from '../decision.ts';
+import type { FaultOp } from '../nemesis.ts';
+import type { MessageAim, NodeStep, Repeat, SentMessage, Steps } from '../steps.ts';
+import { OldMessages, type Stream } from './old-messages.ts';
+import { kindOfStep, Rules } from './step-kinds.ts';
+import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
+
+/** The fields of a strategy that its decision records, so that shrinking can turn each one off. */
+export const MESSAGE_RATES = ['answers', 'requests', 'floods', 'holds', 'deadlines'] as const;
+
+type Strategy = { readonly [field in (typeof MESSAGE_RATES)[number] | 'seed']: number };
+
+export const messageStrategyOf = (op: FaultOp): Strategy =>
+  Object.fromEntries([...MESSAGE_RATES, 'seed'].map((field) => [field, numberOf(op, field)])) as Strategy;
+
+/** Stands for all clients as senders, because they come and go. */
+const CLIENTS = '';
+/** Each copy can cause answers that are copied again. So copies are limited to a burst, and a share of all messages. */
+const COPIES = { burst: 30, share: 0.12 };
+/** The probability of a copy or a hold when a step or message is routine for its node. */
+const ROUTINE = 0.04;
+const FLOOD_STREAMS = 5;
+
+interface CopyRule {
+  readonly answers: boolean;
+  readonly requests: boolean;
+  readonly floods: boolean;
+}
+
+interface HoldRule {
+  readonly untilDeadline: boolean;
+  readonly routine: number;
+}
+
+export class AimedMessages implements MessageAim {
+  readonly keep: MessageAim['keep'];
+  readonly #steps: Steps;
+  readonly #strategy: Strategy;
+  readonly #random: Random;
+  readonly #old = new OldMessages();
+  readonly #copyRules: Rules<CopyRule>;
+  readonly #holdRules: Rules<HoldRule | undefined>;
+  /** How often each node has changed its role or term, or restarted. */
+  readonly #changes = new Map<NodeId, number>();
+  /** For each node and peer, the kind that it has received and not answered yet. */
+  readonly #unanswered: ReadonlyMap<NodeId, Map<NodeId, string>>;
+  /** The kind that has last answered each kind. */
+  readonly #answerKinds = new Map<string, string>();
+  /** The receivers that the present step has not reached. */
+  #cutOff: NodeId[] = [];
+  #copiesLeft = COPIES.burst;
+
+  constructor(steps: Steps, strategy: Strategy) {
+    this.#steps = steps;
+    this.#strategy = strategy;
+    this.#random = randomOf(strategy.seed);
+    this.#copyRules = new Rules(this.#random.fork('copies'));
+    this.#holdRules = new Rules(this.#random.fork('holds'));
+    this.#unanswered = new Map(steps.nodes.map((node) => [node, new Map<NodeId, string>()]));
+    const { answers, requests, floods } = strategy;
+    this.keep = answers + requests + floods > 0 ? (message, repeat) => this.#keep(message, repeat) : undefined;
+  }
+
+  delayMs({ from, to, kind, isCut }: SentMessage): number {
+    if (isCut || this.#strategy.holds + this.#strategy.deadlines === 0) return 0;
+    const { rule, nth } = this.#holdRules.count(kind, this.#senderOf(from), this.#drawHoldRule);
+    const random = this.#random;
+    if (rule === undefined || !random.chance(nth < this.#steps.nodes.length ? 0.4 : rule.routine)) return 0;
+    return rule.untilDeadline ? drawDeadline(this.#steps, to, random) : drawTimeouts(this.#steps, [0.02, 6], random);
+  }
+
+  stepped(step: NodeStep): void {
+    const { node, hasChanged } = step;
+    if (hasChanged) {
+      this.#changes.set(node, (this.#changes.get(node) ?? 0) + 1);
+      this.#copyRules.restartCounts(node);
+      this.#holdRules.restartCounts(node);
+    }
+    if (this.keep === undefined) return;
+    this.#learnAnswers(step);
+    if (hasChanged || step.sent.length > 0) this.#repeatAfter(step);
+    this.#cutOff = [];
+  }
+
+  #repeatAfter(step: NodeStep): void {
+    const [{ node, from, sent }, random] = [step, this.#random];
+    const { rule, nth } = this.#copyRules.count(kindOfStep(step), node, this.#drawCopyRule);
+    const chance = nth === 1 ? 0.7 : ROUTINE;
+    // A node that reaches nobody would give up, unless old answers keep it going.
+    const isAlone = 2 * new Set(this.#cutOff).size >= this.#steps.nodes.length;
+    for (const { to, kind } of sent) {
+      if (rule.requests && random.chance(chance)) this.#repeat(node, to, this.#old.stream(node, to, kind));
+      const answer = rule.answers && (to !== from || sent.length > 1) ? this.#answerKinds.get(kind) : undefined;
+      if (answer !== undefined && random.chance(isAlone ? 0.7 : chance))
+        this.#repeat(to, node, this.#old.stream(to, node, answer));
+    }
+    if ((rule.floods || (step.cause === 'start' && this.#strategy.floods > 0)) && random.chance(chance)) {
+      for (const old of random.sample(this.#old.streamsTo(node), FLOOD_STREAMS))
+        this.#repeat(old.from, node, old.stream);
+    }
+  }
+
+  /** Mostly before any new message can arrive. */
+  #repeat(from: NodeId, to: NodeId, stream: Stream): void {
+    if (this.#copiesLeft < 1) return;
+    let afterMs = 0;
+    for (const repeat of stream.draw(this.#changesOf(from, to), this.#random)) {
+      afterMs += spread(0.1, 3, this.#random);
+      this.#copiesLeft--;
+      repeat(afterMs);
+    }
+  }
+
+  #keep({ from, to, kind, isCut }: SentMessage, repeat: Repeat): void {
+    this.#copiesLeft = Math.min(COPIES.burst, this.#copiesLeft + COPIES.share);
+    if (isCut) this.#cutOff.push(to);
+    // Most of what a partition drops is the same retry, and would replace the messages from before.
+    if (isCut && !this.#random.chance(0.15)) return;
+    this.#old.stream(this.#senderOf(from), to, kind).add(repeat, this.#changesOf(from, to));
+  }
+
+  /** An answer is the next message back, even if a sync lies in between. */
+  #learnAnswers({ node, from, cause, sent }: NodeStep): void {
+    const unanswered = this.#unanswered.get(node);
+    if (from !== undefined && this.#unanswered.has(from)) unanswered?.set(from, cause);
+    for (const { to, kind } of sent) {
+      const request = unanswered?.get(to);
+      if (request !== undefined && sent.length === 1 && (to === from || cause === 'sync'))
+        this.#answerKinds.set(request, kind);
+      unanswered?.delete(to);
+    }
+  }
+
+  #senderOf(host: NodeId): NodeId {
+    return this.#unanswered.has(host) ? host : CLIENTS;
+  }
+
+  #changesOf(from: NodeId, to: NodeId): number {
+    return (this.#changes.get(from) ?? 0) + (this.#changes.get(to) ?? 0);
+  }
+
+  readonly #drawCopyRule = (random: Random): CopyRule => ({
+    answers: random.float() < this.#strategy.answers,
+    requests: random.float() < this.#strategy.requests,
+    floods: random.float() < this.#strategy.floods,
+  });
+
+  readonly #drawHoldRule = (random: Random): HoldRule | undefined => {
+    const untilDeadline = random.float() < this.#strategy.deadlines;
+    const isHeld = random.float() < this.#strategy.holds;
+    return untilDeadline || isHeld ? { untilDeadline, routine: random.pick([ROUTINE, ROUTINE, 0.15, 0.4]) } : undefined;
+  };
+}

@@ -1,0 +1,251 @@
+/**
+ * Chooses the faults of the adversary. Rules tie them to kinds of step. Rounds keep the cluster moving if no rule does:
+ * each one isolates the latest leader, or heals. Probes read from a node that may be behind.
+ *
+ * Timers are never moved. They collide because nodes are paused together, so each node still handles its events in their
+ * order, and a lease that ends by a timer stays safe.
+ */
+import type { Random } from '../../harness/core/random.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import type { ReactionContext } from '../nemesis.ts';
+import type { NodeEvent } from '../node-event.ts';
+import { type Grudge, grudgeWhere } from '../partition-shapes.ts';
+import type { NodeStep } from '../steps.ts';
+import { minorityOf, randomSign } from '../victims.ts';
+import type { Means } from './means.ts';
+import { kindOfStep, Rules } from './step-kinds.ts';
+import { type Action, drawRule, RESTARTS, type Rule, type Situation, type Strategy, strategyOf } from './strategy.ts';
+import { type Moment, Strikes } from './strikes.ts';
+import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
+
+/** So many faults in a round leave room for progress. */
+const STRIKES_PER_ROUND = 3;
+/** A round in which nothing is served is extended at most so often, each time for twice as long. */
+const MAX_EXTENSIONS = 3;
+
+interface Round {
+  /** The answers to clients after which it ends. */
+  readonly length: number;
+  /** It does not end before this time, because the requests of a round could otherwise cause rounds without end. */
+  readonly earliestEndMs: number;
+  answers: number;
+  strikes: number;
+}
+
+export class AimedFaults {
+  readonly #context: ReactionContext;
+  readonly #means: readonly Means[];
+  readonly #nodes: readonly NodeId[];
+  readonly #random: Random;
+  readonly #strikes: Strikes;
+  #strategy: Strategy;
+  #rules: Rules<Rule | undefined>;
+  /** The nodes that claim to lead, in the order in which they began. */
+  readonly #leaders = new Set<NodeId>();
+  readonly #unsynced = new Set<NodeId>();
+  #hasHadLeader = false;
+  #minority: readonly NodeId[] = [];
+  #round: Round = { length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
+
+  constructor(context: ReactionContext, name: string, means: readonly Means[]) {
+    this.#context = context;
+    this.#means = means;
+    this.#nodes = context.steps.nodes;
+    this.#random = context.random;
+    this.#strikes = new Strikes(context, name);
+    this.#strategy = strategyOf(0, []);
+    this.#rules = new Rules(this.#random);
+    context.steps.watch((step) => this.#stepped(step));
+  }
+
+  changeStrategy(strategy: Strategy): void {
+    const { latencyMs, syncMs } = strategy;
+    this.#strategy = strategy;
+    this.#rules = new Rules(this.#random.fork(String(this.#context.steps.nowMs())));
+    this.#beginRound();
+    this.#soon(() => {
+      if (latencyMs + syncMs > 0) this.#strikes.start('slow', { latencyMs, syncMs });
+      else this.#strikes.stop('slow');
+    });
+  }
+
+  #beginRound(): void {
+    const { roundAnswers } = this.#strategy;
+    const length = roundAnswers === 0 ? Number.POSITIVE_INFINITY : this.#random.between(1, roundAnswers);
+    const earliestEndMs = this.#context.steps.nowMs() + Math.min(this.#timeouts(0.5, 1), 300);
+    this.#round = { length, earliestEndMs, answers: 0, strikes: 0 };
+    for (const node of this.#nodes) this.#rules.restartCounts(node);
+    this.#endByClock(this.#round, 0);
+  }
+
+  #endByClock(round: Round, extensions: number): void {
+    this.#context.after(this.#timeouts(1.5, 6) * 2 ** extensions, () => {
+      if (round !== this.#round) return;
+      const waits = round.answers === 0 && extensions < MAX_EXTENSIONS && this.#random.chance(0.8);
+      if (waits) this.#endByClock(round, extensions + 1);
+      else this.#endRound();
+    });
+  }
+
+  #endRound(): void {
+    const [{ partitions, bursts }, random] = [this.#strategy, this.#random];
+    const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
+    const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
+    this.#beginRound();
+    if (random.chance(bursts)) this.#burst(node);
+    // The requests of a burst are under way then.
+    this.#context.after(this.#messageTimes(), () => {
+      if (random.chance(partitions)) return this.#isolate(node);
+      this.#minority = [];
+      this.#strikes.stop('partition');
+    });
+  }
+
+  #stepped(step: NodeStep): void {
+    const { node, event, hasChanged, isPrimary, sent } = step;
+    if (hasChanged) this.#rules.restartCounts(node);
+    if (isPrimary && !this.#leaders.has(node)) this.#probeNewLeader(node);
+    this.#hasHadLeader ||= isPrimary;
+    include(this.#leaders, node, isPrimary);
+    include(this.#unsynced, node, step.hasUnsyncedWrites);
+    if (event === undefined || (!hasChanged && event.action === 'receive')) return;
+    // With leaders only their answers count, because other nodes may just redirect.
+    const answersClient = (isPrimary || !this.#hasHadLeader) && sent.some(({ to }) => !this.#nodes.includes(to));
+    this.#applyRule({ step, answersClient, answersEarly: answersClient && this.#unsynced.size > 0 }, event);
+    const round = this.#round;
+    if (!answersClient || this.#minority.includes(node) || ++round.answers !== round.length) return;
+    const waitMs = Math.max(0, round.earliestEndMs - this.#context.steps.nowMs()) + 3 * this.#messageTimes();
+    this.#context.after(waitMs, () => round === this.#round && this.#endRound());
+  }
+
+  #applyRule(situation: Situation, event: NodeEvent): void {
+    const [{ step }, strategy, random] = [situation, this.#strategy, this.#random];
+    if (this.#round.strikes >= STRIKES_PER_ROUND) return;
+    const kind = `${kindOfStep(step)}${situation.answersEarly ? ' early' : ''}`;
+    const { rule, nth } = this.#rules.count(kind, step.node, (own) => drawRule(strategy, situation, own));
+    if (rule === undefined || !random.chance(rule.chance * (nth === rule.nth ? 1 : strategy.routine))) return;
+    this.#round.strikes++;
+    this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? this.#instant() : this.#messageTimes() });
+  }
+
+  /** A new leader must know all earlier writes. Once it has confirmed one of its own, no older leader may miss that. */
+  #probeNewLeader(node: NodeId): void {
+    if (this.#random.chance(0.5)) this.#soon(() => this.#context.visit(node, 'read'));
+    if (this.#random.chance(0.8)) this.#soon(() => this.#context.visit(node, 'write', () => this.#readBehind(node)));
+  }
+
+  /** Reads from the other leaders, or else at times from any other node. */
+  #readBehind(node: NodeId): void {
+    const older = [...this.#leaders].filter((other) => other !== node);
+    const readers = older.length > 0 ? older : this.#random.sample(this.#others(node), this.#random.int(2));
+    for (const reader of readers) this.#soon(() => this.#context.visit(reader, 'read'));
+  }
+
+  /** Writes and reads that overlap. A read follows each success, before another write can hide a loss. */
+  #burst(first: NodeId): void {
+    const random = this.#random;
+    for (const access of ['write', 'write', 'read', 'write'].slice(0, random.between(1, 4)) as ('read' | 'write')[]) {
+      const node = this.#hasHadLeader || random.chance(0.5) ? first : random.pick(this.#nodes);
+      const afterMs = spread(0.1, 4 + this.#strategy.syncMs, random);
+      this.#context.after(afterMs, () => this.#context.visit(node, access, () => this.#readBehind(node)));
+    }
+  }
+
+  readonly #actions: { readonly [action in Action]: (step: NodeStep, moment: Moment) => void } = {
+    isolate: ({ node }, moment) => this.#isolate(node, moment),
+    cutLink: ({ node }, moment) => {
+      const peers = this.#random.sample(this.#others(node), 1);
+      const [out, back] = this.#random.pick([
+        [peers, peers],
+        [peers, peers],
+        [peers, []],
+        [[], this.#others(node)],
+      ] as readonly (readonly [NodeId[], NodeId[]])[]);
+      const isCut = (to: NodeId, from: NodeId) =>
+        (from === node && out.includes(to)) || (to === node && back.includes(from));
+      this.#cut(
+        [],
+        grudgeWhere(this.#nodes, (to, from) => !isCut(to, from)),
+        moment,
+      );
+    },
+    restart: ({ node }, moment) => this.#restart([node], moment),
+    restartAll: (_step, moment) => this.#restart(this.#nodes, moment),
+    pause: ({ node }, moment) => {
+      const ms = this.#random.chance(0.5)
+        ? drawDeadline(this.#context.steps, node, this.#random)
+        : this.#timeouts(2, 8);
+      this.#strikes.crash('pause', [node], ms, moment);
+    },
+    collide: (_step, moment) => {
+      const nodes = this.#random.sample(this.#nodes, this.#nodes.length - this.#random.int(2));
+      this.#strikes.crash('pause', nodes, this.#timeouts(1, 6), moment);
+    },
+    pauseClient: ({ sent }, moment) => {
+      const nodes = this.#context.view().clients.filter((client) => sent.some(({ to }) => to === client));
+      if (nodes.length > 0) this.#strikes.startFor(this.#timeouts(1, 12), 'pause:clients', { nodes }, moment);
+    },
+    skew: ({ node }, moment) => {
+      const deltaMs = { [node]: randomSign(Math.ceil(this.#timeouts(1, 30)), this.#random) };
+      this.#strikes.startFor(this.#timeouts(1, 8), 'clock:bump', { fault: 'bump', nodes: [node], deltaMs }, moment);
+    },
+    stallDisk: ({ node }, moment) => {
+      const nodes = this.#random.pick([[node], this.#others(node)]);
+      const fields = { fault: 'slow-sync', nodes, delayMs: Math.ceil(this.#timeouts(0.2, 4)) };
+      this.#strikes.startFor(this.#timeouts(1, 4), 'disk:slow-sync', fields, moment);
+    },
+  };
+
+  #isolate(node: NodeId, moment?: Moment): void {
+    const companions = this.#random.chance(0.6) ? Math.max(0, minorityOf(this.#nodes.length) - 1) : 0;
+    const side = [node, ...this.#random.sample(this.#others(node), companions)];
+    this.#cut(
+      side,
+      grudgeWhere(this.#nodes, (a, b) => side.includes(a) === side.includes(b)),
+      moment,
+    );
+  }
+
+  #cut(minority: readonly NodeId[], grudge: Grudge, moment?: Moment): void {
+    if (this.#nodes.length === 1) return;
+    this.#minority = minority;
+    this.#round.answers = 0;
+    const withClients = this.#random.chance(this.#strategy.withClients);
+    this.#strikes.start('partition', { shape: 'named', grudge, ...(withClients && { withClients }) }, moment);
+  }
+
+  #restart(nodes: readonly NodeId[], moment: Moment): void {
+    const fault = this.#random.pick(RESTARTS.filter((one) => this.#means.includes(one)));
+    const downMs = this.#random.chance(0.8) ? spread(0.01, 1, this.#random) : this.#timeouts(0.1, 4);
+    const [victim] = this.#strikes.crash(fault, nodes, downMs, moment);
+    if (victim === undefined || this.#hasHadLeader) return;
+    this.#context.after(moment.lagMs + downMs + this.#messageTimes(), () => this.#context.visit(victim, 'read'));
+  }
+
+  #others(node: NodeId): NodeId[] {
+    return this.#nodes.filter((other) => other !== node);
+  }
+
+  /** Acts at an instant of its own, because a reproduction does not keep the order within one. */
+  #soon(act: () => void): void {
+    this.#context.after(this.#instant(), act);
+  }
+
+  #instant(): number {
+    return spread(0.001, 0.05, this.#random);
+  }
+
+  /** The time of one message, or of a few in a row. */
+  #messageTimes(): number {
+    return spread(0.6, 4 + 4 * this.#strategy.latencyMs, this.#random);
+  }
+
+  #timeouts(low: number, high: number): number {
+    return drawTimeouts(this.#context.steps, [low, high], this.#random);
+  }
+}
+
+function include(set: Set<NodeId>, node: NodeId, isMember: boolean): void {
+  if (isMember) set.add(node);
+  else set.delete(node);
+}

@@ -1,0 +1,209 @@
+/**
+ * Draws what the adversary does for a while, and the rule for each kind of step. Most things are off in each strategy,
+ * because each of them can prevent the progress that another one needs.
+ */
+import { type Random, randomOf } from '../../harness/core/random.ts';
+import type { NodeStep } from '../steps.ts';
+import type { Means } from './means.ts';
+import { spread } from './time-scale.ts';
+
+export const RESTARTS = ['power', 'power', 'power', 'torn', 'kill'] as const;
+
+/** An action needs one of these means. */
+const ACTIONS = {
+  isolate: ['partition'],
+  cutLink: ['partition'],
+  restart: RESTARTS,
+  restartAll: RESTARTS,
+  pause: ['pause'],
+  collide: ['pause'],
+  pauseClient: ['clients'],
+  skew: ['clock'],
+  stallDisk: ['disk'],
+} as const satisfies { [action: string]: readonly Means[] };
+
+export type Action = keyof typeof ACTIONS;
+const ALL_ACTIONS = Object.keys(ACTIONS) as readonly Action[];
+
+/** The values from which a strategy draws, unless its theme has others. */
+const USUAL = {
+  /** The share of the kinds of step whose node gets old answers, whose peers get old requests, or that bring many old messages. */
+  answers: [0, 0, 0.5, 1],
+  requests: [0, 0, 0.5, 1],
+  floods: [0, 0, 0.15, 0.4],
+  /** The share of the kinds of message that are held for some time, or until a timer of their receiver. */
+  holds: [0, 0, 0, 0.3],
+  deadlines: [0, 0, 0, 0.3],
+  /** The share of the kinds of step that have a fault. */
+  density: [0.1, 0.25, 0.5],
+  /** The share with a restart among the kinds that send with un-synced writes, and among those that send after a sync. */
+  unsynced: [0],
+  synced: [0, 0, 0, 0.5],
+  /** The share with a pause of the client among the kinds that answer one. */
+  answered: [0, 0, 0.5],
+  /** The probability that a rule also applies at another occurrence than its own. */
+  routine: [0.01, 0.03, 0.1],
+  /** A round ends after at most so many answers to clients. With 0 it ends by the clock. */
+  roundAnswers: [0, 4, 20],
+  /** The probability that a round begins with a new partition, and that a partition cuts off clients, too. */
+  partitions: [0, 0.6, 0.9],
+  withClients: [0, 0, 0.7],
+  /** The probability that a round begins with several requests at once. */
+  bursts: [0, 0.3, 0.8],
+  /** The longest mean delays of all messages and of all syncs. */
+  latencyMs: [0, 0, 10],
+  syncMs: [0, 0, 0, 20],
+};
+
+type Values = { readonly [field in keyof typeof USUAL]: readonly number[] };
+
+const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
+  answers: ['twice'],
+  requests: ['twice'],
+  floods: ['twice'],
+  holds: ['once'],
+  deadlines: ['once'],
+  unsynced: RESTARTS,
+  synced: RESTARTS,
+  answered: ['clients'],
+  partitions: ['partition'],
+  withClients: ['clients'],
+  latencyMs: ['network'],
+  syncMs: ['disk'],
+};
+
+interface Theme extends Partial<Values> {
+  readonly weight: number;
+  /** A strategy takes three of these. */
+  readonly actions: readonly Action[];
+}
+
+const THEMES: { readonly [name: string]: Theme } = {
+  // Each leader is cut off as soon as it has served, so former leaders return and meet their old messages.
+  failovers: {
+    weight: 5,
+    actions: ['isolate', 'restart', 'restart', 'pause'],
+    density: [0, 0, 0.1],
+    partitions: [1],
+    roundAnswers: [4, 12, 12],
+    answers: [0, 1],
+    requests: [0, 1, 1],
+    holds: [0],
+    deadlines: [0],
+    latencyMs: [0],
+  },
+  // Leaders are cut off in the middle of their work, so logs differ.
+  interruptions: {
+    weight: 3,
+    actions: ['isolate', 'isolate', 'isolate', 'restart', 'cutLink'],
+    density: [0.25, 0.5],
+    partitions: [0.9],
+    roundAnswers: [2, 6],
+    bursts: [0.5, 1],
+  },
+  // A sync outlasts a round trip, so others can act on what a power failure then takes away.
+  crashes: {
+    weight: 4,
+    actions: ['restart', 'restart', 'restartAll', 'isolate'],
+    unsynced: [0.5, 0.9],
+    synced: [0, 0.5],
+    routine: [0.1, 0.3],
+    partitions: [0, 0, 0.5],
+    roundAnswers: [4, 8],
+    bursts: [1],
+    holds: [0],
+    deadlines: [0],
+    latencyMs: [0],
+    syncMs: [30],
+  },
+  // Many nodes time out at once, and their requests overtake each other.
+  collisions: {
+    weight: 3,
+    actions: ['collide', 'collide', 'collide', 'restart', 'isolate'],
+    density: [0.25, 0.5],
+    synced: [0, 0.6],
+    roundAnswers: [1, 4],
+    requests: [0, 1],
+    answers: [0, 1],
+    floods: [0, 0.4],
+    holds: [0, 0.5],
+    latencyMs: [0, 30],
+  },
+  // Faults outlast timeouts and leases.
+  deadlines: {
+    weight: 3,
+    actions: ['pause', 'cutLink', 'cutLink', 'isolate', 'restart', 'skew', 'stallDisk'],
+    answered: [0, 1],
+    roundAnswers: [0, 0, 20],
+    partitions: [0, 0, 0.5],
+    withClients: [0, 1],
+    holds: [0, 0.4],
+    deadlines: [0, 0.3, 0.6],
+  },
+  mixed: { weight: 2, actions: ALL_ACTIONS },
+};
+
+export type Strategy = { readonly [field in keyof Values]: number } & {
+  readonly theme: string;
+  readonly actions: readonly Action[];
+};
+
+/** With so few means, a strategy that leaves them out would often do nothing. */
+const FEW_MEANS = 2;
+
+export function strategyOf(seed: number, means: readonly Means[]): Strategy {
+  const random = randomOf(seed).fork('strategy');
+  const has = (needs = means): boolean => needs.some((one) => means.includes(one));
+  const themes = Object.entries(THEMES).flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
+  const [name, theme] = random.pick(themes);
+  const draw = (field: keyof Values): number => {
+    if (!has(NEEDED_MEANS[field])) return 0;
+    const values = theme[field] ?? USUAL[field];
+    const isWanted = means.length <= FEW_MEANS && (field in NEEDED_MEANS || !has(['partition']));
+    const positive = [values, USUAL[field]].map((some) => some.filter(Boolean)).find((some) => some.length > 0);
+    return random.pick(isWanted ? (positive ?? values) : values);
+  };
+  const fields = Object.keys(USUAL) as (keyof Values)[];
+  const values = Object.fromEntries(fields.map((field) => [field, draw(field)])) as Pick<Strategy, keyof Values>;
+  const [actions = []] = [theme.actions, ALL_ACTIONS]
+    .map((some) => some.filter((action) => has(ACTIONS[action])))
+    .filter((some) => some.length > 0);
+  const upTo = (ms: number): number => ms && spread(ms / 8, ms, random);
+  const times = { latencyMs: upTo(values.latencyMs), syncMs: upTo(values.syncMs) };
+  return { ...values, ...times, theme: name, actions: random.sample(actions, 3) };
+}
+
+export interface Rule {
+  readonly action: Action;
+  /** It applies at this occurrence of its kind, counted from the node's last change of role or the last round. */
+  readonly nth: number;
+  readonly chance: number;
+  /** The fault comes before the messages of the step have arrived. */
+  readonly isEarly: boolean;
+}
+
+/** A step, and what it means in its cluster. */
+export interface Situation {
+  readonly step: NodeStep;
+  readonly answersClient: boolean;
+  /** It answers a client while a node has un-synced writes. */
+  readonly answersEarly: boolean;
+}
+
+export function drawRule(strategy: Strategy, situation: Situation, random: Random): Rule | undefined {
+  const action = drawAction(strategy, situation, random);
+  const [nth, chance] = [random.pick([1, 1, 1, 1, 2, 3]), random.pick([0.2, 0.5, 0.9])];
+  return action && { action, nth, chance, isEarly: random.chance(situation.answersEarly ? 0.9 : 0.5) };
+}
+
+function drawAction(strategy: Strategy, situation: Situation, random: Random): Action | undefined {
+  const { actions, density, unsynced, synced, answered } = strategy;
+  const { sent, hasUnsyncedWrites, hasTruncated, cause } = situation.step;
+  if (situation.answersEarly && random.chance(unsynced)) return 'restartAll';
+  // The node may have told what it can still lose.
+  if (sent.length > 0 && hasUnsyncedWrites && random.chance(unsynced / 3)) return 'restart';
+  // The node has probably promised something, and must remember it.
+  if (sent.length > 0 && cause === 'sync' && random.chance(synced)) return 'restart';
+  if (situation.answersClient && random.chance(answered)) return 'pauseClient';
+  return actions.length > 0 && random.chance(hasTruncated ? 0.8 : density) ? random.pick(actions) : undefined;
+}
