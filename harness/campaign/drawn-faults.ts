@@ -3,7 +3,7 @@
  * faults that the variant promises to survive, and if the user has named some, only those.
  */
 
-import { ADVERSARY, meansFor } from '../../nemesis/adversary/index.ts';
+import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import type { Means } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import {
@@ -116,6 +116,7 @@ function withInterval(
   { entry, target, way, intervals, timeLimitSeconds }: FaultDraw,
   random: Random,
 ): string {
+  if (isAdversary(name, target.nemeses) && !isFixed(entry, 'nemesisIntervalSeconds')) return name;
   const seconds = drawAmount(intervals, random);
   const isCostly = isService(target) && !isRealTime(entry) && traitsOf(name).isCostly;
   if (!way.isSmall || !isCostly || isFixed(entry, 'nemesisIntervalSeconds')) return `${name}@${seconds}`;

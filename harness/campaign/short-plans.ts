@@ -1,16 +1,20 @@
 /**
- * Draws the short runs that `harness test` makes after its first one, with the draws of campaigns. They keep the nemeses
- * and all else that the user has chosen. Journals do not contain them, so their ways may change in any release.
+ * Draws the short runs that `harness test` makes after its first one, with the draws of campaigns. They keep the faults
+ * and all else that the user has chosen, but in most of them the adversary aims those faults.
+ * Journals do not contain them, so their ways may change in any release.
  */
+
+import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isService, type Variant } from '../../targets/target.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { adversaryWith, meansWithin, showsSteps } from '../plan/survived-faults.ts';
 import type { Targeted } from '../plan/test.ts';
 import { RESTARTING_DECISIONS } from './drawn-faults.ts';
 import { choices, drawableNemeses, drawableShapes, range } from './entry.ts';
 import { FixedDraws, type FixedOptions, fits } from './fixed-draws.ts';
-import type { Way } from './ways.ts';
+import { ADVERSARIAL_WAY, type Way } from './ways.ts';
 
 const SHORT = {
   share: 1,
@@ -73,6 +77,10 @@ const WAYS: readonly Way[] = [
   },
 ];
 
+const AIMED: Way = { ...ADVERSARIAL_WAY, zones: 0, failoverSeconds: [0] };
+/** So many runs with the adversary come before each other one. */
+const AIMED_TURNS = 3;
+
 /** Variants promise nothing under other options: a short election timeout does not work with `--rtt 200`. */
 const WITHIN_VARIANTS = ['env', 'workload', 'nodes', 'nemesis', 'nemesisIntervalSeconds', 'bug', 'failFast'];
 
@@ -86,14 +94,28 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
   const fixed = { ...given, env, nemesis, failFast };
   const mayVary = Object.keys(given).every((field) => WITHIN_VARIANTS.includes(field));
   const variants = mayVary ? promisingVariants(first, fixed) : [];
-  const draws = variants.some(({ isExtreme }) => !isExtreme)
-    ? new FixedDraws({ ...target, variants }, fixed, WAYS)
-    : new FixedDraws({ ...target, variants: [] }, { ...fixed, workload, settings, nodes }, WAYS);
+  const plansOf = (options: FixedOptions, ways: readonly Way[]): Generator<TestPlan> =>
+    (variants.some(({ isExtreme }) => !isExtreme)
+      ? new FixedDraws({ ...target, variants }, options, ways)
+      : new FixedDraws({ ...target, variants: [] }, { ...options, workload, settings, nodes }, ways)
+    ).plans(plan.seed);
+  const aimed = given.nemesisIntervalSeconds === undefined ? aimedNemeses(first) : undefined;
   const restarts = parseNemeses(nemesis, nemesesOf(target)).some(({ name }) => traitsOf(name).isCostly);
   const isCostly = restarts && isService(target) && given.nemesisIntervalSeconds === undefined;
-  for (const drawn of draws.plans(plan.seed)) {
+  const ofAdversary = aimed === undefined || isCostly ? undefined : plansOf({ ...fixed, nemesis: aimed }, [AIMED]);
+  for (const drawn of plansOf(fixed, WAYS)) {
+    for (let turn = 0; ofAdversary !== undefined && turn < AIMED_TURNS; turn++) yield ofAdversary.next().value;
     yield isCostly ? { ...drawn, nemesisIntervalSeconds: drawn.timeLimitSeconds / RESTARTING_DECISIONS } : drawn;
   }
+}
+
+/** The same faults, but the adversary aims those that it can. Undefined if there are none. */
+function aimedNemeses({ plan, target }: Targeted): string | undefined {
+  if (!showsSteps(target, plan.env) || plan.nemesis.includes('@')) return undefined;
+  const named = parseNemeses(plan.nemesis, nemesesOf(target)).map(({ name }) => name);
+  const means = meansWithin({ faults: named }, target).filter((one) => named.flatMap(meansFor).includes(one));
+  const others = named.filter((name) => !meansFor(name).some((one) => means.includes(one)));
+  return means.length === 0 ? undefined : [adversaryWith(means), ...others].join(',');
 }
 
 /** A variant is tested with the faults that it lists or that campaigns draw. Two traitors may be too many for its nodes. */
@@ -102,7 +124,9 @@ function promisingVariants({ plan, target }: Targeted, fixed: FixedOptions): rea
   const usual = drawableNemeses(environmentOf(target, plan.env), families).flatMap((name) =>
     name.includes(':') ? [name] : [name, ...drawableShapes(name, families, true)],
   );
-  const unusual = parseNemeses(plan.nemesis, families).filter(({ name }) => !usual.includes(name));
+  const unusual = parseNemeses(plan.nemesis, families).filter(
+    ({ name }) => !usual.includes(name) && !isAdversary(name, target.nemeses),
+  );
   return target.variants.filter(
     (one) => unusual.every(({ name }) => one.faults?.includes(name)) && fits(one, target, fixed),
   );

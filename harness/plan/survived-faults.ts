@@ -1,5 +1,5 @@
 /** Tells which faults a target promises to survive, and keeps the adversary within them. */
-import { ADVERSARY, isAdversary } from '../../nemesis/adversary/index.ts';
+import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
@@ -30,6 +30,7 @@ export function meansWithin(promise: Pick<Variant, 'faults'>, target: Target): r
     const family = families[familyOf(ORDINARY_FAULTS[means])];
     // A nemesis of the target with the name of a built-in one would get the decisions in a reproduction.
     if (nemesesFor([means]).some(({ name }) => families[familyOf(name)]?.needs.includes('access'))) return false;
+    if (promise.faults?.some((name) => isAdversary(name) && meansFor(name).includes(means))) return true;
     return promise.faults === undefined ? !family?.mustBeNamed : survives(promise, `${ADVERSARY}:${means}`);
   });
 }

@@ -5,7 +5,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import type { Target } from '../../targets/target.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
-import { threadCount } from '../plan/reproduction/reproduction.ts';
+import { type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
 import { contactAfterFailover } from './failover.ts';
 
 interface ContactContext {
@@ -23,7 +23,7 @@ export function contactOf(context: ContactContext, process: number): NodeId {
   if (reproduction === undefined && hasVisitors(context) && !hasEpisodes(context.plan)) {
     return contactAfterFailover({ nodes, concurrency, zones: zonesOf(context.plan, nodes) }, process);
   }
-  return homeOf(context, process);
+  return recordedOf(context, process)?.contact ?? homeOf(context, process);
 }
 
 /** Whether new clients may read from any node. The number of a process must then tell its contact. */
@@ -35,8 +35,14 @@ export function homeOf(context: ContactContext, process: number): NodeId {
   const { concurrency, reproduction } = context.plan;
   const nodes = contactsOf(context);
   const thread = process % (reproduction === undefined ? concurrency : threadCount(reproduction));
-  const recorded = reproduction?.operations.find(({ client }) => client === thread)?.contact;
-  return recorded ?? (nodes[thread % nodes.length] as NodeId);
+  const { home, contact } = recordedOf(context, process) ?? {};
+  // Shrinking may have removed that node.
+  return nodes.find((node) => node === home) ?? contact ?? (nodes[thread % nodes.length] as NodeId);
+}
+
+function recordedOf({ plan: { reproduction } }: ContactContext, process: number): ScriptedOperation | undefined {
+  const thread = reproduction && process % threadCount(reproduction);
+  return reproduction?.operations.find(({ client }) => client === thread);
 }
 
 /** The nodes that clients contact. */

@@ -36,6 +36,8 @@ interface InterpreterOptions {
   readonly recovery?: Recovery | undefined;
   /** The reads of the workload, if its operations do not depend on each other (`AnyWorkload.independent`). */
   readonly reads?: readonly string[] | undefined;
+  /** See `AnyWorkload.readsOf`. */
+  readonly readsOf?: ((invocation: Invocation) => readonly Invocation[]) | undefined;
   /** See `AnyWorkload.awaited`. The generator never gets the answer to a call that its thread has left. */
   readonly awaited?: readonly string[] | undefined;
   /** See `AnyWorkload.answerFields`. */
@@ -80,6 +82,8 @@ export class Interpreter {
   /** Whether any operation has been `ok` so far. */
   #hasSucceeded = false;
   #generator: Generator<Invocation> | undefined;
+  /** Reads what a visitor has written last. Later visitors prefer it. */
+  #readOfVisit: Invocation | undefined;
   #mayLeave = false;
   #openOperations = 0;
   #wakeTimer: Timer | undefined;
@@ -143,9 +147,11 @@ export class Interpreter {
     if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return false;
     try {
       this.#workers.time = clock.now();
-      const invocation = this.#drawVisit(reads, access);
+      const drawn = this.#drawVisit(reads, access);
+      const invocation = drawn && reads.includes(drawn.f) ? (this.#readOfVisit ?? drawn) : drawn;
       const process = failover.visitor(node);
       if (invocation === undefined) return false;
+      if (access === 'write') this.#readOfVisit = this.#options.readsOf?.(invocation)[0];
       return (await this.#send({ process, invocation, invokedAtNs: this.#workers.time, thread: undefined })) === 'ok';
     } catch (error) {
       this.#fail(error);

@@ -140,6 +140,7 @@ export class LiveRun {
       recovery,
       failover,
       reads: test.workload.independent?.reads,
+      readsOf: test.workload.readsOf,
       awaited: test.workload.awaited,
       answerFields: test.workload.answerFields,
       openClient: (process) => openClient({ test, cluster, companion }, process, recovery.open(process)),

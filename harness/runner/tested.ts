@@ -81,10 +81,7 @@ interface Observed {
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
   const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
-  const faults = injectedFaults(
-    history,
-    new Map(withSteps(test.nemeses).map((one) => [one.name, one.bitesBesidePower ?? one.bites])),
-  );
+  const faults = injectedFaults(history, test.nemeses);
   const [served, episodes] = [servedIn(verdicts), failedIn(history) ? undefined : triedIn(history)];
   const isBlind = leaderChanges === undefined && Object.keys(faults).some(aimsAtLeader);
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
@@ -157,11 +154,14 @@ function warningOf(served: Served | undefined): Pick<Tested, 'warning'> {
 
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
-/** `units` has the unit of `bites` for each nemesis of the plan. A reproduction may have others. */
-function injectedFaults(history: readonly Op[], units: ReadonlyMap<string, string>): Tested['faults'] {
-  const faults = new Map([...units.keys()].map((name) => [name, NO_FAULTS]));
+/** A reproduction may have other nemeses than its plan. Those of reactions are listed only if they were used. */
+function injectedFaults(history: readonly Op[], nemeses: Test['nemeses']): Tested['faults'] {
+  const units = new Map(withSteps(nemeses).map((one) => [one.name, one.bitesBesidePower ?? one.bites]));
+  const planned = nemeses.flatMap((one) => [...(one.scenario?.steps ?? []), one]);
+  const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));
   for (const event of outcomesIn(history)) {
     const [{ nemesis }, { bites, effects, detail }, begins] = [event, event.outcome, beginsFault(event)];
+    if (event.phase === 'heal' && units.has(nemesis) && !faults.has(nemesis)) continue;
     const { writesLost, bytesLost, rounds } = numbersIn(detail);
     // A power failure at the start of a fault counts its nodes as bites. One at the end follows failed syncs.
     const isPowerFailure = (writesLost ?? bytesLost) !== undefined && (bites > 0 || !begins);

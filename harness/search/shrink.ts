@@ -28,7 +28,7 @@ import {
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { contactOf } from '../runner/contacts.ts';
+import { contactOf, homeOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
@@ -245,7 +245,7 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
     timing: { messages: 'drawn', syncs: 'drawn' },
     operations: history
       .flatMap((op) => toOperation(op, (client) => moved.get(client) ?? contactOf(context, client)))
-      .map((op) => afterHealing(op, healing)),
+      .map((op) => afterHealing(withHome(op, context), healing)),
     faults: decisionsIn(history).map(toFault),
     messages: [],
     original: originalOf(plan),
@@ -288,6 +288,12 @@ function toOperation(op: Op, contactOf: (client: number) => string): ScriptedOpe
   if (!isScripted(op) || op.type !== 'invoke') return [];
   const { process, f, value, time } = op;
   return [{ atMs: msOf(time), client: process, contact: contactOf(process), f, value: hideReversibly(value) }];
+}
+
+/** A client that visits a node of another zone is as far from it in the reproduction. */
+function withHome(op: ScriptedOperation, context: Targeted): ScriptedOperation {
+  const home = context.plan.zones === undefined ? op.contact : homeOf(context, op.client);
+  return home === op.contact ? op : { ...op, home };
 }
 
 function toFault({ f, decision = null, time }: FaultEvent): ScriptedFault {

@@ -41,6 +41,7 @@ export const adversary: BuiltInFamily<Needs> = {
     'watches the steps of a protocol, and aims old messages, partitions, crashes and pauses at them (simulation)',
   needs: NEEDS,
   mustBeNamed: true,
+  drawnShapes: [],
   shapes: {
     twice: 'only copies of old messages, when a node asks or changes its role',
     once: 'only messages that are held, often until a timer of their receiver',

@@ -22,8 +22,11 @@ export const messageStrategyOf = (op: FaultOp): Strategy =>
 
 /** Stands for all clients as senders, because they come and go. */
 const CLIENTS = '';
-/** Each copy can cause answers that are copied again. So copies are limited to a burst, and a share of all messages. */
-const COPIES = { burst: 30, share: 0.12 };
+/**
+ * Each copy can cause answers that are copied again. So copies are limited to a burst, and a share of all messages.
+ * Some are reserved for the start of a node, and for leaders that are new or cut off.
+ */
+const COPIES = { burst: 40, share: 0.08, reserved: 20 };
 /** The probability of a copy or a hold when a step or message is routine for its node. */
 const ROUTINE = 0.04;
 const FLOOD_STREAMS = 5;
@@ -49,6 +52,7 @@ export class AimedMessages implements MessageAim {
   readonly #holdRules: Rules<HoldRule | undefined>;
   /** How often each node has changed its role or term, or restarted. */
   readonly #changes = new Map<NodeId, number>();
+  readonly #starts = new Map<NodeId, number>();
   /** For each node and peer, the kind that it has received and not answered yet. */
   readonly #unanswered: ReadonlyMap<NodeId, Map<NodeId, string>>;
   /** The kind that has last answered each kind. */
@@ -78,6 +82,7 @@ export class AimedMessages implements MessageAim {
 
   stepped(step: NodeStep): void {
     const { node, hasChanged } = step;
+    if (step.cause === 'start') this.#starts.set(node, (this.#starts.get(node) ?? 0) + 1);
     if (hasChanged) {
       this.#changes.set(node, (this.#changes.get(node) ?? 0) + 1);
       this.#copyRules.restartCounts(node);
@@ -92,11 +97,14 @@ export class AimedMessages implements MessageAim {
   #repeatAfter(step: NodeStep): void {
     const [{ node, from, sent }, random] = [step, this.#random];
     const { rule, nth } = this.#copyRules.count(kindOfStep(step), node, this.#drawCopyRule);
-    const chance = nth === 1 ? 0.7 : ROUTINE;
+    const chance = nth === 1 ? 0.85 : ROUTINE;
     // A node that reaches nobody would give up, unless old answers keep it going.
     const isAlone = 2 * new Set(this.#cutOff).size >= this.#steps.nodes.length;
+    const isCritical = step.cause === 'start' || (step.isPrimary && (step.hasChanged || isAlone));
+    if (this.#copiesLeft < (isCritical ? 1 : COPIES.reserved)) return;
     for (const { to, kind } of sent) {
-      if (rule.requests && random.chance(chance)) this.#repeat(node, to, this.#old.stream(node, to, kind));
+      if (rule.requests && !this.#cutOff.includes(to) && random.chance(chance))
+        this.#repeat(node, to, this.#old.stream(node, to, kind));
       const answer = rule.answers && (to !== from || sent.length > 1) ? this.#answerKinds.get(kind) : undefined;
       if (answer !== undefined && random.chance(isAlone ? 0.7 : chance))
         this.#repeat(to, node, this.#old.stream(to, node, answer));
@@ -109,7 +117,6 @@ export class AimedMessages implements MessageAim {
 
   /** Mostly before any new message can arrive. */
   #repeat(from: NodeId, to: NodeId, stream: Stream): void {
-    if (this.#copiesLeft < 1) return;
     let afterMs = 0;
     for (const repeat of stream.draw(this.#changesOf(from, to), this.#random)) {
       afterMs += spread(0.1, 3, this.#random);
@@ -120,7 +127,7 @@ export class AimedMessages implements MessageAim {
 
   #keep({ from, to, kind, isCut }: SentMessage, repeat: Repeat): void {
     this.#copiesLeft = Math.min(COPIES.burst, this.#copiesLeft + COPIES.share);
-    if (isCut) this.#cutOff.push(to);
+    if (isCut && this.#unanswered.has(from)) this.#cutOff.push(to);
     // Most of what a partition drops is the same retry, and would replace the messages from before.
     if (isCut && !this.#random.chance(0.15)) return;
     this.#old.stream(this.#senderOf(from), to, kind).add(repeat, this.#changesOf(from, to));
@@ -143,7 +150,7 @@ export class AimedMessages implements MessageAim {
   }
 
   #changesOf(from: NodeId, to: NodeId): number {
-    return (this.#changes.get(from) ?? 0) + (this.#changes.get(to) ?? 0);
+    return (this.#changes.get(from) ?? 0) + (this.#starts.get(to) ?? 0);
   }
 
   readonly #drawCopyRule = (random: Random): CopyRule => ({

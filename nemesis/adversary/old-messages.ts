@@ -1,6 +1,7 @@
 /**
- * Keeps a bounded sample of the messages that were sent. A period of a link ends when one of its ends changes its role or
- * term, or restarts. The first and the last messages of a period are those that a later period can mistake for its own:
+ * Keeps a bounded sample of the messages that were sent. A period of a link ends when its sender changes its role or
+ * term, or when either end restarts.
+ * The first and the last messages of a period are those that a later period can mistake for its own:
  * numbers that begin anew are equal in the first ones, and highest in the last ones.
  */
 import type { Random } from '../../harness/core/random.ts';
@@ -22,7 +23,7 @@ interface Period {
 export class Stream {
   readonly #periods: Period[] = [];
 
-  /** `changes` counts those of both ends. */
+  /** `changes` counts the ends of periods. */
   add(repeat: Repeat, changes: number): void {
     let period = this.#periods.at(-1);
     if (period?.changes !== changes || period.sent === MAX_PERIOD_MESSAGES) {
@@ -34,15 +35,16 @@ export class Stream {
     if (period.kept.push(repeat) > LIMITS.first + LIMITS.last) period.kept.splice(LIMITS.first, 1);
   }
 
-  /** A recent message, the last one of an earlier period, or the first ones of such a period. */
+  /** A recent message, the last ones of earlier periods, or the first ones of such a period. */
   draw(changes: number, random: Random): readonly Repeat[] {
     const latest = this.#periods.at(-1);
     if (latest === undefined) return [];
     const earlier = latest.changes === changes ? this.#periods.slice(0, -1) : this.#periods;
-    if (earlier.length === 0 || random.chance(0.3))
+    if (earlier.length === 0 || random.chance(0.2))
       return random.chance(0.5) ? latest.kept.slice(-1) : [random.pick(latest.kept)];
+    if (random.chance(0.4)) return random.sample(earlier, 3).flatMap(({ kept }) => kept.slice(-1));
     const { kept } = random.pick(random.chance(0.5) ? earlier.slice(-1) : earlier);
-    return random.chance(0.6) ? kept.slice(-1) : kept.slice(0, LIMITS.first);
+    return random.chance(0.5) ? kept.slice(-1) : kept.slice(0, LIMITS.first);
   }
 }
 

@@ -14,7 +14,7 @@ import type { NodeStep } from '../steps.ts';
 import { minorityOf, randomSign } from '../victims.ts';
 import type { Means } from './means.ts';
 import { kindOfStep, Rules } from './step-kinds.ts';
-import { type Action, drawRule, RESTARTS, type Rule, type Situation, type Strategy, strategyOf } from './strategy.ts';
+import { type Action, drawRule, RESTARTS, type Rule, type Strategy, strategyOf } from './strategy.ts';
 import { type Moment, Strikes } from './strikes.ts';
 import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
 
@@ -23,11 +23,13 @@ const STRIKES_PER_ROUND = 3;
 /** A round in which nothing is served is extended at most so often, each time for twice as long. */
 const MAX_EXTENSIONS = 3;
 
+const BURST = ['write', 'read', 'write', 'read'] as const;
+
 interface Round {
   /** The answers to clients after which it ends. */
   readonly length: number;
   /** It does not end before this time, because the requests of a round could otherwise cause rounds without end. */
-  readonly earliestEndMs: number;
+  earliestEndMs: number;
   answers: number;
   strikes: number;
 }
@@ -40,6 +42,7 @@ export class AimedFaults {
   readonly #strikes: Strikes;
   #strategy: Strategy;
   #rules: Rules<Rule | undefined>;
+  #blackouts: Rules<boolean>;
   /** The nodes that claim to lead, in the order in which they began. */
   readonly #leaders = new Set<NodeId>();
   readonly #unsynced = new Set<NodeId>();
@@ -55,13 +58,16 @@ export class AimedFaults {
     this.#strikes = new Strikes(context, name);
     this.#strategy = strategyOf(0, []);
     this.#rules = new Rules(this.#random);
+    this.#blackouts = new Rules(this.#random);
     context.steps.watch((step) => this.#stepped(step));
   }
 
   changeStrategy(strategy: Strategy): void {
     const { latencyMs, syncMs } = strategy;
     this.#strategy = strategy;
-    this.#rules = new Rules(this.#random.fork(String(this.#context.steps.nowMs())));
+    const random = this.#random.fork(String(this.#context.steps.nowMs()));
+    this.#rules = new Rules(random);
+    this.#blackouts = new Rules(random);
     this.#beginRound();
     this.#soon(() => {
       if (latencyMs + syncMs > 0) this.#strikes.start('slow', { latencyMs, syncMs });
@@ -72,14 +78,15 @@ export class AimedFaults {
   #beginRound(): void {
     const { roundAnswers } = this.#strategy;
     const length = roundAnswers === 0 ? Number.POSITIVE_INFINITY : this.#random.between(1, roundAnswers);
-    const earliestEndMs = this.#context.steps.nowMs() + Math.min(this.#timeouts(0.5, 1), 300);
+    const earliestEndMs = this.#context.steps.nowMs() + this.#shortTimeouts(0.4, 1);
     this.#round = { length, earliestEndMs, answers: 0, strikes: 0 };
     for (const node of this.#nodes) this.#rules.restartCounts(node);
     this.#endByClock(this.#round, 0);
   }
 
   #endByClock(round: Round, extensions: number): void {
-    this.#context.after(this.#timeouts(1.5, 6) * 2 ** extensions, () => {
+    const ms = Number.isFinite(round.length) ? this.#shortTimeouts(2, 8) : this.#timeouts(1.5, 6);
+    this.#context.after(ms * 2 ** extensions, () => {
       if (round !== this.#round) return;
       const waits = round.answers === 0 && extensions < MAX_EXTENSIONS && this.#random.chance(0.8);
       if (waits) this.#endByClock(round, extensions + 1);
@@ -111,27 +118,40 @@ export class AimedFaults {
     if (event === undefined || (!hasChanged && event.action === 'receive')) return;
     // With leaders only their answers count, because other nodes may just redirect.
     const answersClient = (isPrimary || !this.#hasHadLeader) && sent.some(({ to }) => !this.#nodes.includes(to));
-    this.#applyRule({ step, answersClient, answersEarly: answersClient && this.#unsynced.size > 0 }, event);
+    if (this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
     const round = this.#round;
     if (!answersClient || this.#minority.includes(node) || ++round.answers !== round.length) return;
     const waitMs = Math.max(0, round.earliestEndMs - this.#context.steps.nowMs()) + 3 * this.#messageTimes();
     this.#context.after(waitMs, () => round === this.#round && this.#endRound());
   }
 
-  #applyRule(situation: Situation, event: NodeEvent): void {
-    const [{ step }, strategy, random] = [situation, this.#strategy, this.#random];
-    if (this.#round.strikes >= STRIKES_PER_ROUND) return;
-    const kind = `${kindOfStep(step)}${situation.answersEarly ? ' early' : ''}`;
-    const { rule, nth } = this.#rules.count(kind, step.node, (own) => drawRule(strategy, situation, own));
+  #strike(step: NodeStep, event: NodeEvent, answersClient: boolean): void {
+    const [strategy, random] = [this.#strategy, this.#random];
+    const mayBeLost = answersClient && this.#unsynced.size >= Math.min(2, this.#nodes.length);
+    if (mayBeLost && this.#endsInBlackout(step) && random.chance(0.7)) {
+      this.#round.strikes++;
+      this.#restart(this.#nodes, { event, lagMs: this.#instant() });
+      return;
+    }
+    const draw = (own: Random) => drawRule(strategy, step, answersClient, own);
+    const { rule, nth } = this.#rules.count(kindOfStep(step), step.node, draw);
     if (rule === undefined || !random.chance(rule.chance * (nth === rule.nth ? 1 : strategy.routine))) return;
     this.#round.strikes++;
     this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? this.#instant() : this.#messageTimes() });
   }
 
+  #endsInBlackout({ node, sent }: NodeStep): boolean {
+    const kind = sent.find(({ to }) => !this.#nodes.includes(to))?.kind ?? '';
+    return this.#blackouts.count(kind, node, (own) => own.chance(this.#strategy.blackouts)).rule;
+  }
+
   /** A new leader must know all earlier writes. Once it has confirmed one of its own, no older leader may miss that. */
   #probeNewLeader(node: NodeId): void {
-    if (this.#random.chance(0.5)) this.#soon(() => this.#context.visit(node, 'read'));
-    if (this.#random.chance(0.8)) this.#soon(() => this.#context.visit(node, 'write', () => this.#readBehind(node)));
+    this.#round.answers = 0;
+    this.#round.earliestEndMs =
+      this.#context.steps.nowMs() + 15 + 8 * (this.#strategy.latencyMs + this.#strategy.syncMs);
+    if (this.#random.chance(0.3)) this.#soon(() => this.#context.visit(node, 'read'));
+    if (this.#random.chance(0.9)) this.#soon(() => this.#context.visit(node, 'write', () => this.#readBehind(node)));
   }
 
   /** Reads from the other leaders, or else at times from any other node. */
@@ -144,9 +164,9 @@ export class AimedFaults {
   /** Writes and reads that overlap. A read follows each success, before another write can hide a loss. */
   #burst(first: NodeId): void {
     const random = this.#random;
-    for (const access of ['write', 'write', 'read', 'write'].slice(0, random.between(1, 4)) as ('read' | 'write')[]) {
+    for (const access of BURST.slice(0, random.between(1, BURST.length))) {
       const node = this.#hasHadLeader || random.chance(0.5) ? first : random.pick(this.#nodes);
-      const afterMs = spread(0.1, 4 + this.#strategy.syncMs, random);
+      const afterMs = this.#instant() + random.float() * (4 + 2 * this.#strategy.syncMs);
       this.#context.after(afterMs, () => this.#context.visit(node, access, () => this.#readBehind(node)));
     }
   }
@@ -183,7 +203,7 @@ export class AimedFaults {
     },
     pauseClient: ({ sent }, moment) => {
       const nodes = this.#context.view().clients.filter((client) => sent.some(({ to }) => to === client));
-      if (nodes.length > 0) this.#strikes.startFor(this.#timeouts(1, 12), 'pause:clients', { nodes }, moment);
+      if (nodes.length > 0) this.#strikes.startFor(this.#timeouts(2, 16), 'pause:clients', { nodes }, moment);
     },
     skew: ({ node }, moment) => {
       const deltaMs = { [node]: randomSign(Math.ceil(this.#timeouts(1, 30)), this.#random) };
@@ -238,6 +258,10 @@ export class AimedFaults {
   /** The time of one message, or of a few in a row. */
   #messageTimes(): number {
     return spread(0.6, 4 + 4 * this.#strategy.latencyMs, this.#random);
+  }
+
+  #shortTimeouts(low: number, high: number): number {
+    return Math.min(this.#timeouts(low, high), this.#timeouts(low, high));
   }
 
   #timeouts(low: number, high: number): number {

@@ -37,8 +37,10 @@ const USUAL = {
   /** The share of the kinds of step that have a fault. */
   density: [0.1, 0.25, 0.5],
   /** The share with a restart among the kinds that send with un-synced writes, and among those that send after a sync. */
-  unsynced: [0],
+  unsynced: [0, 0, 0, 0.3],
   synced: [0, 0, 0, 0.5],
+  /** The share of the kinds of answer to a client after which all nodes restart, if several have un-synced writes. */
+  blackouts: [0],
   /** The share with a pause of the client among the kinds that answer one. */
   answered: [0, 0, 0.5],
   /** The probability that a rule also applies at another occurrence than its own. */
@@ -65,6 +67,7 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   deadlines: ['once'],
   unsynced: RESTARTS,
   synced: RESTARTS,
+  blackouts: RESTARTS,
   answered: ['clients'],
   partitions: ['partition'],
   withClients: ['clients'],
@@ -85,9 +88,15 @@ const THEMES: { readonly [name: string]: Theme } = {
     actions: ['isolate', 'restart', 'restart', 'pause'],
     density: [0, 0, 0.1],
     partitions: [1],
-    roundAnswers: [4, 12, 12],
+    roundAnswers: [2, 8, 12],
     answers: [0, 1],
-    requests: [0, 1, 1],
+    requests: [0, 1, 1, 1],
+    floods: [0, 0, 0, 0.3],
+    unsynced: [0],
+    synced: [0],
+    answered: [0],
+    withClients: [0],
+    syncMs: [0],
     holds: [0],
     deadlines: [0],
     latencyMs: [0],
@@ -105,9 +114,14 @@ const THEMES: { readonly [name: string]: Theme } = {
   crashes: {
     weight: 4,
     actions: ['restart', 'restart', 'restartAll', 'isolate'],
-    unsynced: [0.5, 0.9],
-    synced: [0, 0.5],
-    routine: [0.1, 0.3],
+    density: [0, 0, 0.25],
+    unsynced: [0, 0, 0.6],
+    synced: [0, 0, 0.5],
+    blackouts: [0.6],
+    answers: [0, 0, 1],
+    requests: [0],
+    floods: [0, 0, 0.15],
+    answered: [0],
     partitions: [0, 0, 0.5],
     roundAnswers: [4, 8],
     bursts: [1],
@@ -182,28 +196,19 @@ export interface Rule {
   readonly isEarly: boolean;
 }
 
-/** A step, and what it means in its cluster. */
-export interface Situation {
-  readonly step: NodeStep;
-  readonly answersClient: boolean;
-  /** It answers a client while a node has un-synced writes. */
-  readonly answersEarly: boolean;
-}
-
-export function drawRule(strategy: Strategy, situation: Situation, random: Random): Rule | undefined {
-  const action = drawAction(strategy, situation, random);
+export function drawRule(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Rule | undefined {
+  const action = drawAction(strategy, step, answersClient, random);
   const [nth, chance] = [random.pick([1, 1, 1, 1, 2, 3]), random.pick([0.2, 0.5, 0.9])];
-  return action && { action, nth, chance, isEarly: random.chance(situation.answersEarly ? 0.9 : 0.5) };
+  return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.8 : 0.5) };
 }
 
-function drawAction(strategy: Strategy, situation: Situation, random: Random): Action | undefined {
+function drawAction(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Action | undefined {
   const { actions, density, unsynced, synced, answered } = strategy;
-  const { sent, hasUnsyncedWrites, hasTruncated, cause } = situation.step;
-  if (situation.answersEarly && random.chance(unsynced)) return 'restartAll';
+  const { sent, hasUnsyncedWrites, hasTruncated, cause } = step;
   // The node may have told what it can still lose.
-  if (sent.length > 0 && hasUnsyncedWrites && random.chance(unsynced / 3)) return 'restart';
+  if (sent.length > 0 && hasUnsyncedWrites && random.chance(unsynced)) return 'restart';
   // The node has probably promised something, and must remember it.
   if (sent.length > 0 && cause === 'sync' && random.chance(synced)) return 'restart';
-  if (situation.answersClient && random.chance(answered)) return 'pauseClient';
+  if (answersClient && random.chance(answered)) return 'pauseClient';
   return actions.length > 0 && random.chance(hasTruncated ? 0.8 : density) ? random.pick(actions) : undefined;
 }

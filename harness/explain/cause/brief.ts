@@ -10,7 +10,17 @@ import { type Choosing, FieldChoice, type Said } from './field-choice.ts';
 import { NodeStates } from './node-states.ts';
 import { onKey } from './phrases.ts';
 import type { Trace, TracedMessage } from './trace.ts';
-import { ageText, deedsText, fateText, groupsOf, hostName, receiversOf, type TurnWords, verbFor } from './turn-text.ts';
+import {
+  ageText,
+  deedsText,
+  fateText,
+  groupsOf,
+  hostName,
+  oldMessageText,
+  receiversOf,
+  type TurnWords,
+  verbFor,
+} from './turn-text.ts';
 import { haveSameBytes, newRoleOf, type Turn, type Turns } from './turns.ts';
 
 /** The short text of a step. Call it through `Briefing.step`. */
@@ -123,7 +133,8 @@ export class Briefing {
       return isPlain ? [] : `${what} from ${joinNames(group.map(({ from }) => hostName(from)))}`;
     });
     const after = before.length === 0 || sender === '' ? '' : `, and before that ${joinNames(before)}`;
-    return `${message}${sender}${ageText(turn)}${after}${share}`;
+    const origin = oldMessageText(message, turn, this.#turns) ?? `${message}${sender}${ageText(turn)}`;
+    return `${origin}${after}${share}`;
   }
 
   /** `vote (voteGranted true)` */

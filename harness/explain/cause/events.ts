@@ -31,7 +31,7 @@ export interface Event {
   /** The index of the event in the history whose fault it ends or replaces. */
   readonly ends?: number | undefined;
   readonly operation?: Operation;
-  /** It is a message that is delayed. */
+  /** It is a message that is delayed, or whose copy is. */
   readonly isDelay?: boolean;
   /** For faults and lost messages: the event as a part of a sentence. */
   readonly clause?: string | undefined;
@@ -153,9 +153,11 @@ function messages({ traced, words }: Telling): readonly Event[] {
   return reproduction.messages
     .toSorted((a, b) => a.afterMs - b.afterMs)
     .flatMap((event): readonly Event[] => {
-      const message = traced.messages.find((one) => !taken.has(one) && isMeant(event, one));
+      const message = traced.messages.filter((one) => (event.cue || !taken.has(one)) && isMeant(event, one))[
+        event.skip ?? 0
+      ];
       if (message === undefined) return [];
-      taken.add(message);
+      if (event.cue === undefined) taken.add(message);
       const { from, to, sentNs, sentBy } = message;
       const rest = `from ${hostName(from)} to ${hostName(to)} ${fateText(event)}`;
       const textOf = (told: string): string =>
@@ -173,7 +175,7 @@ function messages({ traced, words }: Telling): readonly Event[] {
             messages: [message],
           },
           without: { messages: reproduction.messages.filter((one) => one !== event) },
-          isDelay: event.fate === 'delay',
+          isDelay: event.fate === 'delay' || event.cue !== undefined,
           clause: event.fate === 'drop' ? `${words.message(message, LENGTH.none)} ${rest}` : undefined,
         },
       ];

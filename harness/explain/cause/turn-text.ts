@@ -87,8 +87,11 @@ export class TurnWords {
     // An operation is decided by the nodes that were asked for it.
     const whom = isOfOperation ? ` to ${requests[0]?.name ?? 'a message'}, sent to ${joinNames(asked)}` : '';
     const share = asked.length < 2 ? '' : ` (${earlier.length + 1} of ${asked.length} answers${whom})`;
+    const message = this.message(received, length);
+    const origin =
+      oldMessageText(message, turn, this.#turns) ?? `${message} from ${hostName(received.from)}${ageText(turn)}`;
     return {
-      text: `${this.message(received, length)} from ${hostName(received.from)}${ageText(turn)}${after}${share}`,
+      text: `${origin}${after}${share}`,
       messages: [...(isOfOperation && asked.length > 1 ? requests : []), ...earlier, received],
     };
   }
@@ -209,6 +212,16 @@ export function fateText(group: Group): string {
   const lost = group.filter(({ isLost }) => isLost);
   if (lost.length === 0) return '';
   return lost.length === group.length ? ' (lost)' : ` (lost to ${joinNames(receiversOf(lost))})`;
+}
+
+/** `the heartbeat that n1 sent in term 1`. Undefined unless the message is late, and its sender has left that term. */
+export function oldMessageText(message: string, turn: Turn, turns: Turns): string | undefined {
+  const { received } = turn;
+  const term = received && turns.senderOf(received)?.after?.term;
+  if (received === undefined || term === undefined || ageText(turn) === '') return undefined;
+  if (turns.of(received.from).findLast(({ id, after }) => id < turn.id && after)?.after?.term === term)
+    return undefined;
+  return `${received.name === undefined ? '' : 'the '}${message} that ${hostName(received.from)} sent in term ${term}`;
 }
 
 export function ageText({ received, timeNs }: Turn): string {

@@ -85,11 +85,12 @@ const timingIn = (fields: JsonReader): Timing => {
 };
 
 function operationIn(fields: JsonReader): ScriptedOperation {
-  fields.allowOnly('atMs', 'client', 'contact', 'f', 'value');
+  fields.allowOnly('atMs', 'client', 'contact', 'home', 'f', 'value');
   return {
     atMs: fields.time('atMs'),
     client: fields.wholeNumber('client'),
     contact: fields.text('contact'),
+    ...(fields.has('home') && { home: fields.text('home') }),
     f: fields.text('f'),
     value: fields.json('value'),
   };

@@ -85,6 +85,8 @@ export interface ScriptedOperation {
   readonly client: number;
   /** The node that the client contacts first. */
   readonly contact: NodeId;
+  /** With zones: a node in the zone of the client. Left out: its contact. */
+  readonly home?: NodeId;
   readonly f: string;
   readonly value: Json;
 }
