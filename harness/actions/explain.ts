@@ -67,7 +67,7 @@ export class CauseFinder {
    * target, if the caller has it.
    */
   async find({ run: path, plan, checkers }: TestResult, own?: Target): Promise<Cause | undefined> {
-    const failure = failureOf(checkers);
+    const failure = failureOf(checkers, plan.reproduction?.failure.checker) ?? failureOf(checkers);
     if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
     const isReal = plan.env !== DEFAULTS.env;
     if (!isReal && !this.#isOn) return undefined;

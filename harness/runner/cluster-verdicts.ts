@@ -8,11 +8,15 @@ import type { Json } from '../core/json.ts';
 import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
+import { kindOfStored } from '../plan/reproduction/old-shapes.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { Verdicts } from './result.ts';
 
-export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterReport): Verdicts {
+/** `recorded` is the failure of a reproduction. */
+export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterReport, recorded?: Failure): Verdicts {
+  const wantedKind = recorded?.checker === 'invariants' ? kindOfStored(recorded) : undefined;
   return {
-    invariants: brokenInvariants(violations) ?? { valid: true, evidence: { steps: counts.events ?? 0 } },
+    invariants: brokenInvariants(violations, wantedKind) ?? { valid: true, evidence: { steps: counts.events ?? 0 } },
     nodes: failedNodes(crashes) ?? { valid: true },
     ...logs,
   };
@@ -32,11 +36,16 @@ export function beforeLostNode(
   return failedNs === undefined ? history : history.filter(({ time }) => time <= failedNs);
 }
 
-/** The kind is that of the first one, because others often follow from it. */
-export function brokenInvariants(violations: ClusterReport['violations']): Violation | undefined {
-  const [first, ...others] = violations;
-  if (first === undefined) return undefined;
-  const { invariant, message, timeNs, step, node, nodes = [], facts } = first;
+/**
+ * The kind is that of the first one, because others often follow from it. A reproduction asks for its own kind: an
+ * invariant that was added since then may break earlier, and the recorded failure would look repaired.
+ */
+export function brokenInvariants(violations: ClusterReport['violations'], wantedKind?: string): Violation | undefined {
+  const shown = violations.find(({ invariant }) => kindNamed(invariant) === wantedKind) ?? violations[0];
+  if (shown === undefined) return undefined;
+  const { invariant, message, timeNs, step, node, nodes = [], facts } = shown;
+  const position = violations.indexOf(shown);
+  const texts = violations.map((one) => `${one.invariant}: ${one.message}`);
   const kind = kindNamed(invariant);
   const title = titleOfInvariant(kind);
   const headline =
@@ -44,7 +53,7 @@ export function brokenInvariants(violations: ClusterReport['violations']): Viola
       ? `Broken invariant "${invariant}" at ${at(timeNs)}: ${message}.`
       : `${title}: ${message} (invariant "${invariant}", at ${at(timeNs)}).`;
   const violation = invalid(kind, headline, {
-    details: later(others.map((one) => `${one.invariant}: ${one.message}`)),
+    details: [...listed('Earlier', texts.slice(0, position)), ...listed('Later', texts.slice(position + 1))],
     nodes: [...new Set([node, ...nodes])],
     timeNs,
     facts: { ...facts, invariant, message, step },
@@ -58,7 +67,10 @@ export function failedNodes(crashes: ClusterReport['crashes']): Violation | unde
   const { node, timeNs, error } = first;
   const [line] = error.split('\n');
   const violation = invalid('node-failed', `Node ${node} failed at ${at(timeNs)}: ${line}`, {
-    details: later(others.map((one) => `${one.node}: ${one.error.split('\n', 1)}`)),
+    details: listed(
+      'Later',
+      others.map((one) => `${one.node}: ${one.error.split('\n', 1)}`),
+    ),
     nodes: [node],
     timeNs,
     facts: { error },
@@ -67,15 +79,15 @@ export function failedNodes(crashes: ClusterReport['crashes']): Violation | unde
   return { ...violation, because, witness: crashes as unknown as Json };
 }
 
-const MAX_LATER = 3;
+const MAX_LISTED = 3;
 
-function later(texts: readonly string[]): readonly string[] {
-  const more = texts.length > MAX_LATER ? `; and ${texts.length - MAX_LATER} more` : '';
+function listed(label: string, texts: readonly string[]): readonly string[] {
+  const more = texts.length > MAX_LISTED ? `; and ${texts.length - MAX_LISTED} more` : '';
   return texts.length === 0
     ? []
     : [
-        `Later: ${texts
-          .slice(0, MAX_LATER)
+        `${label}: ${texts
+          .slice(0, MAX_LISTED)
           .map((text) => text.replace(/\.$/, ''))
           .join('; ')}${more}.`,
       ];

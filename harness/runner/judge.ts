@@ -69,7 +69,7 @@ export async function judgeRun(
   const all = [...workloadCheckers, ...(isSerial ? [serialChecker] : []), ...adjusted].filter(
     ({ name }) => only === undefined || name === only,
   );
-  const ofCluster = report === undefined ? {} : clusterVerdicts(report);
+  const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, history));
   const { verdicts: allVerdicts } = await checkAll(all, judged, signal);
   const verdicts =

@@ -75,8 +75,13 @@ export function witnessedIn(
 function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Violation, 'event' | 'clause'> {
   const [node] = finding?.nodes ?? [];
   const instant = events.filter(({ host, timeNs }) => host === node && timeNs === finding?.timeNs);
-  const broken = instant.find(({ violation }) => violation !== undefined);
-  if (broken !== undefined) return { event: broken, clause: broken.violation?.message };
+  // Several invariants can break in one instant, and an event keeps only its first violation.
+  const { invariant, message } = finding?.facts ?? {};
+  const breaking = instant.filter(({ violation }) => violation !== undefined);
+  const broken = breaking.find(({ violation }) => violation?.invariant === invariant) ?? breaking[0];
+  if (broken !== undefined) {
+    return { event: broken, clause: typeof message === 'string' ? message : broken.violation?.message };
+  }
   const error = finding?.facts.error;
   const crash = instant.find(({ trigger }) => trigger.kind === 'crash');
   const event = instant.find(({ id }) => id === crash?.previous);
