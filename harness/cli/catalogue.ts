@@ -32,7 +32,7 @@ export const kinds: { readonly [name: string]: Kind } = {
 
 /** The checkers that verdicts of runs name, besides those that `harness check --checker` accepts. */
 export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
-  invariants: "No step broke an invariant of the target's monitor.",
+  invariants: 'No step broke an invariant that a node states or a monitor checks. Only the simulation checks them.',
   nodes: 'No node threw an error or ended by itself.',
   logs: 'No node logged a forbidden line or a defect.',
   assertions: 'No assertion that a node reported was false.',

@@ -25,6 +25,8 @@ import type { RealClock } from './run-clock.ts';
 import { servesRequests } from './services.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
+export const UNCHECKED_INVARIANTS = 'invariants of nodes and monitors (only the simulation checks them)';
+
 interface ClusterParts {
   readonly deployment: DeploymentBase;
   readonly software: NodeSoftware;
@@ -187,7 +189,7 @@ export class RealCluster implements Cluster {
     // The messages of a service cannot be counted.
     return programs.length === 0
       ? { counts: this.#parts.software.counts?.() ?? {}, ...found, ...clockLimits([...machines.values()]) }
-      : { counts: { ...counts }, ...found };
+      : { counts: { ...counts }, ...found, notReached: [UNCHECKED_INVARIANTS] };
   }
 
   stop(): Promise<void> {

@@ -8,7 +8,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
 import type { ClusterReport, DeployRequest, RunStep } from '../environment.ts';
-import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
+import { cleanUpOnExit, RealCluster, UNCHECKED_INVARIANTS } from '../real/cluster.ts';
 import { RunEntry } from '../real/leftovers.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { serviceSoftware } from '../real/services.ts';
@@ -205,6 +205,7 @@ class SshCluster extends RealCluster {
   /** The limits of clock faults are others here, because the kernel has the wrong time, too. */
   override report(): ClusterReport {
     const { notReached, recoveryDoubts: _, ...report } = super.report();
+    if (notReached?.includes(UNCHECKED_INVARIANTS)) return { ...report, notReached };
     return { ...report, ...(notReached && { notReached: ['clock faults do not change monotonic clocks'] }) };
   }
 }
