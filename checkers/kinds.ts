@@ -83,7 +83,7 @@ const OF_CHECKERS = {
 
 export type Kind = keyof typeof OF_CHECKERS;
 
-/** Invariants of the built-in monitors, by `kindNamed` of their names. `title` begins the headline. */
+/** Invariants of the built-in targets, by `kindNamed` of their names. `title` begins the headline. */
 const OF_MONITORS: { readonly [kind: string]: { readonly title: string; readonly rule: string } } = {
   'election-safety': {
     title: 'Two leaders in one term',
@@ -108,6 +108,46 @@ const OF_MONITORS: { readonly [kind: string]: { readonly title: string; readonly
   'replicas-agree': {
     title: 'Two replicas applied the same log, but their states differ',
     rule: 'The result of an entry may depend only on the entries before it, not on a clock or on other local data of a node.',
+  },
+  'one-vote-per-term': {
+    title: 'A node changed its vote',
+    rule: 'A vote that was sent stays for its term, also over a restart. Otherwise two candidates can each get a majority.',
+  },
+  'term-never-falls': {
+    title: 'A node went back to an earlier term',
+    rule: 'A term must be on stable storage before a node answers in it. Otherwise the node can vote again, or follow a deposed leader.',
+  },
+  'commit-index-never-falls': {
+    title: 'The commit index of a node fell',
+    rule: 'A committed entry stays committed. A node that goes back can drop entries that it has acknowledged.',
+  },
+  'entries-stay-in-their-term': {
+    title: 'The last log index of the current term fell',
+    rule: 'Only the leader of a later term may replace entries. The current leader may have counted these copies already.',
+  },
+  'a-new-leader-knows-of-no-copies': {
+    title: 'A new leader counts copies from an earlier term',
+    rule: 'Another leader may have replaced those entries, so this one can commit an entry that no majority has.',
+  },
+  'token-never-falls': {
+    title: 'The fencing token of a lock fell',
+    rule: 'Each holder needs a higher token than all earlier ones. Otherwise a fence admits an old holder and refuses the new one.',
+  },
+  'a-token-has-one-owner': {
+    title: 'Two owners got the same fencing token',
+    rule: 'A fence sees only tokens, so it admits both owners.',
+  },
+  'fence-never-falls': {
+    title: 'A fence forgot its newest token',
+    rule: 'A fence must remember the newest token that it has seen. Otherwise it admits an old holder again.',
+  },
+  'a-boot-number-names-one-start': {
+    title: 'Two starts of a node have the same boot number',
+    rule: 'Versions and request ids contain the boot number, so they are no longer unique.',
+  },
+  'version-never-falls': {
+    title: 'A replica went back to an older version',
+    rule: 'A replica must merge an incoming state with its own. Otherwise a late message undoes an acknowledged write.',
   },
   'a-version-names-one-write': {
     title: 'Two writes have the same version',

@@ -63,6 +63,8 @@ export interface InvariantStatement {
   readonly key?: Json | undefined;
   /** For `never-falls`: a number, or a list of numbers and strings that is compared element by element, as a ballot is. */
   readonly value: Json;
+  /** A restart may reset the value, as with a commit index that is only in memory. Not for `agreed`. */
+  readonly isVolatile?: boolean | undefined;
 }
 
 /** The clocks of a node. */

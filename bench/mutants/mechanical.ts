@@ -129,10 +129,11 @@ function fixedValue(node: ts.Expression, switches: Switches): boolean | undefine
 }
 
 /** Functions that report to the harness, or that only planted bugs call. */
-const OTHER_FUNCTIONS = /^(?:status|#note|situationOf|#answerUnapplied)$/;
-const REPORT = /^(?:[\w.#]+\.)?(?:#?reached|#?note|onRetry|runtime\.log|#runtime\.log)(?:\?\.)?\(/;
+const OTHER_FUNCTIONS = /^(?:status|#note|#stateVersion|situationOf|#answerUnapplied)$/;
+const REPORT =
+  /^(?:[\w.#]+\.)?(?:#?reached|#?invariant|#invariants\?\.\w+|#stateVersion|#?note|onRetry|runtime\.log|#runtime\.log)(?:\?\.)?\(/;
 /** Fields that only monitors or planted bugs read. */
-const OTHER_FIELD = /^[\w.]+\.(?:#leaderTokens =|latestSeenMembers =|truncatedFrom =|digest\.value =|lastIssued\.)/;
+const OTHER_FIELD = /^[\w.]+\.(?:#leaderTokens =|latestSeenMembers =|digest\.value =)/;
 
 function isOutsideProtocol(node: ts.Node): boolean {
   if (ts.isFunctionLike(node)) return OTHER_FUNCTIONS.test(node.name?.getText() ?? '');

@@ -131,7 +131,7 @@ function startNode(target: Target, runtime: Runtime, groups: readonly Group[]): 
   for (const [index, { name, nodes, settings }] of groups.entries()) {
     if (!nodes.includes(runtime.self)) continue;
     const peers = nodes.filter((node) => node !== runtime.self);
-    replicas.set(name, programOf(target, settings).start(runtimes.replica(index, peers)));
+    replicas.set(name, programOf(target, settings).start(runtimes.replica(index, peers, name)));
   }
   return {
     replicas,

@@ -275,6 +275,7 @@ const FIRST = ['leadersDeposed', 'electionsWon', 'highestTerm', 'entriesCommitte
 const HIDDEN: ReadonlySet<string> = new Set([
   'events',
   'timersFired',
+  'statementsChecked',
   'bytesSent',
   'messagesDelivered',
   'syncs',

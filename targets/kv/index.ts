@@ -4,8 +4,8 @@
  */
 import { defineTarget } from '../definition.ts';
 import { Codec, messageName } from '../raft/codec.ts';
+import { RaftMonitor } from '../raft/monitor.ts';
 import { RaftNode } from '../raft/node.ts';
-import { ReplicaMonitor } from '../raft/replica-monitor.ts';
 import { RAFT_RULES } from '../raft/rules.ts';
 import { Connection } from '../replication/client.ts';
 import { operatorOf } from '../replication/operator.ts';
@@ -43,7 +43,7 @@ export const kv = defineTarget({
       machine: new KvMachine(runtime.clock, rulesWith(bug), runtime.reached),
       rules: RAFT_RULES,
     }),
-  monitor: () => new ReplicaMonitor(),
+  monitor: () => new RaftMonitor(),
   toleratesDuplicates: true,
   messageName,
   decodeMessage: (bytes) => codec.decode(bytes),

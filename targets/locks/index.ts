@@ -5,8 +5,8 @@
  */
 import { defineTarget } from '../definition.ts';
 import { Codec, messageName } from '../raft/codec.ts';
+import { RaftMonitor } from '../raft/monitor.ts';
 import { RaftNode } from '../raft/node.ts';
-import { ReplicaMonitor } from '../raft/replica-monitor.ts';
 import { RAFT_RULES } from '../raft/rules.ts';
 import { operatorOf } from '../replication/operator.ts';
 import { lockBugs } from './bugs.ts';
@@ -40,11 +40,11 @@ export const locks = defineTarget({
     return new RaftNode({
       runtime,
       service: lockService,
-      machine: new LockMachine(runtime.clock, rules, runtime.reached),
+      machine: new LockMachine(runtime.clock, rules, runtime),
       rules: { ...RAFT_RULES, ...planted?.raft },
     });
   },
-  monitor: () => new ReplicaMonitor(),
+  monitor: () => new RaftMonitor(),
   toleratesDuplicates: true,
   messageName,
   decodeMessage: (bytes) => codec.decode(bytes),

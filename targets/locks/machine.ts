@@ -6,7 +6,7 @@
 import { Digest } from '../replication/digest.ts';
 import { Malformed, number, numberOrText, type Tuple, text, tuple } from '../replication/fields.ts';
 import type { LeaderDuties, StateMachine } from '../replication/service.ts';
-import type { Clock } from '../runtime.ts';
+import type { Clock, Runtime } from '../runtime.ts';
 import { holderOf } from './codec.ts';
 import {
   type Command,
@@ -38,11 +38,17 @@ export class LockMachine implements StateMachine<LockTypes> {
   readonly #proposedExpiries = new Map<string, string>();
 
   readonly #reached: (situation: LockSituation) => void;
+  readonly #invariant: Runtime['invariant'];
 
-  constructor(clock: Clock, rules: LockRules, reached: (situation: LockSituation) => void = () => {}) {
+  constructor(
+    clock: Clock,
+    rules: LockRules,
+    { reached = () => {}, invariant }: Pick<Runtime, 'reached' | 'invariant'> = {},
+  ) {
     this.#rules = rules;
     this.#reached = reached;
-    this.#resources = new Resources(rules);
+    this.#invariant = invariant;
+    this.#resources = new Resources(rules, invariant);
     this.#leaseClock = new LeaseClock(clock, rules);
   }
 
@@ -176,6 +182,16 @@ export class LockMachine implements StateMachine<LockTypes> {
   }
 
   #startLease(resource: string, lease: Lease): void {
+    const { owner, token } = lease;
+    // Volatile, because a restarted node applies its log again.
+    this.#invariant?.({
+      name: 'token never falls',
+      kind: 'never-falls',
+      key: { resource },
+      value: token,
+      isVolatile: true,
+    });
+    this.#invariant?.({ name: 'a token has one owner', kind: 'agreed', key: { resource, token }, value: owner });
     this.#leases.set(resource, lease);
     this.#leaseClock.leaseStarted(resource, lease);
   }
@@ -269,8 +285,10 @@ class Resources {
   readonly #rules: LockRules;
   readonly #fenced = new Map<string, Content>();
   readonly #unfenced = new Map<string, Content>();
+  readonly #invariant: Runtime['invariant'];
 
-  constructor(rules: LockRules) {
+  constructor(rules: LockRules, invariant: Runtime['invariant']) {
+    this.#invariant = invariant;
     this.#rules = rules;
   }
 
@@ -299,6 +317,14 @@ class Resources {
     if (work.isFenced) {
       if (!this.#rules.admits(work.token, content.newest)) return { is: 'stale', newest: content.newest };
       if (work.f !== 'fetch' || this.#rules.readsRaiseFence) content.newest = Math.max(content.newest, work.token);
+      const key = { resource: work.resource };
+      this.#invariant?.({
+        name: 'fence never falls',
+        kind: 'never-falls',
+        key,
+        value: content.newest,
+        isVolatile: true,
+      });
     }
     if (work.f === 'store') content.value = work.value;
     if (work.f === 'perform') content.effects.push({ owner: work.owner, token: work.token });

@@ -87,7 +87,7 @@ describe('a strong store', () => {
     cluster.drops = storesTo('n2', 'n3');
     cluster.slowDisks.add('n1');
     await cluster.invoke(cluster.client('n1'), put(1));
-    const [first] = cluster.node('n1').lastIssued;
+    const [first] = cluster.node('n1').replica.read('x').found;
     cluster.kill('n1');
     cluster.slowDisks.clear();
     cluster.drops = () => false;

@@ -30,15 +30,9 @@ const MAX_HINTS = 32;
 /** How often a node looks for tombstones that can be deleted. */
 const TOMBSTONE_CHECK_MS = 250;
 
-/** A version that this node assigned to a write, for the monitor. */
-export interface Issued extends Stamped {
-  readonly key: Key;
-}
-
 export class QuorumNode implements RunningNode {
-  /** The number of versions that this node has assigned since its start, and the latest ones, for the monitor. */
+  /** The number of versions that this node has assigned since its start. */
   issued = 0;
-  readonly lastIssued: Issued[] = [];
   readonly replica: Replica;
   readonly hints: Hints;
   readonly coordinator: Coordinator;
@@ -83,6 +77,7 @@ export class QuorumNode implements RunningNode {
       versions,
       recovered: states,
       reached,
+      invariant: runtime.invariant,
       graceMs: config.graceMs,
       nowMs: this.#nowMs,
     });
@@ -115,6 +110,12 @@ export class QuorumNode implements RunningNode {
     runtime.network.receive((from, bytes) => this.#receive(from, bytes));
     this.#storage.whenStable(() => {
       this.#isReady = true;
+      runtime.invariant?.({
+        name: 'a boot number names one start',
+        kind: 'never-changes',
+        key: { boot },
+        value: { readyAtMs: this.#nowMs },
+      });
     });
     this.#every(HANDOFF_MS, () => this.#handOffHints());
     this.#every(TOMBSTONE_CHECK_MS, () => this.replica.collect(this.#nowMs));
@@ -220,10 +221,10 @@ export class QuorumNode implements RunningNode {
     return this.#config.versions === 'vector' ? dottedVersionVectors : totalOrder;
   }
 
-  #noteIssued(key: Key, stamped: Stamped): void {
+  /** All guarantees depend on unique versions (Lynch and Shvartsman 1997, section 4; Preguica et al. 2012). */
+  #noteIssued(key: Key, { stamp: version, value }: Stamped): void {
     this.issued++;
-    this.lastIssued.push({ key, ...stamped });
-    if (this.lastIssued.length > 16) this.lastIssued.shift();
+    this.#runtime.invariant?.({ name: 'a version names one write', kind: 'agreed', key: { key, version }, value });
   }
 
   #handOffHints(): void {

@@ -3,6 +3,7 @@
  * the current one, so a state never goes back to an older one.
  */
 import type { Key } from '../../histories/vocabularies.ts';
+import type { Runtime } from '../runtime.ts';
 import { MerkleTree } from './merkle-tree.ts';
 import type { Ring } from './ring.ts';
 import type { Reason, Rules } from './rules.ts';
@@ -19,6 +20,7 @@ interface ReplicaOptions {
   readonly recovered: ReadonlyMap<Key, KeyState>;
   readonly nowMs: number;
   readonly reached?: ((situation: QuorumSituation) => void) | undefined;
+  readonly invariant?: Runtime['invariant'];
 }
 
 export class Replica {
@@ -97,8 +99,23 @@ export class Replica {
     else this.#held.set(key, state);
     if (!isRemoved(state)) this.#removedAtMs.delete(key);
     else if (!this.#removedAtMs.has(key)) this.#removedAtMs.set(key, nowMs);
+    if (!isNothing) this.#stateVersion(key, state);
     const tree = this.tree(rules.treeOf(ring.arcOf(key), ring.arcs));
     tree.set(key, isNothing ? undefined : digestOf(state));
+  }
+
+  /** A key begins anew when its tombstone is collected, and a crash may lose a state that was not acknowledged. */
+  #stateVersion(key: Key, { found, seen }: KeyState): void {
+    const { invariant } = this.#options;
+    if (invariant === undefined) return;
+    const writesSeen = Object.values(seen).reduce((sum, counter) => sum + counter, 0);
+    invariant({
+      name: 'version never falls',
+      kind: 'never-falls',
+      key: this.collected === 0 ? { key } : { key, tombstonesCollected: this.collected },
+      value: writesSeen > 0 ? [writesSeen] : (found[0]?.stamp ?? []),
+      isVolatile: true,
+    });
   }
 }
 

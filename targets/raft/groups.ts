@@ -3,8 +3,9 @@
  * messages and the end of its file names are the number of the group. A node can also be a client of the groups.
  */
 
+import { isObject } from '../../harness/core/json.ts';
 import { isReplyType } from '../replication/messages.ts';
-import type { NodeId, Runtime } from '../runtime.ts';
+import type { InvariantStatement, NodeId, Runtime } from '../runtime.ts';
 import { messageName } from './codec.ts';
 
 type Receiver = (from: NodeId, message: Uint8Array) => void;
@@ -14,6 +15,15 @@ export const MAX_GROUPS = 64;
 
 /** The message as its group has sent it. */
 export const withoutGroup = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, -1);
+
+/** Each group has its own terms and its own log, so the group is part of the key. */
+function inGroup(
+  { name, kind, key, value, isVolatile }: InvariantStatement,
+  group: number | string,
+): InvariantStatement {
+  const scoped = isObject(key) && !('group' in key) ? { group, ...key } : { group, key };
+  return { name, kind, key: scoped, value, isVolatile };
+}
 
 export class GroupRuntimes {
   readonly #runtime: Runtime;
@@ -26,9 +36,9 @@ export class GroupRuntimes {
     runtime.network.receive((from, bytes) => this.#receive(from, bytes));
   }
 
-  /** For the replica of a group on this node. `peers` are the other nodes that have one. */
-  replica(group: number, peers: readonly NodeId[] = this.#runtime.peers): Runtime {
-    return this.#runtimeOf(group, peers, this.#replicas);
+  /** For the replica of a group on this node. `peers` are the other nodes that have one. Findings show `name`. */
+  replica(group: number, peers: readonly NodeId[] = this.#runtime.peers, name?: string): Runtime {
+    return this.#runtimeOf(group, peers, this.#replicas, name);
   }
 
   /** For a client of a group, which has its replicas on these nodes. */
@@ -36,12 +46,18 @@ export class GroupRuntimes {
     return this.#runtimeOf(group, nodes, this.#clients);
   }
 
-  #runtimeOf(group: number, peers: readonly NodeId[], receivers: Map<number, Receiver>): Runtime {
-    const { self, clock, timers, random, disk, reached, measured } = this.#runtime;
+  #runtimeOf(
+    group: number,
+    peers: readonly NodeId[],
+    receivers: Map<number, Receiver>,
+    name: number | string = group,
+  ): Runtime {
+    const { self, clock, timers, random, disk, reached, measured, invariant } = this.#runtime;
     const fileOf = (file: string): string => `${file}-${group}`;
     return {
       ...(reached && { reached }),
       ...(measured && { measured }),
+      ...(invariant && { invariant: (statement: InvariantStatement) => invariant(inGroup(statement, name)) }),
       self,
       peers,
       clock,

@@ -32,8 +32,6 @@ export class Log<C> {
    * How often entries were deleted from the end. For a leader this must never happen (leader append-only, figure 3).
    */
   truncations = 0;
-  /** The index from which the last truncation deleted entries. All entries from there on are new. */
-  truncatedFrom = 0;
 
   constructor(entries: readonly Entry<C>[] = [], { base, members }: LogStart = BEGINNING) {
     this.#entries = [];
@@ -97,7 +95,6 @@ export class Log<C> {
     this.#entries.length = index - 1 - this.#base.index;
     while (this.membersIndex >= index && this.#members.length > 1) this.#members.pop();
     this.truncations++;
-    this.truncatedFrom = index;
   }
 
   /** Deletes the entries up to this index, which a snapshot covers. */
@@ -114,7 +111,6 @@ export class Log<C> {
     this.latestSeenMembers = start.members;
     this.#setStart(start);
     this.truncations++;
-    this.truncatedFrom = start.base.index + 1;
   }
 
   /** Returns up to `count` entries, starting at this index. */

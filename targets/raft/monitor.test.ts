@@ -1,5 +1,5 @@
-/** The monitor of the five invariants (figure 3): it reports each broken invariant, and accepts correct sequences. */
-import { describe, expect, test } from 'vitest';
+/** The monitor reports each broken property of leaders (figure 3), and accepts correct sequences. */
+import { expect, test } from 'vitest';
 import type { NodeId } from '../runtime.ts';
 import { type Core, coreOf, entryOf, namesOf, TestNetwork, termsOf } from '../testing/raft-core.ts';
 import type { Role } from './core-state.ts';
@@ -10,8 +10,8 @@ interface Change {
   readonly term?: number;
   /** Truncates the log from this index on, before the other changes. */
   readonly cutFrom?: number;
-  /** The terms of entries to append. A letter after the term gives a different command. */
-  readonly append?: readonly (number | `${number}${string}`)[];
+  /** The terms of entries to append. */
+  readonly append?: readonly number[];
   readonly apply?: number;
 }
 
@@ -35,18 +35,11 @@ function cluster(...nodes: NodeId[]) {
     core.role = role ?? core.role;
     core.currentTerm = term ?? core.currentTerm;
     if (cutFrom !== undefined) core.log.truncateFrom(cutFrom);
-    for (const entry of append) core.log.append(entryFrom(String(entry), core.log.lastIndex + 1));
+    for (const entry of append) core.log.append(entryOf(entry, core.log.lastIndex + 1));
     core.lastApplied = apply ?? core.lastApplied;
     return monitor.step(id, node)?.invariant;
   };
-  return { monitor, start, change };
-}
-
-function entryFrom(text: string, index: number) {
-  const [, term = '', variant = ''] = /^(\d+)(.*)$/.exec(text) ?? [];
-  const entry = entryOf(Number(term), index);
-  if (variant === '' || entry.request === null) return entry;
-  return { ...entry, request: { ...entry.request, session: variant.charCodeAt(0) } };
+  return { monitor, change };
 }
 
 type Step = readonly [id: NodeId, change: Change, broken?: string];
@@ -100,37 +93,6 @@ test.each<[name: string, steps: readonly Step[]]>([
     ],
   ],
   [
-    'log matching: two commands with the same index and term',
-    [
-      ['n1', { append: [1, 1] }],
-      ['n2', { append: [1, '1b'] }, 'log matching'],
-    ],
-  ],
-  [
-    'log matching: the same entry after different entries',
-    [
-      ['n1', { append: [1, 2, 3] }],
-      ['n2', { append: [1, 1, 3] }, 'log matching'],
-    ],
-  ],
-  [
-    'log matching: after a truncation, in the first of several entries',
-    [
-      ['n1', { append: [1, 2, 3, 3, 3] }],
-      ['n2', { append: [1, 1, 2] }],
-      ['n2', { cutFrom: 3, append: [3, 3, 3] }, 'log matching'],
-    ],
-  ],
-  [
-    'accepts logs whose last entries have different terms',
-    [
-      ['n1', { append: [1, 1, 2] }],
-      ['n2', { append: [1, 1, 3, 3] }],
-      ['n3', { append: [1, 1, 1, 1] }],
-      ['n3', { cutFrom: 3, append: [3, 3] }],
-    ],
-  ],
-  [
     'leader completeness: a leader lacks a committed entry',
     [
       ['n1', lead(1, { append: [1, 1] })],
@@ -170,70 +132,9 @@ test.each<[name: string, steps: readonly Step[]]>([
       ['n2', lead(4), 'leader completeness'],
     ],
   ],
-  [
-    'state machine safety: two nodes apply different entries at an index',
-    [
-      ['n1', { append: [1, 2] }],
-      ['n1', { apply: 2 }],
-      ['n2', { append: [1, 3] }],
-      ['n2', { apply: 2 }, 'state machine safety'],
-    ],
-  ],
-  [
-    'state machine safety: the different entry is one of several',
-    [
-      ['n1', { append: [1, 2, 4] }],
-      ['n1', { apply: 3 }],
-      ['n2', { append: [1, 3, 4] }, 'log matching'],
-      ['n2', { apply: 3 }, 'state machine safety'],
-    ],
-  ],
-  [
-    'accepts nodes that apply the same entries at different times',
-    [
-      ['n1', { append: [1, 2, 2] }],
-      ['n1', { apply: 3 }],
-      ['n2', { append: [1, 2] }],
-      ['n2', { apply: 1 }],
-      ['n2', { append: [2] }],
-      ['n2', { apply: 3 }],
-    ],
-  ],
 ])('%s', (_name, steps) => {
   const { change } = cluster('n1', 'n2', 'n3');
   for (const [id, what, broken] of steps) expect([id, what, change(id, what)]).toEqual([id, what, broken]);
-});
-
-describe('a restarted node', () => {
-  test('applies all entries again, and must apply the same ones', () => {
-    const { start, change } = cluster('n1', 'n2');
-    change('n1', { append: [1, 1], apply: 2 });
-    start('n1', [1, 1]);
-    expect(change('n1', { apply: 2 })).toBe(undefined);
-    start('n1', [1, 1]);
-    change('n2', { append: [1] });
-    start('n2', [1]);
-    expect(change('n2', { append: ['1b'], apply: 2 })).toBe('log matching');
-  });
-
-  test('may lose the end of its log', () => {
-    const { start, change } = cluster('n1', 'n2');
-    change('n1', { append: [1, 1, 1] });
-    start('n1', [1]);
-    expect(change('n1', { append: [1, 2] })).toBe(undefined);
-  });
-});
-
-/** The monitor deletes old entries that were not committed, but still finds violations at those indices. */
-test('finds violations at old indices, too', () => {
-  const { change } = cluster('n1', 'n2', 'n3');
-  change('n1', { append: [1, ...Array(3000).fill(2)] });
-  change('n3', { append: [1, 1, 1] });
-  for (let index = 1; index <= 3001; index += 100) change('n1', { apply: index });
-  change('n1', { append: [2] });
-  expect(change('n2', { append: [1, 2, '2b'] })).toBe('log matching');
-  expect(change('n2', { cutFrom: 2, append: [1, 2] })).toBe('log matching');
-  expect(change('n3', { apply: 2 })).toBe('state machine safety');
 });
 
 test('counts elections, depositions, terms and committed entries', () => {

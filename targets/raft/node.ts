@@ -12,6 +12,7 @@ import type { NodeStatus, RunningNode } from '../target.ts';
 import { Codec } from './codec.ts';
 import { RaftCore } from './core.ts';
 import type { Effect, Witness } from './core-state.ts';
+import { RaftInvariants } from './invariants.ts';
 import { inOrder } from './members.ts';
 import type { Entry, PeerMessage } from './messages.ts';
 import type { Rules } from './rules.ts';
@@ -87,6 +88,8 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
   readonly #storage: Storage<O>;
   readonly #service: Service<O>;
   readonly #state: ReplicatedState<O>;
+  /** Undefined if the runtime checks none. */
+  readonly #invariants: RaftInvariants | undefined;
   readonly #snapshotEntries: number;
   readonly #appliesLater: boolean;
   /** The last entry that the state machine has applied. */
@@ -138,6 +141,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
       reached,
       replicated: measured && ((lagMs) => measured('replicationLag', lagMs)),
     });
+    this.#invariants = runtime.invariant && new RaftInvariants(this.core, runtime.invariant);
     if (snapshot !== undefined) this.#load(snapshot);
     if (log.length > 0) reached?.('log recovered');
     if (tornBytes > 0) reached?.('torn log recovered');
@@ -152,6 +156,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
         this.#runEffects();
       },
     });
+    this.#storage.whenStable(() => this.#invariants?.termDurable(hardState.currentTerm));
     this.#reportWhenLogStable();
     this.#restartElectionTimer();
     this.#scheduleHeartbeat();
@@ -276,20 +281,22 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
     for (let effects = this.core.takeEffects(); effects.length > 0; effects = this.core.takeEffects()) {
       for (const effect of effects) this.#perform(effect);
     }
+    this.#invariants?.stepped();
   }
 
   #perform(effect: Effect<O['command']>): void {
     switch (effect.do) {
       case 'send': {
         const { to, message, durable } = effect;
-        if (durable) this.#storage.whenStable(() => this.#transport.send(to, message));
-        else this.#transport.send(to, message);
+        if (durable) this.#storage.whenStable(() => this.#send(to, message));
+        else this.#send(to, message);
         return;
       }
       case 'persistState':
         this.#persistState();
         return;
       case 'persistLog':
+        this.#invariants?.appended(effect.from);
         this.#persistLog(effect.from);
         return;
       case 'restartElectionTimer':
@@ -297,6 +304,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
         return;
       case 'becameLeader':
         this.elections++;
+        this.#invariants?.elected();
         this.#runtime.measured?.('election', this.#nowMs - (this.core.campaignSince ?? this.#nowMs));
         this.#runtime.log('became leader', { term: this.core.currentTerm, lastIndex: this.core.log.lastIndex });
         this.machine.leaderDuties?.startLeading();
@@ -307,6 +315,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
         this.machine.leaderDuties?.stopLeading();
         return;
       case 'apply':
+        this.#invariants?.committed(effect.index, effect.entry);
         this.#whenCommitted(effect);
         return;
       case 'installSnapshot':
@@ -323,6 +332,11 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
         this.#finishRead(effect.ticket, false);
         return;
     }
+  }
+
+  #send(to: NodeId, message: PeerMessage<O['command']>): void {
+    this.#invariants?.sent(to, message);
+    this.#transport.send(to, message);
   }
 
   #persistState(): void {
@@ -380,6 +394,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
     const hasMachine = this.core.witness === undefined;
     const reply = entry.request === null || !hasMachine ? null : this.#state.apply(index, entry.request);
     this.#applied = index;
+    this.#invariants?.applied(index, this.machine.digest);
     this.#answerProposal(index, entry.term, reply);
     this.#finishConfirmedReads();
     if (index - this.#lastSnapshotIndex >= this.#snapshotEntries) this.#takeSnapshot();
@@ -435,6 +450,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
     const { log } = this.core;
     const from = snapshot.lastIndex + 1;
     this.#lastSnapshotIndex = snapshot.lastIndex;
+    this.#invariants?.snapshotSaved(snapshot);
     this.#storage.saveSnapshot(snapshot, log.slice(from, log.lastIndex - from + 1));
   }
 

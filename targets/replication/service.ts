@@ -3,6 +3,7 @@
  * has commands, which the protocol orders, queries, which change nothing, and a state machine whose state depends only
  * on the commands.
  */
+import type { Digest } from './digest.ts';
 import type { Tuple } from './fields.ts';
 
 export interface ServiceTypes {
@@ -48,6 +49,8 @@ export interface StateMachine<O extends ServiceTypes> {
   save(): Tuple;
   /** Replaces the state by one that `save` has returned. */
   load(saved: unknown): void;
+  /** If the machine has one, Raft states after each entry that all replicas have the same. */
+  readonly digest?: Digest;
   readonly leaderDuties?: LeaderDuties<O['command']>;
 }
 

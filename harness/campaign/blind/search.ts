@@ -228,14 +228,15 @@ class BlindSearch {
   }
 }
 
-function withoutMonitors(target: Target): Target {
+/** Also switches off the invariants that the nodes state. */
+export function withoutMonitors(target: Target): Target {
   return {
     ...target,
     run(options) {
       const program = target.run(options);
       if (program.kind !== 'program') return program;
       const { monitor: _monitor, ...unwatched } = program;
-      return unwatched;
+      return { ...unwatched, start: ({ invariant: _invariant, ...runtime }) => program.start(runtime) };
     },
   };
 }

@@ -41,7 +41,8 @@ export class Statements {
   /** Returns only the first violation of each invariant. Throws a TypeError if the statement is malformed. */
   check(statement: InvariantStatement, process: Process, timeNs: number): Violation | undefined {
     const invariant = this.#invariantOf(statement);
-    const { name, kind } = statement;
+    const { name, kind, isVolatile } = statement;
+    if (isVolatile && kind === 'agreed') throw malformed(name, 'an agreed value cannot be volatile');
     const key = idOf(statement.key ?? null, name);
     const value = copyOf(statement.value, name);
     if (kind === 'never-falls' && !isOrdered(value)) {
@@ -50,7 +51,8 @@ export class Statements {
     if (invariant.isBroken) return undefined;
     this.checked++;
     const stated = statementsOf(invariant, kind === 'agreed' ? null : process.node);
-    const earlier = stated.get(key);
+    const known = stated.get(key);
+    const earlier = isVolatile && known?.process.incarnation !== process.incarnation ? undefined : known;
     if (earlier !== undefined && isEqual(earlier.value, value)) return undefined;
     const later = { process, timeNs, value };
     if (earlier === undefined || (kind === 'never-falls' && compare(earlier.value, value, name) <= 0)) {
@@ -134,8 +136,23 @@ const malformed = (name: string, problem: string): TypeError => new TypeError(`i
 
 /** Equal keys have the same id. */
 function idOf(key: Json, name: string): string {
-  return key === null ? '' : stringifyJson(copyOf(key, name));
+  if (key === null) return '';
+  if (!isObject(key)) return textOf(key, name);
+  const fields = Object.keys(key);
+  // Rejects a Map, for example. Most keys are flat objects, which need no copy.
+  if (key.constructor !== Object) copyOf(key, name);
+  let id = '{';
+  for (const field of isSorted(fields) ? fields : fields.sort()) {
+    if (key[field] !== undefined) id += `${field}\0${textOf(key[field], name)}\0`;
+  }
+  return id;
 }
+
+const isSorted = (fields: readonly string[]): boolean =>
+  fields.every((field, i) => i === 0 || (fields[i - 1] ?? '') < field);
+
+const textOf = (value: unknown, name: string): string =>
+  Number.isFinite(value) ? String(value) : stringifyJson(copyOf(value, name));
 
 /** Copies the value, because the node may change it later. Sorts fields and leaves out undefined ones. */
 function copyOf(value: unknown, name: string, depth = 0): Json {
