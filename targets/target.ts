@@ -175,6 +175,8 @@ export interface Variant {
   readonly weight?: number;
   /** Legal but unusual settings, such as a snapshot after each entry. Some of the ways to draw prefer such variants. */
   readonly isExtreme?: boolean;
+  /** @internal The first `DRAWS_VERSION` that has this variant. Older journals must draw their plans without it. */
+  readonly sinceDraws?: number;
   /** Limits that a correct version keeps under the faults of this variant, with any load, as for `--at-most`. */
   readonly limits?: Limits;
 }

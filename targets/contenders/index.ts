@@ -2,13 +2,14 @@
  * The target `contenders`: clients elect one of them through a record in a store, as the components of Kubernetes do.
  * The store is Raft with compare-and-set registers. contender.ts is the client, which also works with other stores.
  */
+
 import type { RegisterOps } from '../../histories/vocabularies.ts';
 import type { Client } from '../client.ts';
 import { defineTarget } from '../definition.ts';
 import { Codec, messageName } from '../raft/codec.ts';
 import { RaftMonitor } from '../raft/monitor.ts';
 import { RaftNode } from '../raft/node.ts';
-import { RAFT_RULES } from '../raft/rules.ts';
+import { sizedOptions, sizeSettings, withSmallSizes } from '../raft/sizes.ts';
 import { Connection } from '../replication/client.ts';
 import { operatorOf } from '../replication/operator.ts';
 import { RegisterClient, Registers, type RegisterTypes, registers } from '../replication/registers.ts';
@@ -18,6 +19,12 @@ import { situations } from './situations.ts';
 
 const codec = new Codec(registers.codec);
 
+const variant = {
+  workloads: ['leadership-lease'],
+  settings: { 'lease-ms': [1_500, 3_000] },
+  faults: ['pause:clients', 'clock:clients', 'partition', 'pause', 'kill', 'packet', 'disk'],
+};
+
 export const contenders = defineTarget({
   name: 'contenders',
   summary: 'Clients that elect a leader through a record in a store (Raft), as in Kubernetes',
@@ -26,14 +33,10 @@ export const contenders = defineTarget({
   claims: contenderClaims,
   situations,
   operator: operatorOf<RegisterTypes>(codec),
-  variants: [
-    {
-      workloads: ['leadership-lease'],
-      settings: { 'lease-ms': [1_500, 3_000] },
-      faults: ['pause:clients', 'clock:clients', 'partition', 'pause', 'kill', 'packet', 'disk'],
-    },
-  ],
-  start: (runtime) => new RaftNode({ runtime, service: registers, machine: new Registers(), rules: RAFT_RULES }),
+  settings: sizeSettings,
+  variants: [variant, withSmallSizes(variant)],
+  start: (runtime, { settings }) =>
+    new RaftNode({ runtime, service: registers, machine: new Registers(), ...sizedOptions(settings) }),
   monitor: () => new RaftMonitor(),
   toleratesDuplicates: true,
   messageName,

@@ -2,11 +2,12 @@
  * The target `kv`: a key-value store in the manner of etcd, with revisions, transactions, leases, watches and
  * compaction. machine.ts has the replicated state, client.ts the client side. Consensus and storage are those of ../raft.
  */
+
 import { defineTarget } from '../definition.ts';
 import { Codec, messageName } from '../raft/codec.ts';
 import { RaftMonitor } from '../raft/monitor.ts';
 import { RaftNode } from '../raft/node.ts';
-import { RAFT_RULES } from '../raft/rules.ts';
+import { sizedOptions, withSmallSizes } from '../raft/sizes.ts';
 import { Connection } from '../replication/client.ts';
 import { operatorOf } from '../replication/operator.ts';
 import { kvBugs } from './bugs.ts';
@@ -26,6 +27,8 @@ const rulesWith = (bug: string | undefined): KvRules => ({
   ...kvBugs.find(({ name }) => name === bug)?.overrides,
 });
 
+const variant = { workloads: kvWorkloads, settings: { 'ttl-ms': [200, 500, 1_000, 3_000] } };
+
 export const kv = defineTarget({
   name: 'kv',
   summary: 'A key-value store like etcd, on Raft: revisions, transactions, leases, watches, compaction',
@@ -35,13 +38,13 @@ export const kv = defineTarget({
   settings: kvSettings,
   situations,
   operator: operatorOf<KvTypes>(codec),
-  variants: [{ workloads: kvWorkloads, settings: { 'ttl-ms': [200, 500, 1_000, 3_000] } }],
-  start: (runtime, { bug }) =>
+  variants: [variant, withSmallSizes(variant)],
+  start: (runtime, { bug, settings }) =>
     new RaftNode({
       runtime,
       service: kvService,
       machine: new KvMachine(runtime.clock, rulesWith(bug), runtime.reached),
-      rules: RAFT_RULES,
+      ...sizedOptions(settings),
     }),
   monitor: () => new RaftMonitor(),
   toleratesDuplicates: true,

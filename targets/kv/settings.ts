@@ -1,5 +1,7 @@
 /** The settings of the key-value store. */
+
 import { lockSettings } from '../locks/settings.ts';
+import { sizeSettings } from '../raft/sizes.ts';
 import type { Setting } from '../settings.ts';
 
 const leases = { 'ttl-ms': lockSettings['ttl-ms'], renewal: lockSettings.renewal, holder: lockSettings.holder };
@@ -95,6 +97,7 @@ export const kvSettings = {
     fallback: 'late',
   },
   'ttl-ms': { ...lockSettings['ttl-ms'], fallback: 1_000 },
+  ...sizeSettings,
 } as const satisfies { readonly [name: string]: Setting };
 
 /** The workloads of every store with revisions, transactions and leases. */

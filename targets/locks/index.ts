@@ -3,11 +3,12 @@
  * work on. machine.ts has the replicated state, client.ts and locks.ts the client side. Consensus and storage are
  * those of ../raft.
  */
+
 import { defineTarget } from '../definition.ts';
 import { Codec, messageName } from '../raft/codec.ts';
 import { RaftMonitor } from '../raft/monitor.ts';
 import { RaftNode } from '../raft/node.ts';
-import { RAFT_RULES } from '../raft/rules.ts';
+import { sizedOptions } from '../raft/sizes.ts';
 import { operatorOf } from '../replication/operator.ts';
 import { lockBugs } from './bugs.ts';
 import { lockClaims } from './claims.ts';
@@ -41,7 +42,7 @@ export const locks = defineTarget({
       runtime,
       service: lockService,
       machine: new LockMachine(runtime.clock, rules, runtime),
-      rules: { ...RAFT_RULES, ...planted?.raft },
+      ...sizedOptions(settings, planted?.raft),
     });
   },
   monitor: () => new RaftMonitor(),

@@ -1,5 +1,6 @@
 /** The settings of the lock service and its clients, and the combinations that campaigns test. */
 
+import { sizeSettings, withSmallSizes } from '../raft/sizes.ts';
 import type { Setting, Settings } from '../settings.ts';
 import type { RefusedPlan, Variant } from '../target.ts';
 
@@ -58,6 +59,7 @@ export const lockSettings = {
     values: ['off', 'on'],
     fallback: 'off',
   },
+  ...sizeSettings,
 } as const satisfies { readonly [name: string]: Setting };
 
 /** The settings of one run, as booleans. */
@@ -129,4 +131,6 @@ export const lockVariants: readonly Variant[] = [
     settings: { 'ttl-ms': [200, 500], holder: ['trusting', 'careful'], 'first-touch': ['on'] },
   },
   { workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } },
+  withSmallSizes({ weight: 2, workloads, settings: { 'ttl-ms': [200, 500, 1_000], renewal } }),
+  withSmallSizes({ workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } }),
 ];

@@ -2,6 +2,7 @@
  * The target `raft`: Raft consensus (core.ts) that replicates the compare-and-set registers of ../replication. The
  * target `locks` runs its own service on the same Raft.
  */
+
 import { defineTarget } from '../definition.ts';
 import { Connection } from '../replication/client.ts';
 import { operatorOf } from '../replication/operator.ts';
@@ -11,9 +12,9 @@ import { raftClaims } from './claims.ts';
 import { Codec, messageName } from './codec.ts';
 import { RaftMonitor } from './monitor.ts';
 import { RaftNode } from './node.ts';
-import { RAFT_RULES } from './rules.ts';
 import { optionsOf, raftSettings, refuse } from './settings.ts';
 import { raftSituations } from './situations.ts';
+import { withSmallSizes } from './sizes.ts';
 
 const codec = new Codec(registers.codec);
 
@@ -90,11 +91,16 @@ export const raft = defineTarget({
       ],
       nodes: [5, 6],
     },
+    withSmallSizes({
+      weight: 2,
+      workloads: ['register'],
+      settings: { 'pre-vote': ['on', 'off'], pipeline: [1, 8], apply: ['at-once', 'later'] },
+    }),
   ],
   start(runtime, { bug, settings }) {
     const planted = raftBugs.find(({ name }) => name === bug);
     const options = optionsOf(settings, runtime);
-    const rules = { ...RAFT_RULES, ...options.rules, ...planted?.overrides };
+    const rules = { ...options.rules, ...planted?.overrides };
     return new RaftNode({ runtime, service: registers, machine: new Registers(), ...options, rules });
   },
   monitor: () => new RaftMonitor(),

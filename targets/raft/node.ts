@@ -60,6 +60,8 @@ export interface NodeOptions {
   readonly members?: readonly NodeId[];
   /** A node takes a snapshot after this number of entries. Default: 1,000. */
   readonly snapshotEntries?: number;
+  /** The number of client sessions that the cluster remembers. Default: 5,000. */
+  readonly maxSessions?: number;
   /** Apply entries in the background, some time after they were committed (thesis 10.2). */
   readonly appliesLater?: boolean;
   readonly witness?: Witness | undefined;
@@ -122,6 +124,7 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
     this.#storage = new Storage(runtime, { codec, ...rules });
     const reached: ((situation: RaftSituation) => void) | undefined = runtime.reached;
     this.#state = new ReplicatedState(machine, service.codec, {
+      maxSessions: options.maxSessions,
       onRetry: () => reached?.('retry answered from session'),
       ...rules,
     });

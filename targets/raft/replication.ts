@@ -8,7 +8,6 @@ import type { Lag } from './lag.ts';
 import type { Leadership } from './leadership.ts';
 import type { Entry, MessageOf } from './messages.ts';
 import type { Reads } from './reads.ts';
-import { CHUNK_BYTES } from './snapshot.ts';
 
 export class Replication<C> {
   /** Undefined if nothing is measured. */
@@ -170,7 +169,7 @@ export class Replication<C> {
     const { lastIndex, lastTerm, members, state } = snapshot;
     if (progress.snapshot?.lastIndex !== lastIndex) progress.snapshot = { lastIndex, offset: 0 };
     const { offset } = progress.snapshot;
-    const bytes = state.subarray(offset, offset + CHUNK_BYTES);
+    const bytes = state.subarray(offset, offset + this.#state.rules.chunkBytes);
     const isLast = offset + bytes.length === state.length;
     const part = { term, lastIndex, lastTerm, members, offset, bytes, isLast, round: this.#reads.round };
     this.#state.send(peer, { type: 'installSnapshot', ...part }, false);

@@ -29,6 +29,8 @@ export interface Rules {
    * several batches.
    */
   batchEntries: number;
+  /** Figure 13: the maximum number of bytes of a snapshot in one InstallSnapshot. */
+  chunkBytes: number;
   /** Thesis 6.4: how reads are answered. */
   reads: ReadMode;
   /** How the leader gets to other members. */
@@ -171,6 +173,7 @@ export const RAFT_RULES: Rules = {
   skipsTerms: true,
   pipeline: 1,
   batchEntries: 32,
+  chunkBytes: 16 * 1024,
   reads: 'index',
   reconfiguration: 'one',
   majoritySets: ({ voters, outgoing }) => (outgoing === null ? [voters] : [voters, outgoing]),

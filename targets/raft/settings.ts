@@ -2,6 +2,7 @@
  * The settings of Raft: parts that implementations leave out or choose differently. The defaults are what the thesis
  * recommends.
  */
+
 import type { Runtime } from '../runtime.ts';
 import {
   type ChoiceSetting,
@@ -14,8 +15,9 @@ import {
 import type { RefusedPlan } from '../target.ts';
 import type { Witness } from './core-state.ts';
 import { inOrder, type Reconfiguration } from './members.ts';
-import { ELECTION_TIMEOUT_MS, type NodeOptions, SNAPSHOT_ENTRIES } from './node.ts';
-import { RAFT_RULES, type ReadMode, type Rules } from './rules.ts';
+import { ELECTION_TIMEOUT_MS, type NodeOptions } from './node.ts';
+import type { ReadMode } from './rules.ts';
+import { type SizedOptions, sizedOptions, sizeSettings } from './sizes.ts';
 
 const choice = (describe: string, ...values: readonly [string, ...string[]]): ChoiceSetting => {
   return { kind: 'choice', describe, values, fallback: values[0] };
@@ -44,26 +46,13 @@ export const raftSettings = {
     'lease',
     'local',
   ),
-  'snapshot-entries': {
-    kind: 'whole',
-    describe: 'A node takes a snapshot after this number of log entries',
-    low: 1,
-    high: 1_000_000_000,
-    fallback: SNAPSHOT_ENTRIES,
-  },
+  ...sizeSettings,
   pipeline: {
     kind: 'whole',
     describe: 'How many batches of entries a leader sends to a follower without waiting for an answer',
     low: 1,
     high: 1_000,
     fallback: 1,
-  },
-  'batch-entries': {
-    kind: 'whole',
-    describe: 'The most log entries that a leader sends to a follower in one message, which the follower syncs at once',
-    low: 1,
-    high: 10_000,
-    fallback: RAFT_RULES.batchEntries,
   },
   apply: choice('Entries are applied when they are committed, or some time later', 'at-once', 'later'),
   members: membersSetting,
@@ -86,22 +75,20 @@ export const raftSettings = {
 export function optionsOf(
   chosen: Settings,
   { self, peers }: Pick<Runtime, 'self' | 'peers'>,
-): NodeOptions & { readonly rules: Partial<Rules> } {
+): NodeOptions & SizedOptions {
   const of = (name: keyof typeof raftSettings): string | number => chosen[name] ?? raftSettings[name].fallback;
   const nodes = inOrder([self, ...peers]);
   const isWitness = of('witness') !== 'none' && self === nodes.at(-1);
   return {
-    rules: {
+    ...sizedOptions(chosen, {
       preVotes: of('pre-vote') !== 'off',
       checksQuorum: of('check-quorum') !== 'off',
       skipsTerms: of('backtracking') !== 'entry',
       reads: of('reads') as ReadMode,
       pipeline: Number(of('pipeline')),
-      batchEntries: Number(of('batch-entries')),
       reconfiguration: of('reconfiguration') as Reconfiguration,
-    },
+    }),
     electionTimeoutMs: Number(of('election-timeout')),
-    snapshotEntries: Number(of('snapshot-entries')),
     members: foundersOf(nodes, chosen),
     appliesLater: of('apply') === 'later',
     witness: isWitness ? (of('witness') as Witness) : undefined,

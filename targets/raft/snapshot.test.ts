@@ -14,7 +14,8 @@ import {
   termsOf,
 } from '../testing/raft-core.ts';
 import { membersOf } from './members.ts';
-import { CHUNK_BYTES, type Snapshot } from './snapshot.ts';
+import { RAFT_RULES } from './rules.ts';
+import type { Snapshot } from './snapshot.ts';
 
 const MEMBERS = membersOf(['n1', 'n2', 'n3']);
 const snapshotOf = (lastIndex: number, lastTerm: number, bytes = 3): Snapshot => ({
@@ -106,12 +107,12 @@ describe('a leader', () => {
   });
 
   test('sends a large snapshot in parts, one after the other, and lost parts again', () => {
-    const core = leader(CHUNK_BYTES + 1);
+    const core = leader(RAFT_RULES.chunkBytes + 1);
     deliver(core, 'n3', behind(core), 1002);
     const reply = (bytes: number) => ({ type: 'snapshotReceived' as const, term: 2, lastIndex: 3, bytes, round: 0 });
-    const next = sentTo(deliver(core, 'n3', reply(CHUNK_BYTES), 1003), 'n3');
-    expect(next).toMatchObject([{ type: 'installSnapshot', offset: CHUNK_BYTES, isLast: true }]);
-    expect(sentTo(deliver(core, 'n3', reply(CHUNK_BYTES), 1004), 'n3')).toEqual([]);
+    const next = sentTo(deliver(core, 'n3', reply(RAFT_RULES.chunkBytes), 1003), 'n3');
+    expect(next).toMatchObject([{ type: 'installSnapshot', offset: RAFT_RULES.chunkBytes, isLast: true }]);
+    expect(sentTo(deliver(core, 'n3', reply(RAFT_RULES.chunkBytes), 1004), 'n3')).toEqual([]);
     core.heartbeat(1050);
     expect(sentTo(core.takeEffects(), 'n3')).toEqual(next);
   });

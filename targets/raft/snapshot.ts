@@ -12,9 +12,6 @@ export interface Snapshot {
   readonly state: Uint8Array;
 }
 
-/** The bytes in one InstallSnapshot message. */
-export const CHUNK_BYTES = 16 * 1024;
-
 type InstallSnapshot = Extract<PeerMessage<unknown>, { type: 'installSnapshot' }>;
 
 /** Puts the parts of a snapshot together. Parts of another snapshot start anew. */

@@ -2,7 +2,7 @@
 
 import { GroupRuntimes } from '../raft/groups.ts';
 import { RaftNode } from '../raft/node.ts';
-import { RAFT_RULES } from '../raft/rules.ts';
+import type { SizedOptions } from '../raft/sizes.ts';
 import { Connection } from '../replication/client.ts';
 import type { NodeId, Runtime, Zone } from '../runtime.ts';
 import type { NodeStatus, RunningNode } from '../target.ts';
@@ -18,7 +18,7 @@ export class RegionsNode implements RunningNode {
   readonly replicas: ReadonlyMap<number, RaftNode<RegionTypes, RegionMachine>>;
   readonly #replica: RaftNode<RegionTypes, RegionMachine>;
 
-  constructor(runtime: Runtime, regions: readonly Zone[]) {
+  constructor(runtime: Runtime, regions: readonly Zone[], raft: SizedOptions) {
     const { self, clock } = runtime;
     const runtimes = new GroupRuntimes(runtime);
     const own = regions.findIndex(({ nodes }) => nodes.includes(self));
@@ -35,7 +35,7 @@ export class RegionsNode implements RunningNode {
       runtime: runtimes.replica(own, peers),
       service: regionService,
       machine: new RegionMachine({ name, connections }),
-      rules: RAFT_RULES,
+      ...raft,
     });
     this.replicas = new Map([[own, this.#replica]]);
   }

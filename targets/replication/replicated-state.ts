@@ -14,7 +14,7 @@ interface StateOptions {
    * So the replicas must apply all commands in the same order. A protocol that orders only conflicting commands must
    * remember all sessions (`Infinity`), and order the commands of a session. Default: 5,000.
    */
-  readonly maxSessions?: number;
+  readonly maxSessions?: number | undefined;
   /** False only for planted bugs: a retried command is applied again. */
   readonly deduplicates?: boolean;
   /** False only for planted bugs: the saved state has no sessions. */
@@ -23,7 +23,7 @@ interface StateOptions {
   readonly onRetry?: (() => void) | undefined;
 }
 
-const MAX_SESSIONS = 5_000;
+export const MAX_SESSIONS = 5_000;
 
 export class ReplicatedState<O extends ServiceTypes> {
   readonly #machine: StateMachine<O>;

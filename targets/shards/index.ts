@@ -3,12 +3,14 @@
  * ../raft. transaction-client.ts is the client side of a transaction, coordinator.ts and participant.ts are the two sides of
  * two-phase commit.
  */
+
 import { defineTarget } from '../definition.ts';
 import { messageName } from '../raft/codec.ts';
 import { withoutGroup } from '../raft/groups.ts';
 import { GroupsMonitor } from '../raft/groups-monitor.ts';
 import { RaftMonitor } from '../raft/monitor.ts';
 import { optionsOf } from '../raft/settings.ts';
+import { withSmallSizes } from '../raft/sizes.ts';
 import { shardBugs } from './bugs.ts';
 import { shardClaims } from './claims.ts';
 import { ShardsClient } from './client.ts';
@@ -61,9 +63,13 @@ export const shards = defineTarget({
         isolation: ['serializable', 'serializable', 'snapshot-isolation', 'read-committed'],
       },
     },
+    withSmallSizes({
+      workloads,
+      settings: { groups: [2, 3], isolation: ['serializable', 'snapshot-isolation', 'read-committed'] },
+    }),
   ],
   start(runtime, { bug, settings }) {
-    const { rules: _, ...raft } = optionsOf(settings, runtime);
+    const raft = optionsOf(settings, runtime);
     const rules = { ...SHARD_RULES, ...bugNamed(bug)?.overrides };
     return new ShardsNode({ runtime, groups: Number(settings.groups), rules, raft });
   },

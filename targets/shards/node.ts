@@ -6,7 +6,7 @@
 import { GroupRuntimes } from '../raft/groups.ts';
 import { inOrder } from '../raft/members.ts';
 import { type NodeOptions, RaftNode } from '../raft/node.ts';
-import { RAFT_RULES } from '../raft/rules.ts';
+import type { SizedOptions } from '../raft/sizes.ts';
 import { Connection } from '../replication/client.ts';
 import type { Runtime } from '../runtime.ts';
 import type { NodeStatus, RunningNode } from '../target.ts';
@@ -20,7 +20,7 @@ interface ShardsOptions {
   /** The number of groups. */
   readonly groups: number;
   readonly rules: ShardRules;
-  readonly raft: NodeOptions;
+  readonly raft: NodeOptions & SizedOptions;
 }
 
 export class ShardsNode implements RunningNode {
@@ -43,7 +43,6 @@ export class ShardsNode implements RunningNode {
         runtime: runtimes.replica(group),
         service: shardService,
         machine: new Coordinator({ group, machine, connections, rules, reached }),
-        rules: RAFT_RULES,
       });
     };
     this.replicas = new Map(numbers.map((group) => [group, replicaOf(group)]));

@@ -2,6 +2,7 @@
 
 import { MAX_GROUPS } from '../raft/groups.ts';
 import { raftSettings } from '../raft/settings.ts';
+import { sizeSettings } from '../raft/sizes.ts';
 import type { Setting } from '../settings.ts';
 
 export const shardSettings = {
@@ -26,5 +27,5 @@ export const shardSettings = {
     fallback: 'serializable',
   },
   'election-timeout': raftSettings['election-timeout'],
-  'snapshot-entries': raftSettings['snapshot-entries'],
+  ...sizeSettings,
 } as const satisfies { readonly [name: string]: Setting };
