@@ -387,6 +387,8 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
     const proposal = this.#proposals.get(index);
     const command = entry.request?.command ?? null;
     if (proposal === undefined || command === null || entry.term !== proposal.term) return;
+    // A command has no effect if its session is dropped, perhaps by one of the entries that wait before it.
+    if (entry.request === null || !this.#state.keepsSession(entry.request.session, this.#committed.length)) return;
     const result = this.#rules.awaitsResults ? this.#service.resultOf?.(command) : this.#service.presumedResult;
     if (result === undefined) return;
     this.#proposals.delete(index);

@@ -71,6 +71,12 @@ export class ReplicatedState<O extends ServiceTypes> {
     return { type: 'result', sequence, result };
   }
 
+  /** Whether the session is certain to exist after this number of requests, each of which may open another one. */
+  keepsSession(session: number, requests: number): boolean {
+    const { maxSessions = MAX_SESSIONS } = this.#options;
+    return session === 0 || (this.#sessions.has(session) && this.#sessions.size + requests <= maxSessions);
+  }
+
   /** Returns the answer to a query, from the commands that were applied so far. */
   read({ sequence, query }: Extract<OrderedRequest<O>, { type: 'read' }>): ClientReply<O> {
     return { type: 'result', sequence, result: this.#machine.query(query) };
