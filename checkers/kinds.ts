@@ -133,9 +133,9 @@ const OF_MONITORS: { readonly [kind: string]: { readonly title: string; readonly
     title: 'The fencing token of a lock fell',
     rule: 'Each holder needs a higher token than all earlier ones. Otherwise a fence admits an old holder and refuses the new one.',
   },
-  'a-token-has-one-owner': {
-    title: 'Two owners got the same fencing token',
-    rule: 'A fence sees only tokens, so it admits both owners.',
+  'a-token-names-one-grant': {
+    title: 'Two grants of a lock have the same fencing token',
+    rule: 'A fence sees only tokens, so it admits both holders.',
   },
   'fence-never-falls': {
     title: 'A fence forgot its newest token',

@@ -37,6 +37,13 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'state-not-synced',
     'invariants',
+    /^A node went back to an earlier term: n\d stated \d+, but it had stated \d+ at .+, before a restart/,
+    /breaks term never falls/,
+  ],
+  [
+    'raft',
+    'ungranted-vote-counted',
+    'invariants',
     /^Two leaders in one term: n\d leads term \d+, which n\d won before/,
     /leads term/,
   ],
@@ -94,7 +101,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'locks',
     'expiry-outside-the-log',
     'invariants',
-    /^Two replicas applied the same log, but their states differ: n\d and n\d/,
+    /^Two replicas applied the same log, but their states differ: n\d stated .+, but n\d had stated/,
     /breaks replicas agree/,
   ],
   [

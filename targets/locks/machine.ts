@@ -153,6 +153,9 @@ export class LockMachine implements StateMachine<LockTypes> {
     if (lease !== undefined && !hasExpired) return { is: 'held', owner: lease.owner, token: lease.token };
     const token = this.#rules.nextToken(this.#tokens.get(resource) ?? 0, stamp.token);
     this.#tokens.set(resource, token);
+    // The checksum of all earlier commands tells two grants to the same owner apart.
+    const grant = { owner, checksum: this.digest.value >>> 0 };
+    this.#invariant?.({ name: 'a token names one grant', kind: 'agreed', key: { resource, token }, value: grant });
     this.#startLease(resource, { owner, token, ttlMs, renewals: 0, expiresAtMs: stamp.expiresAtMs });
     return { is: 'granted', token };
   }
@@ -182,16 +185,14 @@ export class LockMachine implements StateMachine<LockTypes> {
   }
 
   #startLease(resource: string, lease: Lease): void {
-    const { owner, token } = lease;
     // Volatile, because a restarted node applies its log again.
     this.#invariant?.({
       name: 'token never falls',
       kind: 'never-falls',
       key: { resource },
-      value: token,
+      value: lease.token,
       isVolatile: true,
     });
-    this.#invariant?.({ name: 'a token has one owner', kind: 'agreed', key: { resource, token }, value: owner });
     this.#leases.set(resource, lease);
     this.#leaseClock.leaseStarted(resource, lease);
   }

@@ -31,6 +31,8 @@ export class Replica {
   readonly #trees: readonly MerkleTree[];
   /** When this node learned of each removal, in milliseconds. After a restart the time starts again. */
   readonly #removedAtMs = new Map<Key, number>();
+  /** How often each key was deleted. Empty if invariants are not checked. */
+  readonly #deletions = new Map<Key, number>();
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -99,7 +101,7 @@ export class Replica {
     else this.#held.set(key, state);
     if (!isRemoved(state)) this.#removedAtMs.delete(key);
     else if (!this.#removedAtMs.has(key)) this.#removedAtMs.set(key, nowMs);
-    if (!isNothing) this.#stateVersion(key, state);
+    this.#stateVersion(key, state);
     const tree = this.tree(rules.treeOf(ring.arcOf(key), ring.arcs));
     tree.set(key, isNothing ? undefined : digestOf(state));
   }
@@ -108,11 +110,16 @@ export class Replica {
   #stateVersion(key: Key, { found, seen }: KeyState): void {
     const { invariant } = this.#options;
     if (invariant === undefined) return;
+    const deletions = this.#deletions.get(key);
+    if (!this.#held.has(key)) {
+      this.#deletions.set(key, (deletions ?? 0) + 1);
+      return;
+    }
     const writesSeen = Object.values(seen).reduce((sum, counter) => sum + counter, 0);
     invariant({
       name: 'version never falls',
       kind: 'never-falls',
-      key: this.collected === 0 ? { key } : { key, tombstonesCollected: this.collected },
+      key: { deletions, key },
       value: writesSeen > 0 ? [writesSeen] : (found[0]?.stamp ?? []),
       isVolatile: true,
     });

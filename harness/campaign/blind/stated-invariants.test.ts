@@ -14,7 +14,7 @@ test.each([
   ['raft-commit-past-last-new-entry', 'state machine safety'],
   ['raft-sessions-left-out', 'replicas agree'],
   ['locks-expiry-outside-the-log', 'replicas agree'],
-  ['locks-tokens-start-anew', 'a token has one owner'],
+  ['locks-tokens-start-anew', 'a token names one grant'],
   ['quorum-version-reused-after-restart', 'a version names one write'],
   ['quorum-hint-replayed-over-newer', 'version never falls'],
 ])('%s breaks "%s", and still fails as recorded', async (name, invariant) => {

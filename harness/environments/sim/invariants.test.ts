@@ -114,7 +114,8 @@ test.each(['never-falls', 'agreed'] as const)(
   async (kind) => {
     const { cluster, runtimeOf, state, restart, messages } = await stating(kind);
     runtimeOf('n1').disk.write('term', new Uint8Array(8));
-    await cluster.drive(new Promise((resolve) => runtimeOf('n1').disk.sync('term', resolve)));
+    runtimeOf('n1').disk.sync('term', () => undefined);
+    await cluster.drive(sleepOf(cluster)(20));
     state('n1', 5);
     await faultsOf(cluster, 'file').corrupt('n1', 'truncated', 1);
     await restart('n1');
@@ -146,7 +147,7 @@ test.each<[wrong: object, message: string]>([
   [{ kind: 'rises' }, 'the kind rises is not one of'],
   [{ kind: 'agreed' }, 'stated as never-falls and as agreed'],
   [{ name: 'y', kind: 'agreed', isVolatile: true }, 'cannot be volatile'],
-])('refuses %o', async (wrong, message) => {
+])('refuses malformed statement %#', async (wrong, message) => {
   const { state } = await stating('never-falls');
   state('n1', 1);
   expect(() => state('n1', 2, wrong)).toThrow(message);
