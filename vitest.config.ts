@@ -2,17 +2,22 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { builtProduct } from './scripts/test-built.mjs';
 
 const pure = '{targets,checkers,nemesis,histories}';
 const others = '{harness,bench,examples}';
 const slow = '**/*.slow.test.ts';
 const seed = './scripts/test-seed.mjs';
 
-/** Quick tests that mock a module. The mock would stay in the worker for the next file. */
+/** Tests that mock a module. The mock would stay in a shared worker for the next file, and built modules would ignore it. */
 const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: true, encoding: 'utf8' })
   .map((file) => `harness/${file.replaceAll('\\', '/')}`)
-  .filter((file) => /(?<!\.slow)\.test\.ts$/.test(file))
-  .filter((file) => /\bvi\.(?:doM|m)ock\(/.test(readFileSync(new URL(file, import.meta.url), 'utf8')));
+  .filter((file) => file.endsWith('.test.ts'))
+  .filter((file) => {
+    const text = readFileSync(new URL(file, import.meta.url), 'utf8');
+    const spiesOnExport = /^import \* as (\w+) .*\.spyOn\(\1,/ms.test(text);
+    return /\bvi\.(?:doM|m)ock\(/.test(text) || (file.includes('.slow.') && spiesOnExport);
+  });
 
 export default defineConfig({
   // Examples import the package by its name, which stands for the sources here.
@@ -31,13 +36,25 @@ export default defineConfig({
           setupFiles: [seed, './scripts/test-reset.mjs'],
         },
       },
-      { extends: true, test: { name: 'quick-mocking', include: mocking } },
+      { extends: true, test: { name: 'quick-mocking', include: mocking, exclude: [slow] } },
       // These have no global state, so they can share modules, too.
       {
         extends: true,
         test: { name: 'quick-pure', include: [`${pure}/**/*.test.ts`], exclude: [slow], isolate: false },
       },
-      { extends: true, test: { name: 'slow', include: [`{${pure},${others}}/${slow}`] } },
+      {
+        extends: true,
+        plugins: [builtProduct],
+        test: {
+          name: 'slow',
+          include: [`{${pure},${others}}/${slow}`],
+          exclude: mocking,
+          globalSetup: './scripts/test-built.mjs',
+          env: { HARNESS_IS_BUILT: '1' },
+          server: { deps: { external: [/\/dist\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
+        },
+      },
+      { extends: true, test: { name: 'slow-mocking', include: mocking.filter((file) => file.includes('.slow.')) } },
     ],
     // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
     env: { HARNESS_SEED: process.env.HARNESS_SEED || '1' },

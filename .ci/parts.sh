@@ -58,7 +58,7 @@ suites() {
   if is_full; then
     for file in "${@:2}"; do lane=$file step "$file" requiring servers,ssh vitest "$PWD/$file"; done
   else
-    step "$1" with_spare_worker requiring servers,ssh vitest --project slow "${@:2}"
+    step "$1" with_spare_worker requiring servers,ssh vitest --project 'slow*' "${@:2}"
   fi
 }
 

@@ -86,9 +86,11 @@ export const inputsOf = (root) => [
   ...SETTINGS.map((file) => path.join(root, file)),
 ];
 
+export const isModule = (file) => file.endsWith('.ts') && !NOT_MODULES.some((pattern) => pattern.test(file));
+
 const sourcesIn = (root) =>
   filesIn(root)
-    .filter((file) => file.endsWith('.ts') && !NOT_MODULES.some((pattern) => pattern.test(file)))
+    .filter(isModule)
     .map((file) => path.join(root, file));
 
 const filesIn = (parent) =>

@@ -14,7 +14,10 @@ const lock = join(root, 'dist', '.building');
 const RENEWED_MS = 1_000;
 const STALE_MS = 120_000;
 
-export const build = (): Promise<void> => runBuild([]);
+/** The global set-up of the slow suites has built already. */
+export async function build(): Promise<void> {
+  if (process.env.HARNESS_IS_BUILT !== '1') await runBuild([]);
+}
 
 /** For tests that compile a program against the package. */
 export const buildWithDeclarations = (): Promise<void> => runBuild(['--declarations']);
