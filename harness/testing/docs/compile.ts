@@ -13,15 +13,17 @@ export function compileExamples(documents: readonly TextFile[]): string[] {
   for (const { path: document, text } of documents) {
     for (const block of blocksOf(text)) {
       const path = block.attributes.get('check');
-      if (path !== undefined) examples.set(posix.join(ROOT, path), { ...block, document });
+      if (path !== undefined && block.language !== 'yaml') examples.set(posix.join(ROOT, path), { ...block, document });
     }
   }
   const program = ts.createProgram([...examples.keys()], options(), hostOf(examples));
   return [...examples].flatMap(([path, { document, line }]) => {
     const source = program.getSourceFile(path);
+    // Without a file, the compiler would check all sources.
+    if (source === undefined) return [`${document}:${line}: check= must name a TypeScript file`];
     const found = [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)];
     return found.map(({ messageText, start = 0 }) => {
-      const at = line + (source?.getLineAndCharacterOfPosition(start).line ?? 0);
+      const at = line + source.getLineAndCharacterOfPosition(start).line;
       return `${document}:${at}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`;
     });
   });
