@@ -222,7 +222,8 @@ test('an arrangement agrees with a simple implementation after any steps and und
       }
       expect([...arrangement.order()]).toEqual(simple.order);
       expect(openOf(arrangement)).toEqual(simple.open);
-      for (let i = 0; i < COUNT; i++) expect(arrangement.isPlaced(i)).toBe(simple.order.includes(i));
+      const all = Array.from({ length: COUNT }, (_, i) => i);
+      expect(all.filter((i) => arrangement.isPlaced(i) !== simple.order.includes(i))).toEqual([]);
     }
   }
 });
