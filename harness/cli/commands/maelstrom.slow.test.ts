@@ -57,14 +57,18 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
     ['throw', /exit code 1.*TypeError: no such thing/s],
     ['endless-line', /is longer than 16 MB/],
     ['flood --latency 1000000', /more than 256 MB of messages are under way/],
-  ])('a node that does %s ends the run with one message', inGate(5), async (words, message) => {
-    const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
-    expect(code).toBe(1);
-    // A flood may take so long that requests time out before it ends the run.
-    const problems = notValid(result.checkers).slice(0, words.startsWith('flood') ? 1 : undefined);
-    expect(problems).toEqual([['nodes', expect.objectContaining({ because: expect.stringMatching(message) })]]);
-    expect(result.virtualMs).toBeLessThan(500_000);
-  });
+  ])(
+    'a node that does %s ends the run with one message',
+    inGate(/sim .* does (?:print Hello|exit|endless)|local .* does throw/),
+    async (words, message) => {
+      const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
+      expect(code).toBe(1);
+      // A flood may take so long that requests time out before it ends the run.
+      const problems = notValid(result.checkers).slice(0, words.startsWith('flood') ? 1 : undefined);
+      expect(problems).toEqual([['nodes', expect.objectContaining({ because: expect.stringMatching(message) })]]);
+      expect(result.virtualMs).toBeLessThan(500_000);
+    },
+  );
 
   test('the history before the end of a node is judged too, also by check', inGate(1), async () => {
     const { result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} --concurrency 1 lie-and-exit`));

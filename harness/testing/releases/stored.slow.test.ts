@@ -83,7 +83,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     if (!isSimulated) return;
     const obstacle = stored.plan.episodes === undefined ? undefined : reasonWithout('redis-server');
 
-    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', async () => {
+    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', inGate(7), async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
       expect(again).toMatchObject({ valid, plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
@@ -101,7 +101,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     });
   });
 
-  test('shrink and debug repeat the latest run', inGate(2), async () => {
+  test('shrink and debug repeat the latest run', inGate(1), async () => {
     expect(await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path())).toMatchObject(
       { node: 'n1' },
     );

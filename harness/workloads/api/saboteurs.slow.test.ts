@@ -7,7 +7,7 @@ const SHORT = CELLS.filter(([saboteur, kind]) =>
   ['all', saboteur === 'errors-with-200' ? 'graphql' : 'receipt'].includes(kind),
 );
 
-test.each(SHORT)('%s (%s) is %s by %s', inGate(5), async (...cell) => {
+test.each(SHORT)('%s (%s) is %s by %s', inGate(/^(?:none|doubles) \(all|^fails \(receipt/), async (...cell) => {
   const [, , valid] = cell;
   expect(await verdictsOf(cell, { timeLimitSeconds: 3, rate: 60, recoverySeconds: valid === true ? 30 : 1 })).toEqual([
     valid,

@@ -5,7 +5,7 @@ import { inGate } from '../../../testing/rows.ts';
 
 test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
   'knows all messages of: %s',
-  inGate(2),
+  inGate(1),
   async (way) => {
     const { records, hash } = await runSenders(way);
     const messages = attributedIn(records);
@@ -17,7 +17,7 @@ test.each(['retry', 'agent', 'socket', 'pipeline', 'websocket'])(
 
 test.each(['forget', 'forget-others', 'forget-refused', 'limit', 'lock', 'debounce', 'interval', 'driver'])(
   'does not guess if one request sends for others: %s',
-  inGate(2),
+  inGate(1),
   async (way) => {
     expect(expectNoneWrong(attributedIn((await runSenders(way)).records))).toBeLessThan(1);
   },
