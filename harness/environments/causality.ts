@@ -32,6 +32,8 @@ export interface CausalEvent {
   readonly status?: NodeStatus | undefined;
   /** Set if an invariant was broken for the first time after this event. */
   readonly violation?: Violation | undefined;
+  /** @internal All invariants that the event broke. `violation` is the first one. */
+  readonly violations?: readonly Violation[];
 }
 
 export type Trigger =

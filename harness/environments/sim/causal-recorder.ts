@@ -18,6 +18,7 @@ interface OpenEvent extends CausalEvent {
   timerMs?: number | undefined;
   status?: NodeStatus | undefined;
   violation?: Violation | undefined;
+  violations?: readonly Violation[];
 }
 
 export class CausalRecorder {
@@ -73,9 +74,10 @@ export class CausalRecorder {
     this.#current(host).status = status && copyOf(status);
   }
 
-  /** Keeps the first violation of an event, as the finding does. */
   broke(host: NamedHost, violation: Violation): void {
-    this.#current(host).violation ??= violation;
+    const event = this.#current(host);
+    event.violation ??= violation;
+    event.violations = [...(event.violations ?? []), violation];
   }
 
   begin(host: NamedHost, trigger: Trigger, cause?: number): OpenEvent {

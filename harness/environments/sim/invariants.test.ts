@@ -113,7 +113,7 @@ test.each(['never-falls', 'agreed'] as const)(
   'a node with a damaged file may forget, but not disagree: %s',
   async (kind) => {
     const { cluster, runtimeOf, state, restart, messages } = await stating(kind);
-    runtimeOf('n1').disk.write('term', new Uint8Array(8));
+    runtimeOf('n1').disk.write('term', Uint8Array.of(5, 5));
     runtimeOf('n1').disk.sync('term', () => undefined);
     await cluster.drive(sleepOf(cluster)(20));
     state('n1', 5);

@@ -75,12 +75,9 @@ export function witnessedIn(
 function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Violation, 'event' | 'clause'> {
   const [node] = finding?.nodes ?? [];
   const instant = events.filter(({ host, timeNs }) => host === node && timeNs === finding?.timeNs);
-  // Several invariants can break in one instant, and an event keeps only its first violation.
-  const { invariant, message } = finding?.facts ?? {};
-  const breaking = instant.filter(({ violation }) => violation !== undefined);
-  const broken = breaking.find(({ violation }) => violation?.invariant === invariant) ?? breaking[0];
-  if (broken !== undefined) {
-    return { event: broken, clause: typeof message === 'string' ? message : broken.violation?.message };
+  for (const event of instant) {
+    const broken = event.violations?.find(({ invariant }) => invariant === finding?.facts.invariant);
+    if (broken !== undefined) return { event, clause: broken.message };
   }
   const error = finding?.facts.error;
   const crash = instant.find(({ trigger }) => trigger.kind === 'crash');

@@ -292,7 +292,8 @@ function turnProblems(
         role === undefined ||
         events.some(({ status }) => status?.role === role && String(status.term) === String(term)),
       [`${host} breaks no such invariant`]:
-        broken === undefined || events.some(({ violation }) => `${violation?.message}.` === broken),
+        broken === undefined ||
+        events.some(({ violations }) => violations?.some(({ message }) => `${message}.` === broken)),
       [`${host} writes nothing`]:
         !/writes? to disk|syncs? a write/.test(text) || events.some(({ writes }) => writes.length > 0),
       [`${host} sends something`]: !/sends? nothing/.test(text) || events.some(({ sent }) => sent.length === 0),
