@@ -86,6 +86,10 @@ export interface ReactionContext {
   after(ms: number, act: () => void): void;
   /** A decision with a cue needs the event that has just happened. Others are injected at once. */
   inject(op: FaultOp, event?: NodeEvent): void;
+  /** Lets the operator of the run, if there is one, make a request now. It asks this node if it can. */
+  readonly operate: ((node: NodeId) => void) | undefined;
+  /** Whether the operations of a client depend on each other, as those of a lock do. No client can visit then. */
+  readonly hasSessions: boolean;
   /** A new client sends one operation to this node, if the workload allows that. `then` follows its success. */
   visit(node: NodeId, access: 'read' | 'write', then?: () => void): void;
 }
@@ -102,6 +106,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly startsAtOnce?: boolean;
   readonly trigger?: Trigger;
   readonly scenario?: Scenario;
+  /** @internal Each decision sends a request to its first node, and does not wait for the answer. */
+  readonly isRequest?: boolean;
   /** @internal */
   readonly reactions?: Reactions;
   /** Alternative sets of link effects. The environment must support all effects of at least one set. */

@@ -126,6 +126,7 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate): N
     summary,
     needs: ['access'],
     bites: 'requests accepted',
+    isRequest: true,
     next(view, _previous, random): FaultOp {
       const membership = membershipIn(view);
       const possible = tasks.flatMap((task) => {

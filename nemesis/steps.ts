@@ -14,6 +14,7 @@ export interface NodeStep {
   readonly from: NodeId | undefined;
   readonly role: string;
   readonly term: number | undefined;
+  readonly members: readonly NodeId[] | undefined;
   readonly isPrimary: boolean;
   /** Whether its role or term differs from that after its previous step. True after a start. */
   readonly hasChanged: boolean;

@@ -67,7 +67,9 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const { entry, target, variant } = draw;
   const means = meansOf(entry, variant, target);
   if (means.length === 0) return [];
-  const own = faultsOf(entry, variant).filter((name) => {
+  const own = faultsOf(entry, variant).filter((name, _index, all) => {
+    // One shape alone soon has nothing left to do, such as adding members.
+    if (name !== familyOf(name) && all.includes(familyOf(name))) return false;
     const { scenario } = resolveNemesis(name, target.nemeses) ?? {};
     return !Object.hasOwn(builtIn, familyOf(name)) && scenario === undefined;
   });

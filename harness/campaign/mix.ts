@@ -88,6 +88,9 @@ const mayKeepOwnFiles = (target: Target): boolean =>
   !speaksMaelstrom(target) &&
   !target.services?.some(({ use }) => use !== undefined);
 
+/** The adversary adds elections, copies and requests that the plan does not show. */
+const ADVERSARY_COST_FACTOR = 2.5;
+
 const knownWeights = new WeakMap<Entry, Weights>();
 
 /** The costs depend on the entry: with `--time-limit 60`, a tiny run costs nearly as much as any other. */
@@ -98,7 +101,8 @@ function weightsOf(entry: Entry, target: Target): Weights {
       const costs = Array.from({ length: SAMPLES }, (_, i) =>
         costOf(drawPlan(entry, way, randomOf(i).fork('cost'), target)),
       );
-      return { way, weight: way.share / costs.reduce((sum, cost) => sum + cost) };
+      const factor = way.hasAdversary ? ADVERSARY_COST_FACTOR : 1;
+      return { way, weight: way.share / (factor * costs.reduce((sum, cost) => sum + cost)) };
     });
   knownWeights.set(entry, weights);
   return weights;

@@ -178,6 +178,7 @@ const LONG_RUN_RATE = 60;
 function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: boolean): readonly Variant[] {
   const requested = entry.workloads;
   const possible = variantsOf(target)
+    .filter(({ sinceDraws = 0 }) => sinceDraws <= (entry.draws?.version ?? 0))
     .filter((variant) => (hasZones || !variant.needsZones) && (way.extremes > 0 || !variant.isExtreme))
     .map((variant): Variant => ({ ...variant, workloads: variant.workloads.filter((one) => requested.includes(one)) }))
     .filter(({ workloads }) => workloads.length > 0);
@@ -201,7 +202,7 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
 /** Chains of faults need many means, and are much more likely among few nodes. */
 function fitForAdversary(variant: Variant, target: Target): number {
   const isSmall = variant.nodes?.some((size) => size <= 3) ?? true;
-  return 1 + meansWithin(variant, target).length * (isSmall ? 2 : 1);
+  return 2 + meansWithin(variant, target).length * (isSmall ? 3 : 2);
 }
 
 const preferring = <T>(all: readonly T[], isPreferred: (one: T) => boolean): readonly T[] =>

@@ -154,14 +154,14 @@ export const SIMULATED_WAYS: readonly Way[] = [
 export const ADVERSARIAL_WAY: Way = {
   ...SMALL,
   name: 'adversarial',
-  share: 200,
+  share: 65,
   hasAdversary: true,
   amounts: {
     nodes: choices(3, 3, 3, 3, 3, 4, 5, 5),
     clients: range(2, 5),
     rate: range(4, 40),
     timeLimitSeconds: range(2, 6),
-    nemesisIntervalSeconds: range(0.2, 1),
+    nemesisIntervalSeconds: range(0.4, 1.5),
     keyCount: choices(1, 1, 1, 1, 2, 3),
     opsPerKey: choices(10, 50, 200),
     opTimeoutSeconds: choices(0.3, 0.6, 0.6, 1, 2, 2),
@@ -174,7 +174,33 @@ export const ADVERSARIAL_WAY: Way = {
   extremes: 2,
 };
 
-export const PROTOCOL_WAYS: readonly Way[] = [ADVERSARIAL_WAY, ...SIMULATED_WAYS];
+const SHARES_FOR_PROTOCOLS: { readonly [way: string]: number } = { stormy: 6, extreme: 7, sparse: 9, long: 3 };
+
+/** For targets whose steps the adversary can watch. The other ways have what it lacks: loss, drift, crowds and long logs. */
+export const PROTOCOL_WAYS: readonly Way[] = [
+  ADVERSARIAL_WAY,
+  // For timeouts and leases of seconds.
+  {
+    ...ADVERSARIAL_WAY,
+    name: 'long adversarial',
+    share: 10,
+    amounts: {
+      ...ADVERSARIAL_WAY.amounts,
+      rate: range(2, 15),
+      timeLimitSeconds: range(10, 30),
+      opTimeoutSeconds: choices(2, 5, 5),
+    },
+    maxCost: 600,
+  },
+  ...withShares(SHARES_FOR_PROTOCOLS),
+];
+
+function withShares(shares: { readonly [way: string]: number }): readonly Way[] {
+  return SIMULATED_WAYS.flatMap((way) => {
+    const share = shares[way.name];
+    return share === undefined ? [] : [{ ...way, share }];
+  });
+}
 
 /** So much load that a fault finds work in progress, and faults so long that another replica takes the work over. */
 const BUSY = {
@@ -221,10 +247,7 @@ export const SERVICE_WAYS: readonly Way[] = [
     maxCost: 3_000,
     ...PAUSING,
   },
-  ...SIMULATED_WAYS.flatMap((way) => {
-    const share = SHARES_FOR_SERVICES[way.name];
-    return share === undefined ? [] : [{ ...way, share }];
-  }),
+  ...withShares(SHARES_FOR_SERVICES),
 ];
 
 /** Enough writes for a snapshot, and so many keys that a lost write is read back before the next one hides it. */

@@ -160,7 +160,7 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
-      visit: (node, access) => this.#interpreter.visit(node, access),
+      visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
   }
 

@@ -8,7 +8,7 @@ import { HEAL_ALL } from '../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../nemesis/cue.ts';
 import { textOf } from '../../nemesis/decision.ts';
 import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
-import type { FaultOp, FaultOutcome, Nemesis, RoundCounter } from '../../nemesis/nemesis.ts';
+import type { ClusterView, FaultOp, FaultOutcome, Nemesis, RoundCounter } from '../../nemesis/nemesis.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import {
   type FaultSchedule,
@@ -31,7 +31,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
-  readonly visit?: Interpreter['visit'];
+  /** Left out if the workload allows no visitors. */
+  readonly visit?: Interpreter['visit'] | undefined;
 }
 
 interface EventOptions {
@@ -157,9 +158,23 @@ export class NemesisLoop {
     if (reactions === undefined || this.#reactors.has(name)) return this.#reactors.get(name);
     const { cluster, random, visit } = this.#options;
     const { clock } = cluster;
+    const own = random.fork(`reactions/${name}`);
+    const operators = this.#options.nemeses.filter(({ isRequest }) => isRequest);
+    const operate = (node: NodeId): void => {
+      const nemesis = own.pick(operators);
+      const decide = ({ members = cluster.nodes, ...view }: ClusterView) =>
+        nemesis.next(
+          { ...view, members: members.toSorted((a, b) => Number(b === node) - Number(a === node)) },
+          undefined,
+          own,
+        );
+      this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide }));
+    };
     const reactor = reactions.begin({
       steps: offered(cluster.faults.event?.steps),
-      random: random.fork(`reactions/${name}`),
+      random: own,
+      hasSessions: visit === undefined,
+      operate: operators.length > 0 ? operate : undefined,
       view: () => cluster.view(),
       after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
       visit: (node, access, then) => void visit?.(node, access).then((hasSucceeded) => hasSucceeded && then?.()),

@@ -13,7 +13,7 @@ import { kindOfStep, Rules } from './step-kinds.ts';
 import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
 
 /** The fields of a strategy that its decision records, so that shrinking can turn each one off. */
-export const MESSAGE_RATES = ['answers', 'requests', 'floods', 'holds', 'deadlines'] as const;
+export const MESSAGE_RATES = ['answers', 'requests', 'floods', 'holds', 'deadlines', 'lags'] as const;
 
 type Strategy = { readonly [field in (typeof MESSAGE_RATES)[number] | 'seed']: number };
 
@@ -26,10 +26,12 @@ const CLIENTS = '';
  * Each copy can cause answers that are copied again. So copies are limited to a burst, and a share of all messages.
  * Some are reserved for the start of a node, and for leaders that are new or cut off.
  */
-const COPIES = { burst: 40, share: 0.08, reserved: 20 };
+const COPIES = { burst: 40, share: 0.1, reserved: 20 };
 /** The probability of a copy or a hold when a step or message is routine for its node. */
 const ROUTINE = 0.04;
 const FLOOD_STREAMS = 5;
+/** Several round trips of the simulated network. */
+const LAG_MS = [3, 80] as const;
 
 interface CopyRule {
   readonly answers: boolean;
@@ -38,7 +40,7 @@ interface CopyRule {
 }
 
 interface HoldRule {
-  readonly untilDeadline: boolean;
+  readonly until: 'deadline' | 'later' | 'soon';
   readonly routine: number;
 }
 
@@ -73,11 +75,16 @@ export class AimedMessages implements MessageAim {
   }
 
   delayMs({ from, to, kind, isCut }: SentMessage): number {
-    if (isCut || this.#strategy.holds + this.#strategy.deadlines === 0) return 0;
+    const { holds, deadlines, lags } = this.#strategy;
+    if (isCut || holds + deadlines + lags === 0) return 0;
     const { rule, nth } = this.#holdRules.count(kind, this.#senderOf(from), this.#drawHoldRule);
     const random = this.#random;
-    if (rule === undefined || !random.chance(nth < this.#steps.nodes.length ? 0.4 : rule.routine)) return 0;
-    return rule.untilDeadline ? drawDeadline(this.#steps, to, random) : drawTimeouts(this.#steps, [0.02, 6], random);
+    if (rule === undefined || !random.chance(Math.max(nth < this.#steps.nodes.length ? 0.4 : 0, rule.routine)))
+      return 0;
+    if (rule.until === 'soon') return spread(...LAG_MS, random);
+    return rule.until === 'deadline'
+      ? drawDeadline(this.#steps, to, random)
+      : drawTimeouts(this.#steps, [0.02, 6], random);
   }
 
   stepped(step: NodeStep): void {
@@ -109,16 +116,26 @@ export class AimedMessages implements MessageAim {
       if (answer !== undefined && random.chance(isAlone ? 0.7 : chance))
         this.#repeat(to, node, this.#old.stream(to, node, answer));
     }
+    const [only] = sent.length === 1 ? sent : [];
+    // A second vote, or a second acknowledgement.
+    if (only && rule.answers && nth === 1 && this.#unanswered.has(only.to) && random.chance(0.5))
+      this.#send(this.#old.stream(node, only.to, only.kind).latest);
+    if (from !== undefined && this.#senderOf(from) === CLIENTS && rule.requests && random.chance(0.3))
+      this.#repeat(CLIENTS, node, this.#old.stream(CLIENTS, node, step.cause));
     if ((rule.floods || (step.cause === 'start' && this.#strategy.floods > 0)) && random.chance(chance)) {
       for (const old of random.sample(this.#old.streamsTo(node), FLOOD_STREAMS))
         this.#repeat(old.from, node, old.stream);
     }
   }
 
-  /** Mostly before any new message can arrive. */
   #repeat(from: NodeId, to: NodeId, stream: Stream): void {
+    this.#send(stream.draw(this.#changesOf(from, to), this.#random));
+  }
+
+  /** They arrive in their order, about as soon as a new message would. */
+  #send(copies: readonly Repeat[]): void {
     let afterMs = 0;
-    for (const repeat of stream.draw(this.#changesOf(from, to), this.#random)) {
+    for (const repeat of copies) {
       afterMs += spread(0.1, 3, this.#random);
       this.#copiesLeft--;
       repeat(afterMs);
@@ -160,8 +177,10 @@ export class AimedMessages implements MessageAim {
   });
 
   readonly #drawHoldRule = (random: Random): HoldRule | undefined => {
-    const untilDeadline = random.float() < this.#strategy.deadlines;
-    const isHeld = random.float() < this.#strategy.holds;
-    return untilDeadline || isHeld ? { untilDeadline, routine: random.pick([ROUTINE, ROUTINE, 0.15, 0.4]) } : undefined;
+    const { deadlines, holds, lags } = this.#strategy;
+    const [hasDeadline, isHeld, isLagging] = [deadlines, holds, lags].map((share) => random.float() < share);
+    if (isLagging) return { until: 'soon', routine: 0.7 };
+    if (!hasDeadline && !isHeld) return undefined;
+    return { until: hasDeadline ? 'deadline' : 'later', routine: random.pick([ROUTINE, ROUTINE, 0.15, 0.4]) };
   };
 }

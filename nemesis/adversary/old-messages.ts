@@ -23,6 +23,10 @@ interface Period {
 export class Stream {
   readonly #periods: Period[] = [];
 
+  get latest(): readonly Repeat[] {
+    return this.#periods.at(-1)?.kept.slice(-1) ?? [];
+  }
+
   /** `changes` counts the ends of periods. */
   add(repeat: Repeat, changes: number): void {
     let period = this.#periods.at(-1);
@@ -41,7 +45,7 @@ export class Stream {
     if (latest === undefined) return [];
     const earlier = latest.changes === changes ? this.#periods.slice(0, -1) : this.#periods;
     if (earlier.length === 0 || random.chance(0.2))
-      return random.chance(0.5) ? latest.kept.slice(-1) : [random.pick(latest.kept)];
+      return random.chance(0.5) ? this.latest : [random.pick(latest.kept)];
     if (random.chance(0.4)) return random.sample(earlier, 3).flatMap(({ kept }) => kept.slice(-1));
     const { kept } = random.pick(random.chance(0.5) ? earlier.slice(-1) : earlier);
     return random.chance(0.5) ? kept.slice(-1) : kept.slice(0, LIMITS.first);

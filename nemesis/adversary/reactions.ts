@@ -46,6 +46,8 @@ export class AimedFaults {
   /** The nodes that claim to lead, in the order in which they began. */
   readonly #leaders = new Set<NodeId>();
   readonly #unsynced = new Set<NodeId>();
+  /** The members that each node has last reported as a leader. */
+  readonly #members = new Map<NodeId, readonly NodeId[]>();
   #hasHadLeader = false;
   #minority: readonly NodeId[] = [];
   #round: Round = { length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
@@ -85,7 +87,7 @@ export class AimedFaults {
   }
 
   #endByClock(round: Round, extensions: number): void {
-    const ms = Number.isFinite(round.length) ? this.#shortTimeouts(2, 8) : this.#timeouts(1.5, 6);
+    const ms = Number.isFinite(round.length) ? this.#shortTimeouts(2, 8) : this.#timeouts(1.5, 10);
     this.#context.after(ms * 2 ** extensions, () => {
       if (round !== this.#round) return;
       const waits = round.answers === 0 && extensions < MAX_EXTENSIONS && this.#random.chance(0.8);
@@ -99,7 +101,8 @@ export class AimedFaults {
     const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
     this.#beginRound();
-    if (random.chance(bursts)) this.#burst(node);
+    if (random.chance(bursts) || !this.#hasHadLeader) this.#burst(node);
+    this.#mayOperate(node, 0.4);
     // The requests of a burst are under way then.
     this.#context.after(this.#messageTimes(), () => {
       if (random.chance(partitions)) return this.#isolate(node);
@@ -110,7 +113,10 @@ export class AimedFaults {
 
   #stepped(step: NodeStep): void {
     const { node, event, hasChanged, isPrimary, sent } = step;
-    if (hasChanged) this.#rules.restartCounts(node);
+    if (hasChanged) {
+      this.#rules.restartCounts(node);
+      this.#members.delete(node);
+    }
     if (isPrimary && !this.#leaders.has(node)) this.#probeNewLeader(node);
     this.#hasHadLeader ||= isPrimary;
     include(this.#leaders, node, isPrimary);
@@ -118,6 +124,7 @@ export class AimedFaults {
     if (event === undefined || (!hasChanged && event.action === 'receive')) return;
     // With leaders only their answers count, because other nodes may just redirect.
     const answersClient = (isPrimary || !this.#hasHadLeader) && sent.some(({ to }) => !this.#nodes.includes(to));
+    if (isPrimary && this.#context.operate) this.#splitAtNewMembers(step, event);
     if (this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
     const round = this.#round;
     if (!answersClient || this.#minority.includes(node) || ++round.answers !== round.length) return;
@@ -133,11 +140,23 @@ export class AimedFaults {
       this.#restart(this.#nodes, { event, lagMs: this.#instant() });
       return;
     }
-    const draw = (own: Random) => drawRule(strategy, step, answersClient, own);
+    const draw = (own: Random) => drawRule(strategy, step, answersClient && this.#context.hasSessions, own);
     const { rule, nth } = this.#rules.count(kindOfStep(step), step.node, draw);
     if (rule === undefined || !random.chance(rule.chance * (nth === rule.nth ? 1 : strategy.routine))) return;
     this.#round.strikes++;
     this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? this.#instant() : this.#messageTimes() });
+  }
+
+  /** The old and the new members may each find a majority, if a partition parts them before all know of the change. */
+  #splitAtNewMembers({ node, members = [] }: NodeStep, event: NodeEvent): void {
+    const [before = members, random] = [this.#members.get(node), this.#random];
+    this.#members.set(node, members);
+    if (before.join() === members.join() || !this.#means.includes('partition') || !random.chance(0.6)) return;
+    const joins = (one: NodeId): boolean => random.chance(members.includes(one) && !before.includes(one) ? 0.8 : 0.25);
+    this.#beginRound();
+    this.#splitOff([node, ...this.#others(node).filter(joins)], { event, lagMs: this.#instant() });
+    this.#context.after(this.#messageTimes(), () => this.#context.visit(node, 'write'));
+    this.#mayOperate(node, 0.5, this.#messageTimes());
   }
 
   #endsInBlackout({ node, sent }: NodeStep): boolean {
@@ -150,14 +169,23 @@ export class AimedFaults {
     this.#round.answers = 0;
     this.#round.earliestEndMs =
       this.#context.steps.nowMs() + 15 + 8 * (this.#strategy.latencyMs + this.#strategy.syncMs);
+    this.#mayOperate(node, 0.5);
     if (this.#random.chance(0.3)) this.#soon(() => this.#context.visit(node, 'read'));
     if (this.#random.chance(0.9)) this.#soon(() => this.#context.visit(node, 'write', () => this.#readBehind(node)));
+  }
+
+  #mayOperate(node: NodeId, chance: number, afterMs = 0): void {
+    const { operate } = this.#context;
+    if (operate && this.#random.chance(chance)) this.#context.after(afterMs + this.#instant(), () => operate(node));
   }
 
   /** Reads from the other leaders, or else at times from any other node. */
   #readBehind(node: NodeId): void {
     const older = [...this.#leaders].filter((other) => other !== node);
-    const readers = older.length > 0 ? older : this.#random.sample(this.#others(node), this.#random.int(2));
+    const readers =
+      older.length > 0
+        ? older
+        : this.#random.sample(this.#others(node), Number(this.#random.chance(this.#hasHadLeader ? 0.3 : 0.9)));
     for (const reader of readers) this.#soon(() => this.#context.visit(reader, 'read'));
   }
 
@@ -166,7 +194,8 @@ export class AimedFaults {
     const random = this.#random;
     for (const access of BURST.slice(0, random.between(1, BURST.length))) {
       const node = this.#hasHadLeader || random.chance(0.5) ? first : random.pick(this.#nodes);
-      const afterMs = this.#instant() + random.float() * (4 + 2 * this.#strategy.syncMs);
+      const afterMs =
+        this.#instant() + random.float() * (4 + 2 * this.#strategy.syncMs + 20 * Math.sign(this.#strategy.lags));
       this.#context.after(afterMs, () => this.#context.visit(node, access, () => this.#readBehind(node)));
     }
   }
@@ -217,8 +246,12 @@ export class AimedFaults {
   };
 
   #isolate(node: NodeId, moment?: Moment): void {
-    const companions = this.#random.chance(0.6) ? Math.max(0, minorityOf(this.#nodes.length) - 1) : 0;
-    const side = [node, ...this.#random.sample(this.#others(node), companions)];
+    const companions = this.#random.chance(0.67) ? Math.max(0, minorityOf(this.#nodes.length) - 1) : 0;
+    this.#mayOperate(node, 0.4, this.#messageTimes());
+    this.#splitOff([node, ...this.#random.sample(this.#others(node), companions)], moment);
+  }
+
+  #splitOff(side: readonly NodeId[], moment?: Moment): void {
     this.#cut(
       side,
       grudgeWhere(this.#nodes, (a, b) => side.includes(a) === side.includes(b)),
@@ -227,7 +260,7 @@ export class AimedFaults {
   }
 
   #cut(minority: readonly NodeId[], grudge: Grudge, moment?: Moment): void {
-    if (this.#nodes.length === 1) return;
+    if (Object.keys(grudge).length === 0) return;
     this.#minority = minority;
     this.#round.answers = 0;
     const withClients = this.#random.chance(this.#strategy.withClients);

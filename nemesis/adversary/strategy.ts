@@ -34,6 +34,8 @@ const USUAL = {
   /** The share of the kinds of message that are held for some time, or until a timer of their receiver. */
   holds: [0, 0, 0, 0.3],
   deadlines: [0, 0, 0, 0.3],
+  /** The share of the kinds of which most messages are a little late, so that one phase lasts while others pass. */
+  lags: [0, 0, 0.3],
   /** The share of the kinds of step that have a fault. */
   density: [0.1, 0.25, 0.5],
   /** The share with a restart among the kinds that send with un-synced writes, and among those that send after a sync. */
@@ -41,8 +43,8 @@ const USUAL = {
   synced: [0, 0, 0, 0.5],
   /** The share of the kinds of answer to a client after which all nodes restart, if several have un-synced writes. */
   blackouts: [0],
-  /** The share with a pause of the client among the kinds that answer one. */
-  answered: [0, 0, 0.5],
+  /** The share with a pause of the client among the kinds that answer one, if clients have sessions. */
+  answered: [0, 0.5, 1],
   /** The probability that a rule also applies at another occurrence than its own. */
   routine: [0.01, 0.03, 0.1],
   /** A round ends after at most so many answers to clients. With 0 it ends by the clock. */
@@ -64,6 +66,7 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   requests: ['twice'],
   floods: ['twice'],
   holds: ['once'],
+  lags: ['once'],
   deadlines: ['once'],
   unsynced: RESTARTS,
   synced: RESTARTS,
@@ -94,8 +97,9 @@ const THEMES: { readonly [name: string]: Theme } = {
     floods: [0, 0, 0, 0.3],
     unsynced: [0],
     synced: [0],
-    answered: [0],
+    answered: [0, 0, 0.5],
     withClients: [0],
+    lags: [0],
     syncMs: [0],
     holds: [0],
     deadlines: [0],
@@ -118,6 +122,7 @@ const THEMES: { readonly [name: string]: Theme } = {
     unsynced: [0, 0, 0.6],
     synced: [0, 0, 0.5],
     blackouts: [0.6],
+    lags: [0],
     answers: [0, 0, 1],
     requests: [0],
     floods: [0, 0, 0.15],
@@ -140,14 +145,14 @@ const THEMES: { readonly [name: string]: Theme } = {
     requests: [0, 1],
     answers: [0, 1],
     floods: [0, 0.4],
-    holds: [0, 0.5],
+    lags: [0, 0.4, 0.4],
     latencyMs: [0, 30],
   },
   // Faults outlast timeouts and leases.
   deadlines: {
     weight: 3,
     actions: ['pause', 'cutLink', 'cutLink', 'isolate', 'restart', 'skew', 'stallDisk'],
-    answered: [0, 1],
+    answered: [0, 1, 1],
     roundAnswers: [0, 0, 20],
     partitions: [0, 0, 0.5],
     withClients: [0, 1],

@@ -119,7 +119,8 @@ function violationOf({ name, kind, key: given }: InvariantStatement, earlier: St
     `but ${isSameNode ? 'it' : first.node} had stated ${shown(earlier.value)} at ${at(earlier.timeNs)}` +
     (isSameNode ? restart : '');
   const statements = [earlier, later].map(({ process, timeNs, value }) => ({ node: process.node, timeNs, value }));
-  return { invariant: name, message, nodes: [first.node], facts: { stated: { kind, key, statements, restarted } } };
+  const facts = { ...(isObject(key) && key), stated: { kind, key, statements, restarted } };
+  return { invariant: name, message, nodes: [first.node], facts };
 }
 
 function shown(value: Json): string {
