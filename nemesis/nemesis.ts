@@ -88,10 +88,11 @@ export interface ReactionContext {
   inject(op: FaultOp, event?: NodeEvent): void;
   /** Lets the operator of the run, if there is one, make a request now. It asks this node if it can. */
   readonly operate: ((node: NodeId) => void) | undefined;
-  /** Whether the operations of a client depend on each other, as those of a lock do. No client can visit then. */
-  readonly hasSessions: boolean;
-  /** A new client sends one operation to this node, if the workload allows that. `then` follows its success. */
-  visit(node: NodeId, access: 'read' | 'write', then?: () => void): void;
+  /**
+   * A new client sends one operation to this node. Resolves with whether it has succeeded. Undefined if the operations of
+   * a client depend on each other, as those of a lock do.
+   */
+  readonly visit: ((node: NodeId, access: 'read' | 'write') => Promise<boolean>) | undefined;
 }
 
 /** Injects one kind of fault, and heals it. */

@@ -53,7 +53,7 @@ export function drawMixed(
   const way = wayAt(position, weightsOf(entry, target));
   const maxCost = isRealTime(entry)
     ? way.maxCost
-    : Math.min(way.maxCost, EARLY_COST.first + run.number * EARLY_COST.perRun);
+    : Math.min(way.maxCost, (EARLY_COST.first + run.number * EARLY_COST.perRun) / costFactorOf(way));
   return { plan: drawPlan(entry, { ...way, maxCost }, random, target), way };
 }
 
@@ -89,7 +89,7 @@ const mayKeepOwnFiles = (target: Target): boolean =>
   !target.services?.some(({ use }) => use !== undefined);
 
 /** The adversary adds elections, copies and requests that the plan does not show. */
-const ADVERSARY_COST_FACTOR = 2.5;
+const costFactorOf = ({ hasAdversary }: Way): number => (hasAdversary ? 2.5 : 1);
 
 const knownWeights = new WeakMap<Entry, Weights>();
 
@@ -101,8 +101,7 @@ function weightsOf(entry: Entry, target: Target): Weights {
       const costs = Array.from({ length: SAMPLES }, (_, i) =>
         costOf(drawPlan(entry, way, randomOf(i).fork('cost'), target)),
       );
-      const factor = way.hasAdversary ? ADVERSARY_COST_FACTOR : 1;
-      return { way, weight: way.share / (factor * costs.reduce((sum, cost) => sum + cost)) };
+      return { way, weight: way.share / (costFactorOf(way) * costs.reduce((sum, cost) => sum + cost)) };
     });
   knownWeights.set(entry, weights);
   return weights;

@@ -10,7 +10,7 @@ import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
 
 /** Whether the variant promises to survive this nemesis. */
-export function survives({ faults }: Pick<Variant, 'faults'>, name: string): boolean {
+export function survives({ faults }: Partial<Variant>, name: string): boolean {
   if (faults === undefined) return true;
   const isListed = (one: string): boolean => faults.some((fault) => one === fault || one.startsWith(`${fault}:`));
   if (isListed(name)) return true;

@@ -173,11 +173,10 @@ export class NemesisLoop {
     const reactor = reactions.begin({
       steps: offered(cluster.faults.event?.steps),
       random: own,
-      hasSessions: visit === undefined,
       operate: operators.length > 0 ? operate : undefined,
       view: () => cluster.view(),
       after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
-      visit: (node, access, then) => void visit?.(node, access).then((hasSucceeded) => hasSucceeded && then?.()),
+      visit,
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
         if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);

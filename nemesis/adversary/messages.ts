@@ -78,9 +78,11 @@ export class AimedMessages implements MessageAim {
     const { holds, deadlines, lags } = this.#strategy;
     if (isCut || holds + deadlines + lags === 0) return 0;
     const { rule, nth } = this.#holdRules.count(kind, this.#senderOf(from), this.#drawHoldRule);
-    const random = this.#random;
-    if (rule === undefined || !random.chance(Math.max(nth < this.#steps.nodes.length ? 0.4 : 0, rule.routine)))
-      return 0;
+    if (rule === undefined) return 0;
+    // Clients that send at one instant may do so in another order in a reproduction, so they share no count and no stream.
+    const isNode = this.#senderOf(from) !== CLIENTS;
+    const random = isNode ? this.#random : this.#random.fork(`${from} ${this.#steps.nowMs()} ${to}`);
+    if (!random.chance(Math.max(isNode && nth < this.#steps.nodes.length ? 0.4 : 0, rule.routine))) return 0;
     if (rule.until === 'soon') return spread(...LAG_MS, random);
     return rule.until === 'deadline'
       ? drawDeadline(this.#steps, to, random)

@@ -1,6 +1,6 @@
 /**
  * Chooses the faults of the adversary. Rules tie them to kinds of step. Rounds keep the cluster moving if no rule does:
- * each one isolates the latest leader, or heals. Probes read from a node that may be behind.
+ * each one isolates the latest leader, or heals.
  *
  * Timers are never moved. They collide because nodes are paused together, so each node still handles its events in their
  * order, and a lease that ends by a timer stays safe.
@@ -13,17 +13,16 @@ import { type Grudge, grudgeWhere } from '../partition-shapes.ts';
 import type { NodeStep } from '../steps.ts';
 import { minorityOf, randomSign } from '../victims.ts';
 import type { Means } from './means.ts';
+import { Probes } from './probes.ts';
 import { kindOfStep, Rules } from './step-kinds.ts';
 import { type Action, drawRule, RESTARTS, type Rule, type Strategy, strategyOf } from './strategy.ts';
 import { type Moment, Strikes } from './strikes.ts';
-import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
+import { drawDeadline, drawTimeouts, instantMs, spread } from './time-scale.ts';
 
 /** So many faults in a round leave room for progress. */
 const STRIKES_PER_ROUND = 3;
 /** A round in which nothing is served is extended at most so often, each time for twice as long. */
 const MAX_EXTENSIONS = 3;
-
-const BURST = ['write', 'read', 'write', 'read'] as const;
 
 interface Round {
   /** The answers to clients after which it ends. */
@@ -40,6 +39,7 @@ export class AimedFaults {
   readonly #nodes: readonly NodeId[];
   readonly #random: Random;
   readonly #strikes: Strikes;
+  readonly #probes: Probes;
   #strategy: Strategy;
   #rules: Rules<Rule | undefined>;
   #blackouts: Rules<boolean>;
@@ -58,6 +58,7 @@ export class AimedFaults {
     this.#nodes = context.steps.nodes;
     this.#random = context.random;
     this.#strikes = new Strikes(context, name);
+    this.#probes = new Probes(context, this.#leaders);
     this.#strategy = strategyOf(0, []);
     this.#rules = new Rules(this.#random);
     this.#blackouts = new Rules(this.#random);
@@ -71,7 +72,7 @@ export class AimedFaults {
     this.#rules = new Rules(random);
     this.#blackouts = new Rules(random);
     this.#beginRound();
-    this.#soon(() => {
+    this.#context.after(instantMs(random), () => {
       if (latencyMs + syncMs > 0) this.#strikes.start('slow', { latencyMs, syncMs });
       else this.#strikes.stop('slow');
     });
@@ -97,12 +98,12 @@ export class AimedFaults {
   }
 
   #endRound(): void {
-    const [{ partitions, bursts }, random] = [this.#strategy, this.#random];
+    const [{ partitions, bursts, syncMs, lags }, random] = [this.#strategy, this.#random];
     const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
     this.#beginRound();
-    if (random.chance(bursts) || !this.#hasHadLeader) this.#burst(node);
-    this.#mayOperate(node, 0.4);
+    if (random.chance(bursts) || !this.#hasHadLeader) this.#probes.burst(node, 2 * syncMs + (lags > 0 ? 24 : 4));
+    this.#probes.mayOperate(node, 0);
     // The requests of a burst are under way then.
     this.#context.after(this.#messageTimes(), () => {
       if (random.chance(partitions)) return this.#isolate(node);
@@ -117,7 +118,7 @@ export class AimedFaults {
       this.#rules.restartCounts(node);
       this.#members.delete(node);
     }
-    if (isPrimary && !this.#leaders.has(node)) this.#probeNewLeader(node);
+    if (isPrimary && !this.#leaders.has(node)) this.#onNewLeader(node);
     this.#hasHadLeader ||= isPrimary;
     include(this.#leaders, node, isPrimary);
     include(this.#unsynced, node, step.hasUnsyncedWrites);
@@ -137,14 +138,14 @@ export class AimedFaults {
     const mayBeLost = answersClient && this.#unsynced.size >= Math.min(2, this.#nodes.length);
     if (mayBeLost && this.#endsInBlackout(step) && random.chance(0.7)) {
       this.#round.strikes++;
-      this.#restart(this.#nodes, { event, lagMs: this.#instant() });
+      this.#restart(this.#nodes, { event, lagMs: instantMs(random) });
       return;
     }
-    const draw = (own: Random) => drawRule(strategy, step, answersClient && this.#context.hasSessions, own);
+    const draw = (own: Random) => drawRule(strategy, step, answersClient && this.#context.visit === undefined, own);
     const { rule, nth } = this.#rules.count(kindOfStep(step), step.node, draw);
     if (rule === undefined || !random.chance(rule.chance * (nth === rule.nth ? 1 : strategy.routine))) return;
     this.#round.strikes++;
-    this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? this.#instant() : this.#messageTimes() });
+    this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? instantMs(random) : this.#messageTimes() });
   }
 
   /** The old and the new members may each find a majority, if a partition parts them before all know of the change. */
@@ -154,9 +155,9 @@ export class AimedFaults {
     if (before.join() === members.join() || !this.#means.includes('partition') || !random.chance(0.6)) return;
     const joins = (one: NodeId): boolean => random.chance(members.includes(one) && !before.includes(one) ? 0.8 : 0.25);
     this.#beginRound();
-    this.#splitOff([node, ...this.#others(node).filter(joins)], { event, lagMs: this.#instant() });
-    this.#context.after(this.#messageTimes(), () => this.#context.visit(node, 'write'));
-    this.#mayOperate(node, 0.5, this.#messageTimes());
+    this.#splitOff([node, ...this.#others(node).filter(joins)], { event, lagMs: instantMs(random) });
+    this.#probes.visit(node, 'write', this.#messageTimes());
+    this.#probes.mayOperate(node, this.#messageTimes());
   }
 
   #endsInBlackout({ node, sent }: NodeStep): boolean {
@@ -164,59 +165,22 @@ export class AimedFaults {
     return this.#blackouts.count(kind, node, (own) => own.chance(this.#strategy.blackouts)).rule;
   }
 
-  /** A new leader must know all earlier writes. Once it has confirmed one of its own, no older leader may miss that. */
-  #probeNewLeader(node: NodeId): void {
+  /** The round goes on until the probes have had the time for a few round trips. */
+  #onNewLeader(node: NodeId): void {
+    const { latencyMs, syncMs } = this.#strategy;
     this.#round.answers = 0;
-    this.#round.earliestEndMs =
-      this.#context.steps.nowMs() + 15 + 8 * (this.#strategy.latencyMs + this.#strategy.syncMs);
-    this.#mayOperate(node, 0.5);
-    if (this.#random.chance(0.3)) this.#soon(() => this.#context.visit(node, 'read'));
-    if (this.#random.chance(0.9)) this.#soon(() => this.#context.visit(node, 'write', () => this.#readBehind(node)));
-  }
-
-  #mayOperate(node: NodeId, chance: number, afterMs = 0): void {
-    const { operate } = this.#context;
-    if (operate && this.#random.chance(chance)) this.#context.after(afterMs + this.#instant(), () => operate(node));
-  }
-
-  /** Reads from the other leaders, or else at times from any other node. */
-  #readBehind(node: NodeId): void {
-    const older = [...this.#leaders].filter((other) => other !== node);
-    const readers =
-      older.length > 0
-        ? older
-        : this.#random.sample(this.#others(node), Number(this.#random.chance(this.#hasHadLeader ? 0.3 : 0.9)));
-    for (const reader of readers) this.#soon(() => this.#context.visit(reader, 'read'));
-  }
-
-  /** Writes and reads that overlap. A read follows each success, before another write can hide a loss. */
-  #burst(first: NodeId): void {
-    const random = this.#random;
-    for (const access of BURST.slice(0, random.between(1, BURST.length))) {
-      const node = this.#hasHadLeader || random.chance(0.5) ? first : random.pick(this.#nodes);
-      const afterMs =
-        this.#instant() + random.float() * (4 + 2 * this.#strategy.syncMs + 20 * Math.sign(this.#strategy.lags));
-      this.#context.after(afterMs, () => this.#context.visit(node, access, () => this.#readBehind(node)));
-    }
+    this.#round.earliestEndMs = this.#context.steps.nowMs() + 15 + 8 * (latencyMs + syncMs);
+    this.#probes.atNewLeader(node);
   }
 
   readonly #actions: { readonly [action in Action]: (step: NodeStep, moment: Moment) => void } = {
     isolate: ({ node }, moment) => this.#isolate(node, moment),
     cutLink: ({ node }, moment) => {
       const peers = this.#random.sample(this.#others(node), 1);
-      const [out, back] = this.#random.pick([
-        [peers, peers],
-        [peers, peers],
-        [peers, []],
-        [[], this.#others(node)],
-      ] as readonly (readonly [NodeId[], NodeId[]])[]);
-      const isCut = (to: NodeId, from: NodeId) =>
-        (from === node && out.includes(to)) || (to === node && back.includes(from));
-      this.#cut(
-        [],
-        grudgeWhere(this.#nodes, (to, from) => !isCut(to, from)),
-        moment,
-      );
+      const outward = Object.fromEntries(peers.map((peer) => [peer, [node]]));
+      const both = { ...outward, [node]: peers };
+      if (peers.length > 0)
+        this.#cut([], this.#random.pick([both, both, outward, { [node]: this.#others(node) }]), moment);
     },
     restart: ({ node }, moment) => this.#restart([node], moment),
     restartAll: (_step, moment) => this.#restart(this.#nodes, moment),
@@ -247,7 +211,7 @@ export class AimedFaults {
 
   #isolate(node: NodeId, moment?: Moment): void {
     const companions = this.#random.chance(0.67) ? Math.max(0, minorityOf(this.#nodes.length) - 1) : 0;
-    this.#mayOperate(node, 0.4, this.#messageTimes());
+    this.#probes.mayOperate(node, this.#messageTimes());
     this.#splitOff([node, ...this.#random.sample(this.#others(node), companions)], moment);
   }
 
@@ -272,20 +236,11 @@ export class AimedFaults {
     const downMs = this.#random.chance(0.8) ? spread(0.01, 1, this.#random) : this.#timeouts(0.1, 4);
     const [victim] = this.#strikes.crash(fault, nodes, downMs, moment);
     if (victim === undefined || this.#hasHadLeader) return;
-    this.#context.after(moment.lagMs + downMs + this.#messageTimes(), () => this.#context.visit(victim, 'read'));
+    this.#probes.visit(victim, 'read', moment.lagMs + downMs + this.#messageTimes());
   }
 
   #others(node: NodeId): NodeId[] {
     return this.#nodes.filter((other) => other !== node);
-  }
-
-  /** Acts at an instant of its own, because a reproduction does not keep the order within one. */
-  #soon(act: () => void): void {
-    this.#context.after(this.#instant(), act);
-  }
-
-  #instant(): number {
-    return spread(0.001, 0.05, this.#random);
   }
 
   /** The time of one message, or of a few in a row. */

@@ -12,6 +12,9 @@ const isTimeout = ({ ms }: PendingTimer): boolean => ms >= TIMEOUT_MS.min && ms 
 export const spread = (low: number, high: number, random: Random): number =>
   exactMs(low * (high / low) ** random.float());
 
+/** At once, but at an instant of its own, because a reproduction does not keep the order within an instant. */
+export const instantMs = (random: Random): number => spread(0.001, 0.05, random);
+
 const exactMs = (ms: number): number => Math.max(1, Math.round(ms * 1e6)) / 1e6;
 
 /** From `low` to `high` times the delay of a timer that a node has now. */

@@ -143,7 +143,6 @@ export class SimCluster implements Cluster {
 
   release(client: NodeId): void {
     this.#clients.get(client)?.release();
-    this.#context.network.links.removeClient(client);
   }
 
   /** A paused node counts as up, and as a primary if it was one. */

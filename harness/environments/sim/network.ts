@@ -116,7 +116,7 @@ export class SimNetwork {
       this.dropped(number, 'nobody');
       return;
     }
-    const path = this.links.from(from.id)?.get(toId);
+    const path = this.links.between(from.id, toId);
     const isCut = path?.some(({ link }) => link.cut) === true;
     let fate = this.#overrides?.fateOf(this.#scheduler.now, from.id, toId, message);
     if (this.#timing?.isActive || fate?.holdsConnection)
@@ -145,7 +145,7 @@ export class SimNetwork {
 
   /** Checks the cuts again when a message arrives. Returns false, and counts the message as dropped, if it is cut. */
   passesCuts(from: NetworkHost, to: NetworkHost, number: number): boolean {
-    const path = this.links.from(from.id)?.get(to.id);
+    const path = this.links.between(from.id, to.id);
     if (path === undefined || !isCut(path, number)) return true;
     this.dropped(number, 'cut');
     return false;
@@ -305,22 +305,26 @@ interface LayerLink {
   busyUntilNs: number;
 }
 
-/** Links from one host, by destination. */
-type LinksFrom = ReadonlyMap<NodeId, readonly LayerLink[]>;
-
 /**
  * The link faults of all nemeses. Each nemesis has its own layer, which is replaced as a whole. A message is cut if any
  * layer cuts it, probabilities apply independently, and delays add up. Each layer counts the messages that it affected.
  */
 class Links {
   readonly #layers = new Map<string, Layer>();
-  /** The node that each open client contacts first. */
+  /** The node that each client contacts first. A closed client keeps its place, because a reproduction may close it later. */
   readonly #contacts = new Map<NodeId, NodeId>();
   #from = new Map<NodeId, Map<NodeId, LayerLink[]>>();
+  #hasLinksWithClients = false;
+  /** The clients whose links are in `#from`. They are added at their first message after each change. */
+  readonly #indexed = new Set<NodeId>();
 
-  /** Undefined if no fault affects messages from this host. This is the common case and must be fast. */
-  from(id: NodeId): LinksFrom | undefined {
-    return this.#from.get(id);
+  /** Undefined if no fault affects these messages. This is the common case and must be fast. */
+  between(from: NodeId, to: NodeId): readonly LayerLink[] | undefined {
+    if (this.#hasLinksWithClients) {
+      this.#indexClient(from);
+      this.#indexClient(to);
+    }
+    return this.#from.get(from)?.get(to);
   }
 
   get hasDuel(): boolean {
@@ -330,6 +334,12 @@ class Links {
   /** From now on, links `withClients` to and from this node also affect the client. */
   addClient(client: NodeId, contact: NodeId): void {
     this.#contacts.set(client, contact);
+  }
+
+  #indexClient(client: NodeId): void {
+    const contact = this.#contacts.get(client);
+    if (contact === undefined || this.#indexed.has(client)) return;
+    this.#indexed.add(client);
     for (const layer of this.#layers.values()) {
       for (const link of layer.links) if (link.withClients) this.#addForClient(layer, link, client, contact);
     }
@@ -337,10 +347,6 @@ class Links {
 
   contactOf(client: NodeId): NodeId | undefined {
     return this.#contacts.get(client);
-  }
-
-  removeClient(client: NodeId): void {
-    this.#contacts.delete(client);
   }
 
   /** Replaces the links of one layer. Returns the number of messages affected since the last call for this layer. */
@@ -360,11 +366,12 @@ class Links {
 
   #index(): void {
     this.#from = new Map();
+    this.#indexed.clear();
+    this.#hasLinksWithClients = false;
     for (const layer of this.#layers.values()) {
       for (const link of layer.links) {
         this.#add(layer, link, link.from, link.to);
-        if (!link.withClients) continue;
-        for (const [client, contact] of this.#contacts) this.#addForClient(layer, link, client, contact);
+        this.#hasLinksWithClients ||= link.withClients === true;
       }
     }
   }
