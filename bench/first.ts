@@ -2,8 +2,8 @@
  * `npm run bench first [-- PART...]`: measures `harness test --nemesis partition`, with its short runs.
  *
  * - `bugs`: the planted bugs that it finds with three of four seeds, among those that `search` finds with partitions in
- *   four seconds of processor time. `--bug NAME` leaves out the search.
- * - `time`: its processor time on the correct Raft, and that of its first run alone.
+ *   four seconds of processor time. `--bug NAME` leaves out the search, and then `--seeds` sets the number of seeds.
+ * - `time`: its processor time on the correct Raft, and that of its first run alone, or with `--against FOLDER` that of another built version.
  * - `alarms`: its verdicts on the correct targets, for `--seeds` seeds.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -32,7 +32,8 @@ const { values, positionals } = parseArgs({
     target: { type: 'string', default: 'raft,locks,quorum' },
     bug: { type: 'string' },
     seed: { type: 'string', default: '1' },
-    seeds: { type: 'string', default: '200' },
+    seeds: { type: 'string' },
+    against: { type: 'string' },
   },
 });
 const targets = values.target.split(',').map(targetNamed);
@@ -55,9 +56,9 @@ async function bugs(): Promise<void> {
     for (const { name } of target.bugs) {
       if (!(named?.includes(name) ?? (await isFoundBySearch(target, name)))) continue;
       const results: TestResult[] = [];
-      for (const seed of seedsOf(4)) results.push(await test(target, seed, [name]));
+      for (const seed of seedsOf(Number((named && values.seeds) ?? 4))) results.push(await test(target, seed, [name]));
       all++;
-      if (results.filter(({ valid }) => valid === false).length >= 3) found++;
+      if (results.filter(({ valid }) => valid === false).length >= 0.75 * results.length) found++;
       const cells = results.map(({ valid, shortRuns }) => (valid === false ? `${1 + (shortRuns?.runs ?? 0)}` : '-'));
       console.log(
         `${`${target.name} ${name}`.padEnd(44)} found in run ${cells.map((one) => one.padStart(4)).join('')}`,
@@ -89,16 +90,18 @@ async function test(target: Target, seed: number, bug: readonly string[]): Promi
 
 async function time(): Promise<void> {
   const store = mkdtempSync(join(tmpdir(), 'bench-first-'));
-  const secondsOf = async (...flags: string[]): Promise<number> => {
-    const command = [process.execPath, HARNESS, 'test', '--nemesis', nemesis, '--store', store, ...flags];
+  const secondsOf = async (harness: string, ...flags: string[]): Promise<number> => {
+    const command = [process.execPath, harness, 'test', '--nemesis', nemesis, '--store', store, ...flags];
     const { stderr } = await execa('bash', ['-c', 'TIMEFORMAT="%U %S"; time "$@"', 'bash', ...command]);
     return stderr.split(' ').reduce((sum, part) => sum + Number(part), 0);
   };
   try {
     for (const seed of seedsOf(4).map(String)) {
-      const [one, all] = [await secondsOf('--seed', seed, '--test-count', '1'), await secondsOf('--seed', seed)];
+      const other = values.against && join(values.against, 'bin/harness.js');
+      const one = await secondsOf(other ?? HARNESS, '--seed', seed, ...(other ? [] : ['--test-count', '1']));
+      const all = await secondsOf(HARNESS, '--seed', seed);
       console.log(
-        `seed ${seed}: ${all.toFixed(1)} s, first run alone ${one.toFixed(1)} s: ${(all / one).toFixed(2)} times`,
+        `seed ${seed}: ${all.toFixed(1)} s, ${other ? 'other version' : 'first run alone'} ${one.toFixed(1)} s: ${(all / one).toFixed(2)} times`,
       );
     }
   } finally {
@@ -109,7 +112,7 @@ async function time(): Promise<void> {
 async function alarms(): Promise<void> {
   for (const target of targets) {
     const counts = { true: 0, false: 0, unknown: 0, short: 0, undecided: 0 };
-    for (const seed of seedsOf(Number(values.seeds))) {
+    for (const seed of seedsOf(Number(values.seeds ?? 200))) {
       const { valid, shortRuns, replay } = await test(target, seed, []);
       counts[`${valid}`]++;
       counts.short += shortRuns?.runs ?? 0;

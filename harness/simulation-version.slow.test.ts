@@ -36,6 +36,7 @@ const protocols = Object.values(targets).filter(({ kind }) => kind === 'program'
 
 test.each<readonly [string, Partial<PlanOptions>]>([
   ...protocols.map((target) => [target.name, { target }] as const),
+  ['raft with the adversary', { nemesis: 'adversary@0.5', nodes: 3 }],
   ['raft with failover and reads after faults', { readBack: true, failoverSeconds: 0.5 }],
 ])('the protocol %s', async (subject, options) => {
   const faults = { nemesis: 'all', nemesisIntervalSeconds: 0.5, timeLimitSeconds: 3, recoverySeconds: 3 };

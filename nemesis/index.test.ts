@@ -19,7 +19,7 @@ test.each([
 test.each([
   [
     'partitoin',
-    'unknown nemesis "partitoin" (did you mean partition?); available: partition, pause, kill, clock, packet, disk, compound, crash, slow, late, none, all',
+    'unknown nemesis "partitoin" (did you mean partition?); available: partition, pause, kill, clock, packet, disk, compound, crash, slow, late, adversary, none, all',
   ],
   [
     'clock:bunp',

@@ -177,6 +177,8 @@ export interface Variant {
   readonly isExtreme?: boolean;
   /** @internal The first `DRAWS_VERSION` that has this variant. Older journals must draw their plans without it. */
   readonly sinceDraws?: number;
+  /** @internal It is not drawn for more clients. */
+  readonly mostClients?: number;
   /** Limits that a correct version keeps under the faults of this variant, with any load, as for `--at-most`. */
   readonly limits?: Limits;
 }

@@ -4,7 +4,7 @@
  */
 
 import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
-import type { Means } from '../../nemesis/adversary/means.ts';
+import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import {
   aimsAtLeader,
@@ -70,19 +70,25 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const own = faultsOf(entry, variant).filter((name, _index, all) => {
     // One shape alone soon has nothing left to do, such as adding members.
     if (name !== familyOf(name) && all.includes(familyOf(name))) return false;
+    // The user wants each named fault, also those that the adversary lacks.
+    if (
+      isFixed(entry, 'nemeses') &&
+      (PARTLY_AIMED.includes(name) || (meansFor(name).length === 0 && Object.hasOwn(builtIn, familyOf(name))))
+    )
+      return true;
     const { scenario } = resolveNemesis(name, target.nemeses) ?? {};
     return !Object.hasOwn(builtIn, familyOf(name)) && scenario === undefined;
   });
-  const hasOwn = own.length > 0 && random.chance(variant.faults === undefined ? 0.15 : 0.9);
+  const hasOwn =
+    own.length > 0 && random.chance(variant.faults === undefined && !isFixed(entry, 'nemeses') ? 0.15 : 0.9);
   return [adversaryWith(means), ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : [])];
 }
 
 /** What the adversary may use: what the variant survives, and if the user has named faults, only those. */
 export function meansOf(entry: Entry, variant: Variant, target: Target): readonly Means[] {
-  const promised = meansWithin(variant, target);
-  return isFixed(entry, 'nemeses')
-    ? promised.filter((one) => entry.nemeses.some((name) => meansFor(name).includes(one)))
-    : promised;
+  if (isFixed(entry, 'nemeses')) return meansWithin(variant, target, entry.nemeses);
+  // Chosen settings have no variant, and their entry has the faults that the target promises.
+  return meansWithin(entry.settings === null ? variant : { faults: entry.nemeses }, target);
 }
 
 function sureFaults(

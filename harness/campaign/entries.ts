@@ -42,6 +42,7 @@ import { isExisting, onExistingCluster } from './existing.ts';
 import type { EntryRequest, LocationOf } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import { FIRST_WAY } from './ways.ts';
+import { isAdversary } from '../../nemesis/adversary/index.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';
@@ -200,7 +201,9 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
         `it supports these nemeses: ${drawableNemeses(environment, families).join(', ') || 'none'}`,
     );
   }
-  const withInterval = parsed.find(({ everySeconds }) => everySeconds !== undefined);
+  const withInterval = parsed.find(
+    ({ name, everySeconds }) => everySeconds !== undefined && !(isAdversary(name) && names.includes(name)),
+  );
   if (withInterval !== undefined) {
     throw new UserError(
       `${withInterval.name} has an interval of its own, but campaigns draw intervals from nemesis-interval: leave it out`,

@@ -38,7 +38,9 @@ export class FixedDraws {
     const nodes = options.nodes ?? nodesInZones(options.zones) ?? listedNodes(options);
     const fixed = Object.entries({ ...options, nodes }).filter(([, value]) => value !== undefined);
     this.#fixed = Object.fromEntries(fixed);
-    this.#target = { ...target, variants: target.variants.filter((one) => fits(one, target, this.#fixed)) };
+    // No journal has these draws, so they have all variants.
+    const variants = target.variants.map((one) => ({ ...one, sinceDraws: 0 }));
+    this.#target = { ...target, variants: variants.filter((one) => fits(one, target, this.#fixed)) };
     const [entry] = entriesOf(requestOf(target, this.#fixed), () => '', this.#target);
     if (entry === undefined) throw new Error(`there is no entry for ${target.name}`);
     this.entry = entry;
@@ -104,8 +106,10 @@ export class FixedDraws {
 }
 
 /** Leaves out the variants that do not promise to work with the fixed options. Without any, the defaults are used. */
-export function fits(variant: Variant, target: Target, { workload, nodes, nemesis = 'none' }: FixedOptions): boolean {
+export function fits(variant: Variant, target: Target, fixed: FixedOptions): boolean {
+  const { workload, nodes, concurrency, nemesis = 'none' } = fixed;
   return (
+    (concurrency === undefined || variant.mostClients === undefined) &&
     (workload === undefined || variant.workloads.includes(workload)) &&
     (nodes === undefined || (variant.nodes?.includes(nodes) ?? true)) &&
     parseNemeses(nemesis, nemesesOf(target)).every(({ name }) => survives(variant, name))

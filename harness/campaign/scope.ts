@@ -11,10 +11,14 @@ import { nemesesOf } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
-import { faultsOf, mayDraw } from './drawn-faults.ts';
+import { faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { type Entry, isFixed, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
+import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
+import { nemesesFor } from '../../nemesis/adversary/means.ts';
+import { isReaction } from '../../nemesis/cue.ts';
+import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && entry.bugs.length === 0);
@@ -64,8 +68,12 @@ function withFaultsOf(scope: Scope, plan: TestPlan): TestPlan | undefined {
   const foreign = nemesesIn(original ?? plan).filter((name) => !injects(scope, name));
   if (reproduction === undefined) return foreign.length === 0 ? plan : undefined;
   if (original !== undefined && foreign.length === 0) return plan;
-  const needed = reproduction.faults.map(({ value }) => String(fieldsIn(value)?.nemesis ?? 'none'));
-  if (!needed.every((name) => injects(scope, name))) return undefined;
+  const aimed = nemesesFor(meansOf(scope.entry, scope.variant, scope.target)).map(({ name }) => name);
+  const isInjected = (fault: ScriptedFault): boolean => {
+    const name = String(fieldsIn(fault.value)?.nemesis ?? 'none');
+    return injects(scope, name) || (isReaction(fault) && aimed.includes(name));
+  };
+  if (!reproduction.faults.every(isInjected)) return undefined;
   if (original === undefined) return plan;
   // Shrinking turns faults of the network into events of single messages, which do not name their nemesis.
   if (reproduction.messages.length > 0 && !disturbsMessages(scope)) return undefined;
@@ -79,6 +87,8 @@ const disturbsMessages = ({ entry, target, variant }: Scope): boolean =>
 
 function injects({ entry, target, variant }: Scope, name: string): boolean {
   if (name === 'none' || faultsOf(entry, variant).includes(name)) return true;
+  if (isAdversary(name, target.nemeses))
+    return meansFor(name).every((one) => meansOf(entry, variant, target).includes(one));
   if (!mayDraw(entry, variant, name)) return false;
   // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;

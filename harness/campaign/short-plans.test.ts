@@ -22,7 +22,7 @@ test('short plans vary the system and the load, and keep the nemeses', () => {
   expect(new Set(plans.map(systemOf)).size).toBeGreaterThan(20);
   expect(new Set(plans.map(({ readerShare }) => readerShare)).size).toBe(3);
   for (const { nemesis, workload, timeLimitSeconds } of plans) {
-    expect(nemesis).toBe('partition');
+    expect(['partition', 'adversary:partition']).toContain(nemesis);
     // Raft does not promise this workload under partitions.
     expect(workload).not.toBe('leadership');
     expect(timeLimitSeconds).toBeLessThan(DEFAULTS.timeLimitSeconds);
@@ -54,4 +54,16 @@ test('short plans have the time for a round of a scenario', () => {
   const { plans } = drawn({ nemesis: 'long,pause' }, { ...targetNamed('raft'), nemeses: { long } });
   for (const { nemesis, timeLimitSeconds } of plans)
     expect([nemesis, timeLimitSeconds > 20]).toEqual(['long,pause', true]);
+});
+
+test.each([
+  [{ nemesis: 'kill,pause' }, ['adversary:kill+pause']],
+  [{ nemesis: 'partition,kill:primaries' }, ['adversary:partition,kill:primaries']],
+  [{ nemesis: 'packet' }, ['adversary:twice+once,packet']],
+  [{ nemesis: 'partition:bridge' }, []],
+  [{ nemesis: 'partition@2' }, []],
+  [{ nemesis: 'partition', nemesisIntervalSeconds: 1 }, []],
+  [{ nemesis: 'none' }, []],
+])('the adversary aims the faults of %j, and adds no others', (given, aimed) => {
+  expect([...new Set(drawn(given).plans.map(({ nemesis }) => nemesis))]).toEqual([...aimed, given.nemesis]);
 });

@@ -15,6 +15,7 @@ import { RESTARTING_DECISIONS } from './drawn-faults.ts';
 import { choices, drawableNemeses, drawableShapes, range } from './entry.ts';
 import { FixedDraws, type FixedOptions, fits } from './fixed-draws.ts';
 import { ADVERSARIAL_WAY, type Way } from './ways.ts';
+import { PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 
 const SHORT = {
   share: 1,
@@ -102,7 +103,10 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
   const aimed = given.nemesisIntervalSeconds === undefined ? aimedNemeses(first) : undefined;
   const restarts = parseNemeses(nemesis, nemesesOf(target)).some(({ name }) => traitsOf(name).isCostly);
   const isCostly = restarts && isService(target) && given.nemesisIntervalSeconds === undefined;
-  const ofAdversary = aimed === undefined || isCostly ? undefined : plansOf({ ...fixed, nemesis: aimed }, [AIMED]);
+  // The adversary alone has no use for a drawn interval, which would only lengthen its replay line.
+  const interval = aimed?.includes(',') ? {} : { nemesisIntervalSeconds: plan.nemesisIntervalSeconds };
+  const ofAdversary =
+    aimed === undefined || isCostly ? undefined : plansOf({ ...fixed, ...interval, nemesis: aimed }, [AIMED]);
   for (const drawn of plansOf(fixed, WAYS)) {
     for (let turn = 0; ofAdversary !== undefined && turn < AIMED_TURNS; turn++) yield ofAdversary.next().value;
     yield isCostly ? { ...drawn, nemesisIntervalSeconds: drawn.timeLimitSeconds / RESTARTING_DECISIONS } : drawn;
@@ -112,9 +116,14 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
 /** The same faults, but the adversary aims those that it can. Undefined if there are none. */
 function aimedNemeses({ plan, target }: Targeted): string | undefined {
   if (!showsSteps(target, plan.env) || plan.nemesis.includes('@')) return undefined;
-  const named = parseNemeses(plan.nemesis, nemesesOf(target)).map(({ name }) => name);
-  const means = meansWithin({ faults: named }, target).filter((one) => named.flatMap(meansFor).includes(one));
-  const others = named.filter((name) => !meansFor(name).some((one) => means.includes(one)));
+  const nemeses = parseNemeses(plan.nemesis, nemesesOf(target));
+  // So many faults would take the effect from the steps of a scenario.
+  if (nemeses.some(({ scenario }) => scenario)) return undefined;
+  const named = nemeses.map(({ name }) => name);
+  const means = meansWithin({ faults: named }, target, named);
+  const others = named.filter(
+    (name) => PARTLY_AIMED.includes(name) || !meansFor(name).some((one) => means.includes(one)),
+  );
   return means.length === 0 ? undefined : [adversaryWith(means), ...others].join(',');
 }
 

@@ -123,6 +123,9 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     failFast: true,
     seed: random.int(2 ** 31),
   };
+  if (Number(drawn.concurrency) > (variant.mostClients ?? Number.POSITIVE_INFINITY)) {
+    throw new UserError(`these settings allow at most ${variant.mostClients} clients`);
+  }
   if (way.episodes !== undefined) {
     // What does not apply to episodes keeps its default, and so stays out of the replay line.
     const { rate, keyCount, opsPerKey } = DEFAULTS;
@@ -202,7 +205,7 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
 /** Chains of faults need many means, and are much more likely among few nodes. */
 function fitForAdversary(variant: Variant, target: Target): number {
   const isSmall = variant.nodes?.some((size) => size <= 3) ?? true;
-  return 2 + meansWithin(variant, target).length * (isSmall ? 3 : 2);
+  return 2 + meansWithin(variant, target).length * (isSmall ? 4 : 2);
 }
 
 const preferring = <T>(all: readonly T[], isPreferred: (one: T) => boolean): readonly T[] =>

@@ -157,7 +157,7 @@ export const ADVERSARIAL_WAY: Way = {
   share: 65,
   hasAdversary: true,
   amounts: {
-    nodes: choices(3, 3, 3, 3, 3, 4, 5, 5),
+    nodes: choices(3, 3, 3, 3, 3, 3, 3, 4, 5, 5),
     clients: range(2, 5),
     rate: range(4, 40),
     timeLimitSeconds: range(2, 6),

@@ -23,15 +23,25 @@ export function survives({ faults }: Partial<Variant>, name: string): boolean {
 export const showsSteps = (target: Target, env: string): boolean =>
   env === DEFAULTS.env && (!isService(target) || speaksMaelstrom(target)) && isAdversary(ADVERSARY, target.nemeses);
 
-/** What the adversary may use under this promise. Without a list, that is none of the faults that must be named. */
-export function meansWithin(promise: Pick<Variant, 'faults'>, target: Target): readonly Means[] {
+/**
+ * What the adversary may use under this promise. Without a list, that is none of the faults that must be named. If the
+ * user has `named` nemeses, it only aims their faults.
+ */
+export function meansWithin(
+  promise: Pick<Variant, 'faults'>,
+  target: Target,
+  named?: readonly string[],
+): readonly Means[] {
   const families = nemesesOf(target);
+  // A target may have its own nemesis under the name of a built-in one.
+  const isReplaced = (name: string): boolean => families[familyOf(name)]?.needs.includes('access') === true;
   return MEANS.filter((means) => {
-    const family = families[familyOf(ORDINARY_FAULTS[means])];
-    // A nemesis of the target with the name of a built-in one would get the decisions in a reproduction.
-    if (nemesesFor([means]).some(({ name }) => families[familyOf(name)]?.needs.includes('access'))) return false;
-    if (promise.faults?.some((name) => isAdversary(name) && meansFor(name).includes(means))) return true;
-    return promise.faults === undefined ? !family?.mustBeNamed : survives(promise, `${ADVERSARY}:${means}`);
+    const ordinary = ORDINARY_FAULTS[means];
+    if (named?.some((name) => meansFor(name).includes(means)) === false) return false;
+    if (isReplaced(ordinary) || nemesesFor([means]).some(({ name }) => isReplaced(name))) return false;
+    if (promise.faults === undefined) return !families[familyOf(ordinary)]?.mustBeNamed;
+    const isListed = promise.faults.some((name) => isAdversary(name) && meansFor(name).includes(means));
+    return isListed || survives(promise, `${ADVERSARY}:${means}`);
   });
 }
 
@@ -60,18 +70,15 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
 
 type Promised = Pick<TestPlan, 'env' | 'workload' | 'settings' | 'nodes'>;
 
-/** The widest promise of the variants that contain the plan, or else of those with its workload. */
+/** The widest promise of the variants that contain the plan, or else the narrowest of those that differ least from it. */
 function promisedMeans(target: Target, { workload, settings, nodes }: Promised): readonly Means[] {
-  const ofWorkload = target.variants.filter(({ workloads }) => workloads.includes(workload));
-  const containing = ofWorkload.filter(
-    (variant) =>
-      (variant.nodes?.includes(nodes) ?? true) &&
-      Object.entries(settings).every(([name, value]) =>
-        (variant.settings[name] ?? [target.settings[name]?.fallback]).includes(value),
-      ),
-  );
-  const [widest = meansWithin({}, target)] = (containing.length > 0 ? containing : ofWorkload)
-    .map((variant) => meansWithin(variant, target))
-    .sort((a, b) => b.length - a.length);
-  return widest;
+  const differences = (variant: Variant): number =>
+    Number(variant.nodes?.includes(nodes) === false) +
+    Object.entries(settings).filter(
+      ([name, value]) => !(variant.settings[name] ?? [target.settings[name]?.fallback]).includes(value),
+    ).length;
+  const variants = target.variants.filter(({ workloads }) => workloads.includes(workload));
+  const least = Math.min(...variants.map(differences));
+  const nearest = variants.filter((one) => differences(one) === least).map((one) => meansWithin(one, target));
+  return nearest.sort((a, b) => a.length - b.length).at(least === 0 ? -1 : 0) ?? meansWithin({}, target);
 }

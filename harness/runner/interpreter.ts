@@ -6,7 +6,7 @@
  * from the cluster's clock, which is virtual in the simulation.
  *
  * With `failover`, a thread also leaves an operation that is not answered, and continues with a client of another node.
- * The operation stays open, and its answer is recorded when it comes. `visit` sends single reads of new clients to a
+ * The operation stays open, and its answer is recorded when it comes. `visit` sends single operations of new clients to a
  * node, in addition to the operations of the threads.
  */
 import { CRASH } from '../../checkers/exceptions.ts';
@@ -66,6 +66,7 @@ interface Completion {
 
 /** Drawn operations that `visit` skips until it finds a read. */
 const MAX_DRAWS = 20;
+const READS_AFTER_VISIT = 4;
 /**
  * The most operations in progress `atHome`. If hundreds of clients ask at once and retry after each timeout, they keep a
  * healthy cluster overloaded for ever.
@@ -82,8 +83,8 @@ export class Interpreter {
   /** Whether any operation has been `ok` so far. */
   #hasSucceeded = false;
   #generator: Generator<Invocation> | undefined;
-  /** Reads what a visitor has written last. Later visitors prefer it. */
-  #readOfVisit: Invocation | undefined;
+  /** Reads what a visitor has written last. The next visitors prefer it. */
+  #readsOfVisit: Invocation[] = [];
   #mayLeave = false;
   #openOperations = 0;
   #wakeTimer: Timer | undefined;
@@ -148,10 +149,13 @@ export class Interpreter {
     try {
       this.#workers.time = clock.now();
       const drawn = this.#drawVisit(reads, access);
-      const invocation = drawn && reads.includes(drawn.f) ? (this.#readOfVisit ?? drawn) : drawn;
+      const invocation = drawn && reads.includes(drawn.f) ? (this.#readsOfVisit.pop() ?? drawn) : drawn;
       const process = failover.visitor(node);
       if (invocation === undefined) return false;
-      if (access === 'write') this.#readOfVisit = this.#options.readsOf?.(invocation)[0];
+      if (access === 'write')
+        this.#readsOfVisit = (this.#options.readsOf?.(invocation) ?? [])
+          .slice(0, 1)
+          .flatMap((read) => Array<Invocation>(READS_AFTER_VISIT).fill(read));
       return (await this.#send({ process, invocation, invokedAtNs: this.#workers.time, thread: undefined })) === 'ok';
     } catch (error) {
       this.#fail(error);

@@ -13,6 +13,7 @@ import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
+import { isReaction } from '../../nemesis/cue.ts';
 
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */
@@ -82,7 +83,8 @@ export class Search {
   async try(change: Partial<Reproduction>, { budgetFactor = 1, plan = {}, vary }: TryOptions = {}): Promise<boolean> {
     const reproduction = { ...this.reproduction, ...change };
     const start = this.events;
-    for (let attempt = 0; attempt < Math.max(1, MAX_SEEDS * budgetFactor) && !this.isFinished; attempt++) {
+    const seeds = needsItsSeed(reproduction) ? 1 : Math.max(1, MAX_SEEDS * budgetFactor);
+    for (let attempt = 0; attempt < seeds && !this.isFinished; attempt++) {
       // Assume that the next run costs as much as the average of the runs before.
       if ((this.events - start) * (1 + 1 / Math.max(1, attempt)) > CANDIDATE_BUDGET * budgetFactor) break;
       const seed = attempt === 0 ? this.best.seed : this.#nextSeed();
@@ -136,6 +138,12 @@ export class Search {
     return this.#lastSeed;
   }
 }
+
+const MAX_AIMED_EVENTS = 8;
+
+/** With another seed, other nodes lead, so a long chain of aimed faults and copies hardly ever hits again. */
+const needsItsSeed = ({ faults, messages }: Reproduction): boolean =>
+  faults.filter(isReaction).length + messages.filter(({ cue }) => cue).length > MAX_AIMED_EVENTS;
 
 /**
  * Whether a candidate reads sooner after the healing than the best run, or does not heal at all. A correct system would

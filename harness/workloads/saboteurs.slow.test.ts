@@ -1,11 +1,22 @@
 /** The short form of the table of saboteurs, for the gate: the ready workloads, and lists at three isolation levels. */
 import { expect, test } from 'vitest';
 import { inGate } from '../testing/rows.ts';
-import { builtInRows, readyRows, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
+import { builtInRows, readyRows, runCell, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
 import { workloads } from './index.ts';
 import * as ready from './ready.ts';
+import { targetNamed } from '../definitions/names.ts';
+import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 
 testRows([...readyRows, ...transactionRows.short], inGate(110));
+
+test('the adversary hides no saboteur, and is none itself', async () => {
+  const target = targetNamed('raft');
+  const row = { name: 'raft', target, workload: 'rw-register', writes: ['write'], observes: ['read'] };
+  const verdictWith = async (saboteur: Saboteur) => (await runCell(row, saboteur, 'adversary')).result.valid;
+  expect(await verdictWith(() => (operation, send) => send(operation))).toBe(true);
+  for (const [name, saboteur] of Object.entries(saboteurs).filter(([name]) => /^answers|write$/.test(name)))
+    expect(await verdictWith(saboteur), name).not.toBe(true);
+});
 
 /** They have the generators and checkers of a workload with a row. */
 const RECIPES = ['lock-recipe', 'election-recipe', 'queue-recipe', 'barrier', 'discovery'];

@@ -132,7 +132,7 @@ export interface AnyWorkload {
   readonly model?: string;
   /**
    * Set if no operation depends on an earlier one of the same client. Then a client may leave an operation that is not
-   * answered, and new clients may read at any time (`TestPlan.failoverSeconds`). `reads` are the operations that change
+   * answered, and new clients may send one at any time (`TestPlan.failoverSeconds`). `reads` are the operations that change
    * nothing.
    */
   readonly independent?: { readonly reads: readonly string[] };

@@ -13,7 +13,7 @@ import { outcomeOf } from '../late.ts';
 import type { Nemesis } from '../nemesis.ts';
 import { namedOrAll, parseShape } from '../parameters.ts';
 import type { BuiltInFamily } from '../traits.ts';
-import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
+import { BEYOND_NODES, MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
 import { AimedMessages, MESSAGE_RATES, messageStrategyOf } from './messages.ts';
 import { AimedFaults } from './reactions.ts';
 import { strategyOf } from './strategy.ts';
@@ -27,10 +27,9 @@ export const isAdversary = (name: string, own: object = {}): boolean =>
 /** The means that aim the faults of this nemesis, and add no others. A shape that chooses its own victims has none. */
 export function meansFor(name: string): readonly Means[] {
   if (familyOf(name) === ADVERSARY) return namedOrAll(name.split(/[:+]/), MEANS);
-  // Plain `pause` spares the clients.
-  return MEANS.filter(
-    (one) => name === ORDINARY_FAULTS[one] || (name === familyOf(ORDINARY_FAULTS[one]) && one !== 'clients'),
-  );
+  if (name === ORDINARY_FAULTS.clients) return ['clients'];
+  const ofNodes = MEANS.filter((one) => !BEYOND_NODES.includes(one));
+  return ofNodes.filter((one) => name === ORDINARY_FAULTS[one] || name === familyOf(ORDINARY_FAULTS[one]));
 }
 
 const NEEDS = ['event', 'timing'] as const;
@@ -54,6 +53,7 @@ export const adversary: BuiltInFamily<Needs> = {
     clock: 'only jumps of a wall clock across a deadline',
     network: 'only a slow network',
     disk: 'only slow syncs',
+    'twice+client-links': 'with twice, once or partition: also on the links of clients',
     'partition+twice': 'several of these; without a shape, all that the target promises to survive',
   },
   describe(op) {
@@ -109,7 +109,12 @@ function adversaryNemesis(name: string, means: readonly Means[]): Nemesis<Needs>
     async invoke(faults, op) {
       if (isStop(op)) return heal(faults, [], []);
       const strategy = messageStrategyOf(op);
-      return outcomeOf(await offered(faults.timing?.aim)(name, (steps) => new AimedMessages(steps, strategy)));
+      return outcomeOf(
+        await offered(faults.timing?.aim)(
+          name,
+          (steps) => new AimedMessages(steps, strategy, means.includes('client-links')),
+        ),
+      );
     },
     heal,
   };

@@ -20,15 +20,24 @@ export const ORDINARY_FAULTS = {
   clock: 'clock:bump',
   network: 'packet:delay',
   disk: 'disk:slow-sync',
+  // This promise includes `late`, which holds the messages of clients for seconds.
+  'client-links': 'packet:reorder',
 } as const;
 
 export type Means = keyof typeof ORDINARY_FAULTS;
 export const MEANS = Object.keys(ORDINARY_FAULTS) as readonly Means[];
 
+/** These also hit clients, which plain `pause` and `packet` spare. */
+export const BEYOND_NODES: readonly Means[] = ['clients', 'client-links', 'network'];
+
+/** The adversary has only some faults of these families: it loses no single message, and lets no clock drift. */
+export const PARTLY_AIMED: readonly string[] = ['packet', 'clock'];
+
 /** The nemeses that carry out its decisions. */
 const NEMESES: { readonly [means in Means]: readonly (Nemesis | undefined)[] } = {
   twice: [],
   once: [],
+  'client-links': [],
   partition: [partition.of()],
   power: [crash.of('power')],
   torn: [crash.of('torn')],

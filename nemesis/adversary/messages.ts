@@ -24,7 +24,7 @@ export const messageStrategyOf = (op: FaultOp): Strategy =>
 const CLIENTS = '';
 /**
  * Each copy can cause answers that are copied again. So copies are limited to a burst, and a share of all messages.
- * Some are reserved for the start of a node, and for leaders that are new or cut off.
+ * Some are reserved for the start of a node, and for leaders that are cut off. A new leader may borrow some.
  */
 const COPIES = { burst: 40, share: 0.1, reserved: 20 };
 /** The probability of a copy or a hold when a step or message is routine for its node. */
@@ -48,6 +48,7 @@ export class AimedMessages implements MessageAim {
   readonly keep: MessageAim['keep'];
   readonly #steps: Steps;
   readonly #strategy: Strategy;
+  readonly #hitsClients: boolean;
   readonly #random: Random;
   readonly #old = new OldMessages();
   readonly #copyRules: Rules<CopyRule>;
@@ -63,7 +64,8 @@ export class AimedMessages implements MessageAim {
   #cutOff: NodeId[] = [];
   #copiesLeft = COPIES.burst;
 
-  constructor(steps: Steps, strategy: Strategy) {
+  constructor(steps: Steps, strategy: Strategy, hitsClients: boolean) {
+    this.#hitsClients = hitsClients;
     this.#steps = steps;
     this.#strategy = strategy;
     this.#random = randomOf(strategy.seed);
@@ -76,7 +78,7 @@ export class AimedMessages implements MessageAim {
 
   delayMs({ from, to, kind, isCut }: SentMessage): number {
     const { holds, deadlines, lags } = this.#strategy;
-    if (isCut || holds + deadlines + lags === 0) return 0;
+    if (isCut || holds + deadlines + lags === 0 || !this.#mayHit(from, to)) return 0;
     const { rule, nth } = this.#holdRules.count(kind, this.#senderOf(from), this.#drawHoldRule);
     if (rule === undefined) return 0;
     // Clients that send at one instant may do so in another order in a reproduction, so they share no count and no stream.
@@ -109,8 +111,9 @@ export class AimedMessages implements MessageAim {
     const chance = nth === 1 ? 0.85 : ROUTINE;
     // A node that reaches nobody would give up, unless old answers keep it going.
     const isAlone = 2 * new Set(this.#cutOff).size >= this.#steps.nodes.length;
-    const isCritical = step.cause === 'start' || (step.isPrimary && (step.hasChanged || isAlone));
-    if (this.#copiesLeft < (isCritical ? 1 : COPIES.reserved)) return;
+    const isCritical = step.cause === 'start' || (step.isPrimary && isAlone);
+    const isNewLeader = step.isPrimary && step.hasChanged;
+    if (this.#copiesLeft < (isNewLeader ? -COPIES.burst : isCritical ? 1 : COPIES.reserved)) return;
     for (const { to, kind } of sent) {
       if (rule.requests && !this.#cutOff.includes(to) && random.chance(chance))
         this.#repeat(node, to, this.#old.stream(node, to, kind));
@@ -145,6 +148,7 @@ export class AimedMessages implements MessageAim {
   }
 
   #keep({ from, to, kind, isCut }: SentMessage, repeat: Repeat): void {
+    if (!this.#mayHit(from, to)) return;
     this.#copiesLeft = Math.min(COPIES.burst, this.#copiesLeft + COPIES.share);
     if (isCut && this.#unanswered.has(from)) this.#cutOff.push(to);
     // Most of what a partition drops is the same retry, and would replace the messages from before.
@@ -162,6 +166,10 @@ export class AimedMessages implements MessageAim {
         this.#answerKinds.set(request, kind);
       unanswered?.delete(to);
     }
+  }
+
+  #mayHit(from: NodeId, to: NodeId): boolean {
+    return this.#hitsClients || (this.#unanswered.has(from) && this.#unanswered.has(to));
   }
 
   #senderOf(host: NodeId): NodeId {

@@ -73,7 +73,7 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   blackouts: RESTARTS,
   answered: ['clients'],
   partitions: ['partition'],
-  withClients: ['clients'],
+  withClients: ['client-links'],
   latencyMs: ['network'],
   syncMs: ['disk'],
 };

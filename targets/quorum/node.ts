@@ -224,7 +224,14 @@ export class QuorumNode implements RunningNode {
   /** All guarantees depend on unique versions (Lynch and Shvartsman 1997, section 4; Preguica et al. 2012). */
   #noteIssued(key: Key, { stamp: version, value }: Stamped): void {
     this.issued++;
-    this.#runtime.invariant?.({ name: 'a version names one write', kind: 'agreed', key: { key, version }, value });
+    // Two removals have the same value.
+    const write = { value, number: this.issued, atMs: this.#runtime.clock.wall() };
+    this.#runtime.invariant?.({
+      name: 'a version names one write',
+      kind: 'agreed',
+      key: { key, version },
+      value: write,
+    });
   }
 
   #handOffHints(): void {

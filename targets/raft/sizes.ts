@@ -62,10 +62,12 @@ const SMALL_SIZES = {
   'snapshot-entries': [1, 2, 5, 5, 20, SNAPSHOT_ENTRIES],
   'batch-entries': [1, 2, 3, RAFT_RULES.batchEntries],
   'chunk-bytes': [32, 256, RAFT_RULES.chunkBytes],
-  'max-sessions': [3, 8, MAX_SESSIONS, MAX_SESSIONS],
+  'max-sessions': [5, 8, MAX_SESSIONS, MAX_SESSIONS],
 } satisfies { readonly [name in keyof typeof sizeSettings]: readonly number[] };
 
 /** Returns an extreme variant that also draws small sizes. */
 export function withSmallSizes(variant: Variant): Variant {
-  return { ...variant, isExtreme: true, sinceDraws: 4, settings: { ...SMALL_SIZES, ...variant.settings } };
+  // More clients than sessions would push each other out for ever.
+  const mostClients = Math.min(...SMALL_SIZES['max-sessions']);
+  return { ...variant, isExtreme: true, sinceDraws: 4, mostClients, settings: { ...SMALL_SIZES, ...variant.settings } };
 }

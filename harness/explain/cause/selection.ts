@@ -1,6 +1,7 @@
 /**
  * Chooses the steps of a story. Always told are the violation, its operations, the message events that the failure
- * needs, and where the wrong answer came from. The other steps are those that add the most for their length: further
+ * needs (the most suspicious ones, if they are too many), and where the wrong answer came from.
+ * The other steps are those that add the most for their length: further
  * events that the failure needs, and the turns that most likely contain the mistake.
  */
 import { joinNames, number } from '../../core/wording.ts';
@@ -100,7 +101,7 @@ export function choose(choice: Choice, telling: Telling): readonly Candidate[] {
 }
 
 /** The steps of `always` that are not `required` may be replaced by a turn that tells more. */
-function alwaysTold({ required: ending, needed, sources }: Choice, telling: Telling) {
+function alwaysTold({ required: ending, needed, sources, suspicion }: Choice, telling: Telling) {
   let required: readonly Candidate[] = [];
   for (const one of ending) if (momentsOf([...required, one]).length < MAX_STEPS) required = [...required, one];
   // An operation does not tell what else its node sends with the answer.
@@ -116,9 +117,14 @@ function alwaysTold({ required: ending, needed, sources }: Choice, telling: Tell
     ];
   }
   let always = required;
-  for (const event of needed) {
-    if (event.kind !== 'message' || always.some(({ tells }) => tells.get(event) === 1)) continue;
-    always = [...always, candidateOfMessage(event, needed, telling)];
+  const messages = needed
+    .filter(({ kind }) => kind === 'message')
+    .map((event) => ({ event, one: candidateOfMessage(event, needed, telling) }));
+  const isCrowded = momentsOf(required).length + messages.length > MAX_STEPS;
+  if (isCrowded) messages.sort((a, b) => totalOf([b.one], suspicion.shares) - totalOf([a.one], suspicion.shares));
+  for (const { event, one } of messages) {
+    if (always.some(({ tells }) => tells.get(event) === 1)) continue;
+    if (momentsOf([...always, one]).length <= MAX_STEPS) always = [...always, one];
   }
   return { required, always };
 }

@@ -36,7 +36,7 @@ export interface Cause {
   readonly kind?: string | undefined;
   /** What the clients saw in the smallest run, in one sentence. */
   readonly symptom: string;
-  /** Ten or fewer, unless the failure needs many message events. In the order in which they begin. */
+  /** Ten or fewer, or about twelve if the failure needs many message events. In the order in which they begin. */
   readonly steps: readonly Step[];
   /** The number of operations, faults and message events that the failure needs, and that no step tells. */
   readonly untold?: number | undefined;

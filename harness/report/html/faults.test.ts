@@ -60,7 +60,7 @@ test.each([...nemesisNames(), 'operator', 'traitor', 'upgrade', 'upgrade:rolling
       const { report, history } = gatherReport(openRun(store, String(run)));
       const begun = outcomesIn(history).filter(beginsFault);
       expect(begun.length).toBeGreaterThan(0);
-      expect(begun).toHaveLength(tested?.faults[nemesis]?.times ?? 0);
+      expect(begun).toHaveLength(Object.values(tested?.faults ?? {}).reduce((sum, { times }) => sum + times, 0));
       // A fault that changes has more bands, one for each of its forms.
       const changes = outcomesIn(history).filter(({ phase }) => phase === 'change');
       expect(report.faults).toHaveLength(begun.length + changes.length);

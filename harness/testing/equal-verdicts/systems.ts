@@ -11,6 +11,8 @@ export interface System {
   readonly code?: string;
   /** Set if only the target file knows the checkers. */
   readonly hasOwnCheckers?: true;
+  /** Set for a protocol whose nodes have steps. */
+  readonly hasMessages?: true;
   /** The options of its PostgreSQL server, if it has one. */
   readonly postgres?: { readonly [option: string]: string };
   readonly seconds: number;
@@ -141,6 +143,36 @@ const inMemory = (workload: string, answer: string, data: System['data'] = {}) =
   }),`,
 });
 
+/** A protocol of one node with registers on its disk. It states that the number of its writes never falls. */
+const notebook = (answer: string, count: string) => ({
+  seconds: 3,
+  hasMessages: true as const,
+  data: { nodes: [1, 1] },
+  code: `workloads: ['rw-register'],
+  start({ network, disk, invariant }) {
+    const saved = JSON.parse(Buffer.from(disk.read('state') ?? '{"values":{},"writes":0}'));
+    network.receive((client, bytes) => {
+      const { id, f, value } = JSON.parse(Buffer.from(bytes));
+      if (f === 'write') saved.values[value.key] = value.value;
+      const [writes, held] = [(saved.writes += Number(f === 'write')), saved.values[value.key] ?? null];
+      invariant?.({ name: 'writes', kind: 'never-falls', value: ${count}, isVolatile: true });
+      disk.write('state', Buffer.from(JSON.stringify(saved)));
+      disk.sync('state', () => network.send(client, Buffer.from(JSON.stringify({ id, ...value, value: ${answer} }))));
+    });
+  },
+  open: ({ runtime: { network, timers, random }, node }) => ({
+    invoke: (operation) => new Promise((resolve, reject) => {
+      const sent = random.int(2 ** 40);
+      timers.after(300, () => reject(new Error('no answer')));
+      network.receive((_from, bytes) => {
+        const { id, ...answer } = JSON.parse(Buffer.from(bytes));
+        if (id === sent) resolve(answer);
+      });
+      network.send(node, Buffer.from(JSON.stringify({ id: sent, ...operation })));
+    }),
+  }),`,
+});
+
 const setWithOutage = (isKept: string) =>
   inMemory(
     'workloads.set({ reads: 0.2 })',
@@ -263,6 +295,9 @@ function sql(workload: string, asked: string, isolation: string) {
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
   { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
+  { name: 'protocol', ...notebook('held', 'writes') },
+  { name: 'protocol-that-forgets', fails: 'linearizable', ...notebook("f === 'read' ? null : held", 'writes') },
+  { name: 'protocol-whose-count-falls', fails: 'invariants', ...notebook('held', 'writes % 8') },
   { name: 'node-that-dies', fails: 'nodes', ...registers('dies') },
   {
     name: 'refused-but-stored',

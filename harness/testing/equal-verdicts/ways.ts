@@ -142,6 +142,10 @@ export const WAYS: readonly Way[] = [
     run: (project) =>
       testWithReason(project, '--episodes', '100', '--nemesis', project.system.data.rules ? 'kill' : 'none'),
   }),
+  way('adversary', {
+    fits: ({ hasMessages }) => hasMessages === true,
+    run: (project) => testWithReason(project, '--nemesis', 'adversary'),
+  }),
   way('scenario', {
     fits: isServer,
     setting: { fields: { scenarios: { hiccup: ['pause:n1', 'wait 0.1', 'heal all'] } } },

@@ -3,6 +3,8 @@ import { testCells } from './table.ts';
 
 testCells([
   ['register', 'YAML'],
+  ['protocol', 'adversary'],
+  ['protocol-whose-count-falls', 'check'],
   ['node-that-dies', 'check'],
   ['set-that-keeps-refused-adds', '.mjs'],
   ['set-with-outage', '--fail-fast'],

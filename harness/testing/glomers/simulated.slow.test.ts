@@ -49,3 +49,15 @@ test('a lost broadcast shrinks to two operations, which the correct node passes'
   nodeWith('');
   expect((await sandbox.run(replay)).code).toBe(0);
 });
+
+test.each([
+  ['', 0],
+  ['no-retry', 1],
+])('the adversary restarts no node, and judges the broadcast %j with exit code %d', async (fault, expected) => {
+  const flags = '-w broadcast --node-count 3 --time-limit 4 --rate 10 --nemesis adversary@1 --seed 1 --no-shrink';
+  const { code, result } = await sandbox.json(
+    `maelstrom test --bin ${pathOf('broadcast.mjs')} ${flags} --store ${sandbox.path('store')} ${fault}`,
+  );
+  expect([code, result.counts.kills]).toEqual([expected, 0]);
+  expect(result.counts.messagesDuplicated).toBeGreaterThan(0);
+});
