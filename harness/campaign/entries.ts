@@ -3,6 +3,7 @@
  * defaults, and refuses what cannot run. Errors name the line of the plan file.
  */
 
+import { isAdversary } from '../../nemesis/adversary/index.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -42,7 +43,6 @@ import { isExisting, onExistingCluster } from './existing.ts';
 import type { EntryRequest, LocationOf } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import { FIRST_WAY } from './ways.ts';
-import { isAdversary } from '../../nemesis/adversary/index.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';

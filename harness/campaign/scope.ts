@@ -5,20 +5,20 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { fieldsIn } from '../../histories/faults.ts';
+import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
+import { nemesesFor } from '../../nemesis/adversary/means.ts';
+import { isReaction } from '../../nemesis/cue.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
 import { faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { type Entry, isFixed, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
-import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
-import { nemesesFor } from '../../nemesis/adversary/means.ts';
-import { isReaction } from '../../nemesis/cue.ts';
-import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && entry.bugs.length === 0);

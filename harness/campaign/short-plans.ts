@@ -5,6 +5,7 @@
  */
 
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
+import { PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isService, type Variant } from '../../targets/target.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
@@ -15,7 +16,6 @@ import { RESTARTING_DECISIONS } from './drawn-faults.ts';
 import { choices, drawableNemeses, drawableShapes, range } from './entry.ts';
 import { FixedDraws, type FixedOptions, fits } from './fixed-draws.ts';
 import { ADVERSARIAL_WAY, type Way } from './ways.ts';
-import { PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 
 const SHORT = {
   share: 1,

@@ -4,6 +4,8 @@
  * a candidate may be tried with several seeds. Costs are counted in events of the simulation, so that the search finds
  * the same on every machine.
  */
+
+import { isReaction } from '../../nemesis/cue.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
@@ -13,7 +15,6 @@ import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
-import { isReaction } from '../../nemesis/cue.ts';
 
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */

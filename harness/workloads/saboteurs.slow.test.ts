@@ -1,11 +1,11 @@
 /** The short form of the table of saboteurs, for the gate: the ready workloads, and lists at three isolation levels. */
 import { expect, test } from 'vitest';
+import { targetNamed } from '../definitions/names.ts';
 import { inGate } from '../testing/rows.ts';
 import { builtInRows, readyRows, runCell, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
+import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 import { workloads } from './index.ts';
 import * as ready from './ready.ts';
-import { targetNamed } from '../definitions/names.ts';
-import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 
 testRows([...readyRows, ...transactionRows.short], inGate(110));
 
