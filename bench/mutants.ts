@@ -14,7 +14,8 @@ import { INTERRUPTIONS } from '../harness/core/interruptions.ts';
 import { count, duration, number } from '../harness/core/wording.ts';
 import { blindReport, falseAlarms } from '../harness/report/campaign/blind.ts';
 import { paragraph, styleOf } from '../harness/report/layout.ts';
-import { type Label, labelsOf, MISTAKES, writtenMistakes } from './mutants/data.ts';
+import { failingRuns, type Label, labelsOf, MISTAKES, writtenMistakes } from './mutants/data.ts';
+import { byFailingRun, checkRuns } from './mutants/failing-runs.ts';
 import { mechanicalMutants } from './mutants/mechanical.ts';
 import { type Mutant, MutantBuilds, mutated, refuseOldBuild, sourceOf } from './mutants/mutant.ts';
 
@@ -31,8 +32,13 @@ const HELP = `npm run bench mutants -- [OPTIONS] [WORD...]
   --jobs N         searches at the same time (default: one for each core)
   --results FILE   append each result to this file, and skip the searches that it has
   --harmless       also search for mutants that are labelled harmless
+  --check-runs     do not search: check that the stored runs fail with their mutants and pass without them;
+                   if a run has changed, try the following seeds for --seconds
   --list           list the mutants, and search for none
-  --json           print one JSON object`;
+  --json           print one JSON object
+
+The shares count only defects with a known failing run: one in bench/mutants/failing-runs.json, or one that a search
+of this measurement has found. The others are listed apart.`;
 
 const [TEXT, SWITCH] = [{ type: 'string' }, { type: 'boolean', default: false }] as const;
 const OPTIONS = {
@@ -46,6 +52,7 @@ const OPTIONS = {
   jobs: TEXT,
   results: TEXT,
   harmless: SWITCH,
+  'check-runs': SWITCH,
   list: SWITCH,
   json: SWITCH,
   help: SWITCH,
@@ -75,6 +82,7 @@ try {
 
 async function main(given: Arguments): Promise<number> {
   const { values } = given;
+  if (values['check-runs'] && values.json) throw new UserError('--check-runs prints no JSON: leave out --json');
   const isWritten = values.mistakes !== undefined;
   const { mutants, labels } = chosenMutants(given);
   const described = mutants.map((mutant) => ({
@@ -93,15 +101,18 @@ async function main(given: Arguments): Promise<number> {
   if (!(seconds > 0 && seconds < Number.POSITIVE_INFINITY)) {
     throw new UserError(`--seconds must be a number above 0, got ${values.seconds}`);
   }
+  const runs = failingRuns();
+  if (values['check-runs']) return Number(!checkRuns(mutants, runs, seconds));
   const isHarmless = ({ id }: { readonly id: string }): boolean => labels.get(id)?.label === 'harmless';
   const searched = mutants.filter((mutant) => values.harmless || !isHarmless(mutant));
   const { results, seeds } = await measure(searched, { seconds, isWritten }, values);
   const isApart = (result: SearchResult): boolean => !isWritten && result.ending in APART && !result.withMonitors;
-  const subtle = results.filter((result) => !isApart(result) && !isHarmless(result));
+  const subtle = results.filter((result) => !isApart(result));
+  const { counted, withoutFailingRun } = byFailingRun(subtle, runs);
   const targets = [...new Set(mutants.map(({ target }) => target))].sort();
-  const ofTarget = (target: string) => subtle.filter(({ id }) => mutantNamed(mutants, id).target === target);
+  const ofTarget = (target: string) => counted.filter(({ id }) => mutantNamed(mutants, id).target === target);
   const shares = [
-    sharesOf(isWritten ? 'mistakes' : 'subtle', subtle, seconds),
+    sharesOf(isWritten ? 'mistakes' : 'subtle', counted, seconds),
     ...(targets.length > 1 ? targets.map((target) => sharesOf(target, ofTarget(target), seconds)) : []),
   ];
   const apart = Object.entries(APART).map(([ending, text]) => {
@@ -111,7 +122,7 @@ async function main(given: Arguments): Promise<number> {
   const left = searched.length * seeds.length - results.length;
   if (values.json) {
     const all = described.map((mutant) => ({ ...mutant, searches: results.filter(({ id }) => id === mutant.id) }));
-    console.log(JSON.stringify({ seconds, seeds, shares, apart, harmless, mutants: all }));
+    console.log(JSON.stringify({ seconds, seeds, shares, apart, harmless, withoutFailingRun, mutants: all }));
   } else {
     const canvas = { style: styleOf(false), width: process.stdout.columns ?? 120 };
     const describe = (id: string) => {
@@ -125,8 +136,12 @@ async function main(given: Arguments): Promise<number> {
       `${count(mutants.length, 'mutants')}, ${count(seeds.length, 'seeds')}, ${duration(usedMs)} of processor time.`,
       ...(left > 0 ? [`Interrupted with ${number(left)} of the searches left.`] : []),
     ];
-    const report = [...blindReport({ shares, results: subtle, describe }, canvas), ...falseAlarms(results, canvas)];
-    console.log([...report, paragraph(totals.join(' '), canvas.width)].join('\n\n'));
+    const report = [...blindReport({ shares, results: counted, describe }, canvas), ...falseAlarms(results, canvas)];
+    const uncounted = [
+      `Not counted, because no failing run is known: ${withoutFailingRun.length}`,
+      ...withoutFailingRun.map((id) => noteOn(mutantNamed(mutants, id), labels)),
+    ];
+    console.log([...report, uncounted.join('\n  '), paragraph(totals.join(' '), canvas.width)].join('\n\n'));
   }
   const refuted = results.filter((result) => isHarmless(result) && (result.withMonitors || isApart(result)));
   for (const { id, seed } of refuted) console.error(`${id} is labelled harmless, but fails with seed ${seed}`);

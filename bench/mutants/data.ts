@@ -1,4 +1,4 @@
-/** Reads the data files of the benchmark: written mistakes, and the labels of mutants that survived. */
+/** Reads the data files of the benchmark: written mistakes, labels of mutants that survived, and failing runs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -9,6 +9,7 @@ import { compiled, type Mutant, mutated, ROOT, sourceOf } from './mutant.ts';
 
 export const MISTAKES = join(ROOT, 'bench/mutants/mistakes');
 export const LABELS = join(ROOT, 'bench/mutants/labels.json');
+const FAILING_RUNS = join(ROOT, 'bench/mutants/failing-runs.json');
 
 const text = z.string().min(1);
 const mistake = z.strictObject({
@@ -64,6 +65,24 @@ export function labelsOf(mutants: readonly MechanicalMutant[], path = LABELS): R
   if (stale.length > 0) throw new UserError(`${path} has stale labels: ${stale.join('; ')}`);
   return new Map(labels);
 }
+
+/** Options of a plan for the target of the defect. */
+const failingRun = z.strictObject({
+  workload: text.optional(),
+  settings: z.record(text, z.union([text, z.number()])).optional(),
+  nemesis: text,
+  nodes: z.number(),
+  concurrency: text,
+  rate: z.number(),
+  keyCount: z.number(),
+  timeLimitSeconds: z.number(),
+  seed: z.number(),
+});
+export type FailingRun = z.infer<typeof failingRun>;
+/** By the id of a written mistake or a mechanical mutant. */
+export type FailingRuns = ReadonlyMap<string, FailingRun>;
+
+export const failingRuns = (): FailingRuns => new Map(Object.entries(read(FAILING_RUNS, z.record(text, failingRun))));
 
 function read<T>(path: string, schema: z.ZodType<T>): T {
   try {

@@ -3,7 +3,10 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { labelsOf, MISTAKES, writtenMistakes } from './data.ts';
+import { DEFAULTS } from '../../harness/plan/plan.ts';
+import { planOf } from '../../harness/plan/plan-of.ts';
+import { failingRuns, labelsOf, MISTAKES, writtenMistakes } from './data.ts';
+import { byFailingRun } from './failing-runs.ts';
 import { mechanicalMutants, mutantsIn } from './mechanical.ts';
 import { compiled, mutated, sourceOf } from './mutant.ts';
 
@@ -21,6 +24,8 @@ const switches = new Map([
 ]);
 const mutantsOf = (body: string) =>
   mutantsIn({ target: 'raft', file: 'targets/a.ts', source: `class A { run() { ${body} } }` }, switches);
+
+const all = mechanicalMutants();
 
 describe('mechanical mutants', () => {
   test.each([
@@ -51,8 +56,6 @@ describe('mechanical mutants', () => {
     const after = mutantsOf('a.clear(); votes.clear();').at(-1);
     expect([after?.id === before?.id, after?.code === before?.code]).toEqual([true, false]);
   });
-
-  const all = mechanicalMutants();
 
   test('of the protocols have different ids, and compile', () => {
     expect(new Set(all.map(({ id }) => id)).size).toBe(all.length);
@@ -92,5 +95,29 @@ describe('written mistakes', () => {
     const place = { target: 'raft', file: 'targets/stable-storage.ts', search: 'RETRY_MS = «50»', replace: '5' };
     const mistake = { name: 'a', ...place, unsafe: 'a', model: 'a', shownBy: 'a', ...change };
     expect(() => writtenMistakes(fileWith('a.json', JSON.stringify([mistake])))).toThrow(message);
+  });
+});
+
+describe('failing runs', () => {
+  const runs = failingRuns();
+
+  test('are valid plans, each for one defect', () => {
+    const defects = [...all, ...readdirSync(MISTAKES).flatMap((name) => writtenMistakes(join(MISTAKES, name)))];
+    for (const [id, run] of runs) {
+      const plans = defects.filter((one) => one.id === id).map(({ target }) => planOf({ ...DEFAULTS, ...run, target }));
+      expect(plans, id).toHaveLength(1);
+    }
+  });
+
+  test('are stored for all held-out mistakes', () => {
+    expect(writtenMistakes(join(MISTAKES, 'held-out.json')).filter(({ id }) => !runs.has(id))).toEqual([]);
+  });
+
+  test('decide which searches count', () => {
+    const missed = (id: string) => ({ id, withMonitors: null });
+    const found = { id: 'sighted', withMonitors: { ms: 1, run: 1, checker: 'a', replay: 'a' } };
+    const counted = [...[...runs.keys()].map(missed), missed('sighted'), found];
+    const results = [...counted, missed('other'), missed('other')];
+    expect(byFailingRun(results, runs)).toEqual({ counted, withoutFailingRun: ['other'] });
   });
 });
