@@ -83,6 +83,8 @@ export interface ReactionContext {
   readonly steps: Steps;
   readonly random: Random;
   view(): ClusterView;
+  /** Clients begin no more operations, as at the time limit. */
+  endLoad(): void;
   after(ms: number, act: () => void): void;
   /** A decision with a cue needs the event that has just happened. Others are injected at once. */
   inject(op: FaultOp, event?: NodeEvent): void;

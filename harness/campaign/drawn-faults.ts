@@ -35,7 +35,7 @@ export interface FaultDraw {
 /** Returns the value of `--nemesis`: whole families or their shapes, each with its own interval. */
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
-  const sure = way.hasAdversary ? adversaryFaults(draw, random) : sureFaults(draw, random);
+  const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
   const all = faultsOf(entry, variant).filter((name) => nodes > 1 || !traitsOf(name).isBetweenNodes);
@@ -81,8 +81,15 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   });
   const hasOwn =
     own.length > 0 && random.chance(variant.faults === undefined && !isFixed(entry, 'nemeses') ? 0.15 : 0.9);
-  return [adversaryWith(means), ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : [])];
+  return [
+    isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, draw.way),
+    ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : []),
+  ];
 }
+
+/** Each strategy lasts long enough for several elections with timeouts of seconds. */
+export const adversaryOfWay = (means: readonly Means[], { adversarySteps }: Way): string =>
+  `${adversaryWith(means, `steps=${adversarySteps}`)}@30`;
 
 /** What the adversary may use: what the variant survives, and if the user has named faults, only those. */
 export function meansOf(entry: Entry, variant: Variant, target: Target): readonly Means[] {

@@ -51,9 +51,10 @@ export function drawMixed(
   if (classic !== undefined) return { plan: drawPlan(entry, classic, random, target), way: classic };
   const position = (randomOf(run.seed).fork('ways').float() + (run.number - repeats) * GOLDEN_RATIO) % 1;
   const way = wayAt(position, weightsOf(entry, target));
-  const maxCost = isRealTime(entry)
-    ? way.maxCost
-    : Math.min(way.maxCost, (EARLY_COST.first + run.number * EARLY_COST.perRun) / costFactorOf(way));
+  const maxCost =
+    isRealTime(entry) || way.adversarySteps
+      ? way.maxCost
+      : Math.min(way.maxCost, EARLY_COST.first + run.number * EARLY_COST.perRun);
   return { plan: drawPlan(entry, { ...way, maxCost }, random, target), way };
 }
 
@@ -88,8 +89,8 @@ const mayKeepOwnFiles = (target: Target): boolean =>
   !speaksMaelstrom(target) &&
   !target.services?.some(({ use }) => use !== undefined);
 
-/** The adversary adds elections, copies and requests that the plan does not show. */
-const costFactorOf = ({ hasAdversary }: Way): number => (hasAdversary ? 2.5 : 1);
+/** In the unit of `costOf`, with the step's share of the start and the recovery. */
+const COST_OF_STEP = 0.27;
 
 const knownWeights = new WeakMap<Entry, Weights>();
 
@@ -99,9 +100,11 @@ function weightsOf(entry: Entry, target: Target): Weights {
     knownWeights.get(entry) ??
     waysOf(entry, target).map((way) => {
       const costs = Array.from({ length: SAMPLES }, (_, i) =>
-        costOf(drawPlan(entry, way, randomOf(i).fork('cost'), target)),
+        way.adversarySteps && !isFixed(entry, 'timeLimitSeconds')
+          ? way.adversarySteps * COST_OF_STEP
+          : costOf(drawPlan(entry, way, randomOf(i).fork('cost'), target)),
       );
-      return { way, weight: way.share / (costFactorOf(way) * costs.reduce((sum, cost) => sum + cost)) };
+      return { way, weight: way.share / costs.reduce((sum, cost) => sum + cost) };
     });
   knownWeights.set(entry, weights);
   return weights;

@@ -10,9 +10,9 @@ import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isService, type Variant } from '../../targets/target.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { adversaryWith, meansWithin, showsSteps } from '../plan/survived-faults.ts';
+import { meansWithin, showsSteps } from '../plan/survived-faults.ts';
 import type { Targeted } from '../plan/test.ts';
-import { RESTARTING_DECISIONS } from './drawn-faults.ts';
+import { adversaryOfWay, RESTARTING_DECISIONS } from './drawn-faults.ts';
 import { choices, drawableNemeses, drawableShapes, range } from './entry.ts';
 import { FixedDraws, type FixedOptions, fits } from './fixed-draws.ts';
 import { ADVERSARIAL_WAY, type Way } from './ways.ts';
@@ -124,7 +124,7 @@ function aimedNemeses({ plan, target }: Targeted): string | undefined {
   const others = named.filter(
     (name) => PARTLY_AIMED.includes(name) || !meansFor(name).some((one) => means.includes(one)),
   );
-  return means.length === 0 ? undefined : [adversaryWith(means), ...others].join(',');
+  return means.length === 0 ? undefined : [adversaryOfWay(means, AIMED), ...others].join(',');
 }
 
 /** A variant is tested with the faults that it lists or that campaigns draw. Two traitors may be too many for its nodes. */

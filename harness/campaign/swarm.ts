@@ -198,14 +198,16 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
   const { onlyFault } = way;
   const allowing = onlyFault ? preferring(fitting, (one) => mayDraw(entry, one, onlyFault.name)) : fitting;
   const weightOf = (one: Variant): number =>
-    (one.weight ?? 1) * (one.isExtreme ? way.extremes : 1) * (way.hasAdversary ? fitForAdversary(one, target) : 1);
-  return allowing.flatMap((one) => Array<Variant>(weightOf(one)).fill(one));
+    (one.weight ?? 1) * (one.isExtreme ? way.extremes : 1) * (way.adversarySteps ? fitForAdversary(one, target) : 1);
+  const weighted = allowing.flatMap((one) => Array<Variant>(weightOf(one)).fill(one));
+  return weighted.length > 0 ? weighted : allowing;
 }
 
 /** Chains of faults need many means, and are much more likely among few nodes. */
 function fitForAdversary(variant: Variant, target: Target): number {
   const isSmall = variant.nodes?.some((size) => size <= 3) ?? true;
-  return 2 + meansWithin(variant, target).length * (isSmall ? 4 : 2);
+  const { length } = meansWithin(variant, target);
+  return length && 1 + length * (isSmall ? 2 : 1);
 }
 
 const preferring = <T>(all: readonly T[], isPreferred: (one: T) => boolean): readonly T[] =>

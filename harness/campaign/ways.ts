@@ -38,8 +38,8 @@ export interface Way {
   readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
   /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. */
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
-  /** Its runs have the adversary. Other nemeses are drawn only if the variant survives none of its means. */
-  readonly hasAdversary?: true;
+  /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
+  readonly adversarySteps?: number;
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
   /** Its runs may be too small for a checker to have anything to judge. */
@@ -155,18 +155,18 @@ export const ADVERSARIAL_WAY: Way = {
   ...SMALL,
   name: 'adversarial',
   share: 65,
-  hasAdversary: true,
+  adversarySteps: 1_500,
   amounts: {
     nodes: choices(3, 3, 3, 3, 3, 3, 3, 4, 5, 5),
     clients: range(2, 5),
-    rate: range(4, 40),
-    timeLimitSeconds: range(2, 6),
+    rate: range(3, 40),
+    timeLimitSeconds: choices(30),
     nemesisIntervalSeconds: range(0.4, 1.5),
     keyCount: choices(1, 1, 1, 1, 2, 3),
     opsPerKey: choices(10, 50, 200),
     opTimeoutSeconds: choices(0.3, 0.6, 0.6, 1, 2, 2),
   },
-  maxCost: 300,
+  maxCost: Number.POSITIVE_INFINITY,
   nemesisCounts: [1, 2],
   failoverSeconds: [0, 0, 0.1],
   readerShares: [undefined, undefined, undefined, 0.4],
@@ -179,18 +179,18 @@ const SHARES_FOR_PROTOCOLS: { readonly [way: string]: number } = { stormy: 6, ex
 /** For targets whose steps the adversary can watch. The other ways have what it lacks: loss, drift, crowds and long logs. */
 export const PROTOCOL_WAYS: readonly Way[] = [
   ADVERSARIAL_WAY,
-  // For timeouts and leases of seconds.
+  // For patient clients, and for leases that last many heartbeats.
   {
     ...ADVERSARIAL_WAY,
     name: 'long adversarial',
     share: 10,
     amounts: {
       ...ADVERSARIAL_WAY.amounts,
-      rate: range(2, 15),
-      timeLimitSeconds: range(10, 30),
+      rate: range(1, 15),
+      timeLimitSeconds: choices(90),
       opTimeoutSeconds: choices(2, 5, 5),
     },
-    maxCost: 600,
+    adversarySteps: 5_000,
   },
   ...withShares(SHARES_FOR_PROTOCOLS),
 ];

@@ -45,10 +45,13 @@ export function meansWithin(
   });
 }
 
-export const adversaryWith = (means: readonly Means[]): string =>
-  means.length === MEANS.length ? ADVERSARY : `${ADVERSARY}:${means.join('+')}`;
+/** `numbers` are parts of its shape, such as `steps=2000`. */
+export function adversaryWith(means: readonly Means[], ...numbers: readonly string[]): string {
+  const words = [...(means.length === MEANS.length ? [] : means), ...numbers];
+  return words.length === 0 ? ADVERSARY : `${ADVERSARY}:${words.join('+')}`;
+}
 
-/** Gives an adversary without a shape the means that the target promises to survive in this plan. Throws UserError. */
+/** Gives an adversary whose shape names no means those that the target promises to survive in this plan. Throws UserError. */
 export function withPromisedMeans(nemesis: string, target: Target, plan: Promised): string {
   const limited = (text: string): string => {
     const [name = '', ...interval] = text.split('@');
@@ -58,9 +61,10 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
         `nemesis ${name} watches the steps of a protocol in the simulation, which this run of ${target.name} does not have: use partition, kill or pause`,
       );
     }
-    if (name !== ADVERSARY) return text;
+    const [, ...words] = name.split(/[:+]/);
+    if (!words.every((word) => word.includes('='))) return text;
     const means = promisedMeans(target, plan);
-    if (means.length > 0) return [adversaryWith(means), ...interval].join('@');
+    if (means.length > 0) return [adversaryWith(means, ...words), ...interval].join('@');
     throw new UserError(
       `${target.name} promises to survive no fault of the adversary with these options: name what it may use, as in ${ADVERSARY}:partition+kill`,
     );

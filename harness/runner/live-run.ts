@@ -160,6 +160,7 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
+      endLoad: () => this.#interpreter.stop(),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
   }

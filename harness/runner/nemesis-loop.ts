@@ -31,6 +31,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
+  endLoad?(): void;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
 }
@@ -177,6 +178,7 @@ export class NemesisLoop {
       view: () => cluster.view(),
       after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
       visit,
+      endLoad: () => this.#options.endLoad?.(),
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
         if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);

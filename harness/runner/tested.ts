@@ -5,7 +5,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { failedIn, type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
-import { beginsFault, outcomesIn } from '../../histories/faults.ts';
+import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
@@ -174,6 +174,9 @@ function injectedFaults(history: readonly Op[], nemeses: Test['nemeses']): Teste
       writesLost: writesLost ?? 0,
     };
     faults.set(nemesis, addFaults(faults.get(nemesis) ?? NO_FAULTS, one));
+    const aimedBy = String(fieldsIn(event.decision)?.aimedBy);
+    const aiming = begins ? faults.get(aimedBy) : undefined;
+    if (aiming) faults.set(aimedBy, addFaults(aiming, { ...NO_FAULTS, effects: { 'faults aimed': 1 } }));
   }
   return Object.fromEntries(faults);
 }

@@ -67,6 +67,23 @@ test('a campaign can have the adversary alone', () => {
     );
 });
 
+test('a number of steps makes a run longer if its timeouts are', async () => {
+  const options = {
+    nemesis: 'adversary:partition+steps=800',
+    nodes: 3,
+    rate: 3,
+    concurrency: '1',
+    timeLimitSeconds: 60,
+  };
+  const [fast, slow] = [
+    await tinyRun('raft', options),
+    await tinyRun('raft', { ...options, settings: { 'election-timeout': 1_500 } }),
+  ];
+  expect(fast.result.virtualMs).toBeLessThan(slow.result.virtualMs);
+  expect(slow.result.virtualMs).toBeLessThan(60_000);
+  expect(slow.result.checkers.liveness?.valid).toBe(true);
+});
+
 test('a run in which it could do nothing is unknown', async () => {
   expect((await tinyRun(notebook('correct'), { nemesis: 'adversary:partition' })).result.valid).toBe('unknown');
 });

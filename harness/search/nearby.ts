@@ -63,6 +63,8 @@ const LIMITS = {
 const MOST_OPERATIONS = { program: 2_000, service: 300 };
 /** The distances between the operations of calm runs: shorter than a lease, and longer than a slow request. */
 const CALM_GAPS_MS = [50, 2_000];
+/** A correct cluster may refuse all requests until it has its first leader. */
+const FIRST_ELECTION_MS = 10_000;
 
 export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, options: NearbyOptions): Promise<Searched> {
   const { failure } = plan.reproduction;
@@ -164,8 +166,11 @@ async function tryCalmly(
   const firstMs = [...operations, ...faults].reduce((first, { atMs }) => Math.min(first, atMs), Infinity);
   const begunMs = nsToMs(history[0]?.time ?? 0);
   const readyMs = begunMs > firstMs ? begunMs : 0;
-  const run = async (some: Reproduction['operations'], gapMs: number): Promise<readonly Ending[]> => {
-    const one = calmPlan({ ...plan, reproduction: { ...plan.reproduction, operations: some } }, { readyMs, gapMs });
+  const run = async (some: Reproduction['operations'], gapMs: number, laterMs = 0): Promise<readonly Ending[]> => {
+    const one = calmPlan(
+      { ...plan, reproduction: { ...plan.reproduction, operations: some } },
+      { readyMs: readyMs + laterMs, gapMs },
+    );
     let endings: readonly Ending[] = [];
     const onHistory = (recorded: readonly Op[]): void => {
       endings = endingsIn(recorded, one.reproduction);
@@ -182,7 +187,8 @@ async function tryCalmly(
   const exact = endingsIn(history, plan.reproduction);
   for (const suspect of suspects({ calm, exact, timeoutMs: plan.opTimeoutSeconds * 1000 })) {
     // The operations before it may be the reason for a refusal, for example if they hold its lock.
-    const worksAlone = suspect.type !== 'info' && (await run([suspect.operation], 0)).some(tookEffect);
+    const works = async (laterMs: number) => (await run([suspect.operation], 0, laterMs)).some(tookEffect);
+    const worksAlone = suspect.type !== 'info' && ((await works(0)) || (await works(FIRST_ELECTION_MS)));
     if (!worksAlone) return { pace, broken: suspect };
   }
   return { pace, broken: undefined };

@@ -10,13 +10,14 @@ import { joinNames } from '../../harness/core/wording.ts';
 import { familyOf, fieldsOf, isStop, numberOf } from '../decision.ts';
 import { offered } from '../faults.ts';
 import { outcomeOf } from '../late.ts';
-import type { Nemesis } from '../nemesis.ts';
+import type { Nemesis, ReactionContext } from '../nemesis.ts';
 import { namedOrAll, parseShape } from '../parameters.ts';
 import type { BuiltInFamily } from '../traits.ts';
 import { BEYOND_NODES, MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
 import { AimedMessages, MESSAGE_RATES, messageStrategyOf } from './messages.ts';
 import { AimedFaults } from './reactions.ts';
 import { strategyOf } from './strategy.ts';
+import { instantMs } from './time-scale.ts';
 
 export const ADVERSARY = 'adversary';
 
@@ -54,6 +55,7 @@ export const adversary: BuiltInFamily<Needs> = {
     network: 'only a slow network',
     disk: 'only slow syncs',
     'twice+client-links': 'with twice, once or partition: also on the links of clients',
+    'kill+steps=2000': 'also ends the load after 2000 steps of the nodes',
     'partition+twice': 'several of these; without a shape, all that the target promises to survive',
   },
   describe(op) {
@@ -71,18 +73,23 @@ export const adversary: BuiltInFamily<Needs> = {
   sharpens: ORDINARY_FAULTS,
   optionalAmounts: MESSAGE_RATES,
   drawsFates: 'late',
-  tries: (words) => (words.length === 0 || words.includes('once') || words.includes('twice') ? ['packet'] : []),
+  // It loses no message, so `packet` is still to try. Its other faults count under their own names.
+  tries: () => [],
   of(text) {
-    const shape = parseShape(text, { family: ADVERSARY, words: MEANS, numbers: {} });
+    const shape = parseShape(text, {
+      family: ADVERSARY,
+      words: MEANS,
+      numbers: { steps: [1, 1e9, 'a number of steps'] },
+    });
     const name = text === undefined ? ADVERSARY : `${ADVERSARY}:${text}`;
-    return shape && adversaryNemesis(name, namedOrAll(shape.words, MEANS));
+    return shape && adversaryNemesis(name, namedOrAll(shape.words, MEANS), shape.numbers.steps);
   },
 };
 
 /** A chain of faults needs several elections under one strategy. */
 const STRATEGY_SECONDS = 12;
 
-function adversaryNemesis(name: string, means: readonly Means[]): Nemesis<Needs> {
+function adversaryNemesis(name: string, means: readonly Means[], maxSteps: number | undefined): Nemesis<Needs> {
   const heal: Nemesis<Needs>['heal'] = async ({ timing }) =>
     outcomeOf(await offered(timing).setLateness(name, undefined));
   return {
@@ -95,6 +102,7 @@ function adversaryNemesis(name: string, means: readonly Means[]): Nemesis<Needs>
     reactions: {
       nemeses: nemesesFor(means),
       begin(context) {
+        if (maxSteps !== undefined) endLoadAfter(maxSteps, context);
         const faults = new AimedFaults(context, name, means);
         return (op) => faults.changeStrategy(strategyOf(numberOf(op, 'seed'), means));
       },
@@ -118,4 +126,14 @@ function adversaryNemesis(name: string, means: readonly Means[]): Nemesis<Needs>
     },
     heal,
   };
+}
+
+/** A number of steps holds about as many elections whether the timeouts are 50 ms or 5 s. */
+function endLoadAfter(maxSteps: number, context: ReactionContext): void {
+  let steps = 0;
+  const stopWatching = context.steps.watch(() => {
+    if (++steps < maxSteps) return;
+    stopWatching();
+    context.after(instantMs(context.random), () => context.endLoad());
+  });
 }

@@ -24,7 +24,11 @@ const STRIKES_PER_ROUND = 3;
 /** A round in which nothing is served is extended at most so often, each time for twice as long. */
 const MAX_EXTENSIONS = 3;
 
+/** A cluster that has answered less often gets a round without faults, because only what it serves can be wrong. */
+const REST = { belowAnswersPerSecond: 4, answers: 12 };
+
 interface Round {
+  readonly isRest: boolean;
   /** The answers to clients after which it ends. */
   readonly length: number;
   /** It does not end before this time, because the requests of a round could otherwise cause rounds without end. */
@@ -49,8 +53,9 @@ export class AimedFaults {
   /** The members that each node has last reported as a leader. */
   readonly #members = new Map<NodeId, readonly NodeId[]>();
   #hasHadLeader = false;
+  #answers = 0;
   #minority: readonly NodeId[] = [];
-  #round: Round = { length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
+  #round: Round = { isRest: false, length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
 
   constructor(context: ReactionContext, name: string, means: readonly Means[]) {
     this.#context = context;
@@ -78,11 +83,11 @@ export class AimedFaults {
     });
   }
 
-  #beginRound(): void {
+  #beginRound(isRest = false): void {
     const { roundAnswers } = this.#strategy;
     const length = roundAnswers === 0 ? Number.POSITIVE_INFINITY : this.#random.between(1, roundAnswers);
     const earliestEndMs = this.#context.steps.nowMs() + this.#shortTimeouts(0.4, 1);
-    this.#round = { length, earliestEndMs, answers: 0, strikes: 0 };
+    this.#round = { isRest, length: isRest ? REST.answers : length, earliestEndMs, answers: 0, strikes: 0 };
     for (const node of this.#nodes) this.#rules.restartCounts(node);
     this.#endByClock(this.#round, 0);
   }
@@ -91,7 +96,7 @@ export class AimedFaults {
     const ms = Number.isFinite(round.length) ? this.#shortTimeouts(2, 8) : this.#timeouts(1.5, 10);
     this.#context.after(ms * 2 ** extensions, () => {
       if (round !== this.#round) return;
-      const waits = round.answers === 0 && extensions < MAX_EXTENSIONS && this.#random.chance(0.8);
+      const waits = extensions < MAX_EXTENSIONS && (round.isRest || (round.answers === 0 && this.#random.chance(0.8)));
       if (waits) this.#endByClock(round, extensions + 1);
       else this.#endRound();
     });
@@ -101,12 +106,15 @@ export class AimedFaults {
     const [{ partitions, bursts, syncMs, lags }, random] = [this.#strategy, this.#random];
     const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
-    this.#beginRound();
-    if (random.chance(bursts) || !this.#hasHadLeader) this.#probes.burst(node, 2 * syncMs + (lags > 0 ? 24 : 4));
+    const isStarved = this.#answers < REST.belowAnswersPerSecond * (this.#context.steps.nowMs() / 1000 - 1);
+    const isRest = isStarved && !this.#round.isRest;
+    this.#beginRound(isRest);
+    if (isRest || random.chance(bursts) || !this.#hasHadLeader)
+      this.#probes.burst(node, 2 * syncMs + (lags > 0 ? 24 : 4));
     this.#probes.mayOperate(node, 0);
     // The requests of a burst are under way then.
     this.#context.after(this.#messageTimes(), () => {
-      if (random.chance(partitions)) return this.#isolate(node);
+      if (!isRest && random.chance(partitions)) return this.#isolate(node);
       this.#minority = [];
       this.#strikes.stop('partition');
     });
@@ -126,9 +134,11 @@ export class AimedFaults {
     // With leaders only their answers count, because other nodes may just redirect.
     const answersClient = (isPrimary || !this.#hasHadLeader) && sent.some(({ to }) => !this.#nodes.includes(to));
     if (isPrimary && this.#context.operate) this.#splitAtNewMembers(step, event);
-    if (this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
+    if (!this.#round.isRest && this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
     const round = this.#round;
-    if (!answersClient || this.#minority.includes(node) || ++round.answers !== round.length) return;
+    if (!answersClient || this.#minority.includes(node)) return;
+    this.#answers++;
+    if (++round.answers !== round.length) return;
     const waitMs = Math.max(0, round.earliestEndMs - this.#context.steps.nowMs()) + 3 * this.#messageTimes();
     this.#context.after(waitMs, () => round === this.#round && this.#endRound());
   }

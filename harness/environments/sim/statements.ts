@@ -31,6 +31,7 @@ interface Invariant {
 const KINDS: readonly Kind[] = ['never-changes', 'never-falls', 'agreed'];
 /** At least this many recent keys are kept for each invariant and node, and at most twice as many. */
 export const RETAINED_KEYS = 50_000;
+const FIELDS = ['name', 'kind', 'key', 'value', 'isVolatile'];
 const MAX_DEPTH = 100;
 const MAX_SHOWN_LENGTH = 80;
 
@@ -77,6 +78,9 @@ export class Statements {
     if (known !== undefined && known.kind === kind) return known;
     if (!KINDS.includes(kind)) throw malformed(name, `the kind ${String(kind)} is not one of ${KINDS.join(', ')}`);
     if (known !== undefined) throw malformed(name, `it is stated as ${known.kind} and as ${kind}; use two names`);
+    // A misspelt key would make all values of a name contradict each other.
+    const unknown = Object.keys(statement).find((field) => !FIELDS.includes(field));
+    if (unknown !== undefined) throw malformed(name, `the field ${unknown} is not one of ${FIELDS.join(', ')}`);
     const invariant: Invariant = { kind, stated: new Map(), isBroken: false };
     this.#invariants.set(name, invariant);
     return invariant;
@@ -115,16 +119,20 @@ function violationOf({ name, kind, key: given }: InvariantStatement, earlier: St
   const restarted = isSameNode && first.incarnation !== second.incarnation;
   const restart = restarted ? ', before a restart' : ', with no restart in between';
   const message =
-    `${second.node} stated ${shown(later.value)}${key === null ? '' : ` for ${shownKey(key)}`}, ` +
-    `but ${isSameNode ? 'it' : first.node} had stated ${shown(earlier.value)} at ${at(earlier.timeNs)}` +
+    `${second.node} stated ${shown(later.value, earlier.value)}${key === null ? '' : ` for ${shownKey(key)}`}, ` +
+    `but ${isSameNode ? 'it' : first.node} had stated ${shown(earlier.value, later.value)} at ${at(earlier.timeNs)}` +
     (isSameNode ? restart : '');
   const statements = [earlier, later].map(({ process, timeNs, value }) => ({ node: process.node, timeNs, value }));
   const facts = { ...(isObject(key) && key), stated: { kind, key, statements, restarted } };
   return { invariant: name, message, nodes: [first.node], facts };
 }
 
-function shown(value: Json): string {
-  const text = stringifyJson(value);
+/** A long value is shown from a little before its first difference from the `other` one. */
+function shown(value: Json, other: Json = null): string {
+  const [whole, compared] = [stringifyJson(value), stringifyJson(other)];
+  let same = 0;
+  while (same < whole.length && whole[same] === compared[same]) same++;
+  const text = same > MAX_SHOWN_LENGTH * 0.75 ? `...${whole.slice(same - MAX_SHOWN_LENGTH / 4)}` : whole;
   return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text;
 }
 
