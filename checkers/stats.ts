@@ -101,7 +101,7 @@ function statsVerdict(
   if (all.invoke === 0) return unknown(`No operation was tried${when}.`);
   if (all.ok < all.invoke * minOkRate) {
     const advice = hasFaults
-      ? 'Leave the cluster more time between faults (--nemesis-interval) or fault fewer nodes at once; if'
+      ? 'Leave the cluster more time between faults (--nemesis-interval), raise --time-limit, or fault fewer nodes at once; if'
       : 'If';
     return unknown(
       `Only ${all.ok} of ${all.invoke} operations succeeded${when}, fewer than the ${percent(minOkRate)} that a run needs ` +

@@ -83,6 +83,8 @@ export interface ReactionContext {
   readonly steps: Steps;
   readonly random: Random;
   view(): ClusterView;
+  /** The number of operations that have succeeded so far. */
+  successes(): number;
   /** Clients begin no more operations, as at the time limit. */
   endLoad(): void;
   after(ms: number, act: () => void): void;

@@ -122,7 +122,7 @@ function headline(result: TestResult, canvas: Canvas): string {
   const when = `after ${duration(virtualMs)} of ${duration(limitMs)}`;
   const early = interrupted
     ? `, interrupted ${when}; only this part was judged`
-    : plan.failFast && virtualMs < limitMs && plan.episodes === undefined
+    : plan.failFast && valid === false && virtualMs < limitMs && plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
   return lines(paragraph(`${verdict}${early}`, canvas.width), paragraph(planText(plan), canvas.width));

@@ -432,6 +432,7 @@ export class Recorder {
 
   /** Number of client operations invoked so far. */
   invocations = 0;
+  successes = 0;
 
   get history(): readonly Op[] {
     return this.#builder.history;
@@ -439,6 +440,7 @@ export class Recorder {
 
   record({ process, type, f, value, error, node }: RecordedEvent): void {
     if (type === 'invoke') this.invocations++;
+    if (type === 'ok') this.successes++;
     const op = { index: this.#builder.length, time: this.#now(), process, type, f, value } as Op;
     if (error !== undefined) Object.assign(op, { error });
     if (node !== undefined) Object.assign(op, { node });

@@ -178,6 +178,7 @@ export class NemesisLoop {
       view: () => cluster.view(),
       after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
       visit,
+      successes: () => this.#options.recorder.successes,
       endLoad: () => this.#options.endLoad?.(),
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));

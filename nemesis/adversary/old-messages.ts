@@ -22,6 +22,7 @@ interface Period {
 /** The messages of one kind from one sender to one receiver. */
 export class Stream {
   readonly #periods: Period[] = [];
+  #dropped = 0;
 
   get latest(): readonly Repeat[] {
     return this.#periods.at(-1)?.kept.slice(-1) ?? [];
@@ -32,11 +33,17 @@ export class Stream {
     let period = this.#periods.at(-1);
     if (period?.changes !== changes || period.sent === MAX_PERIOD_MESSAGES) {
       period = { changes, kept: [], sent: 0 };
-      // The first period stays, as a sample of the distant past.
-      if (this.#periods.push(period) > LIMITS.periods) this.#periods.splice(1, 1);
+      if (this.#periods.push(period) > LIMITS.periods) this.#dropPeriod();
     }
     period.sent++;
     if (period.kept.push(repeat) > LIMITS.first + LIMITS.last) period.kept.splice(LIMITS.first, 1);
+  }
+
+  /** The first period and the last two stay. Each place before those is taken half as often, so all ages remain. */
+  #dropPeriod(): void {
+    let place = LIMITS.periods - 2;
+    for (let turn = ++this.#dropped; turn % 2 === 0 && place > 1; turn /= 2) place--;
+    this.#periods.splice(place, 1);
   }
 
   /** A recent message, the last ones of earlier periods, or the first ones of such a period. */

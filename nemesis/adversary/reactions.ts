@@ -24,8 +24,8 @@ const STRIKES_PER_ROUND = 3;
 /** A round in which nothing is served is extended at most so often, each time for twice as long. */
 const MAX_EXTENSIONS = 3;
 
-/** A cluster that has answered less often gets a round without faults, because only what it serves can be wrong. */
-const REST = { belowAnswersPerSecond: 4, answers: 12 };
+/** A cluster that has served less gets a round without faults, because only what it serves can be wrong. */
+const REST = { belowSuccessesPerSecond: 4, answers: 12 };
 
 interface Round {
   readonly isRest: boolean;
@@ -53,7 +53,6 @@ export class AimedFaults {
   /** The members that each node has last reported as a leader. */
   readonly #members = new Map<NodeId, readonly NodeId[]>();
   #hasHadLeader = false;
-  #answers = 0;
   #minority: readonly NodeId[] = [];
   #round: Round = { isRest: false, length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
 
@@ -106,7 +105,8 @@ export class AimedFaults {
     const [{ partitions, bursts, syncMs, lags }, random] = [this.#strategy, this.#random];
     const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
-    const isStarved = this.#answers < REST.belowAnswersPerSecond * (this.#context.steps.nowMs() / 1000 - 1);
+    const isStarved =
+      this.#context.successes() < REST.belowSuccessesPerSecond * (this.#context.steps.nowMs() / 1000 - 1);
     const isRest = isStarved && !this.#round.isRest;
     this.#beginRound(isRest);
     if (isRest || random.chance(bursts) || !this.#hasHadLeader)
@@ -131,13 +131,13 @@ export class AimedFaults {
     include(this.#leaders, node, isPrimary);
     include(this.#unsynced, node, step.hasUnsyncedWrites);
     if (event === undefined || (!hasChanged && event.action === 'receive')) return;
-    // With leaders only their answers count, because other nodes may just redirect.
-    const answersClient = (isPrimary || !this.#hasHadLeader) && sent.some(({ to }) => !this.#nodes.includes(to));
+    // With leaders only their answers count, because other nodes may just refuse or redirect.
+    const isLeaderless = !this.#hasHadLeader && this.#context.successes() > 0;
+    const answersClient = (isPrimary || isLeaderless) && sent.some(({ to }) => !this.#nodes.includes(to));
     if (isPrimary && this.#context.operate) this.#splitAtNewMembers(step, event);
     if (!this.#round.isRest && this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
     const round = this.#round;
     if (!answersClient || this.#minority.includes(node)) return;
-    this.#answers++;
     if (++round.answers !== round.length) return;
     const waitMs = Math.max(0, round.earliestEndMs - this.#context.steps.nowMs()) + 3 * this.#messageTimes();
     this.#context.after(waitMs, () => round === this.#round && this.#endRound());
@@ -245,8 +245,13 @@ export class AimedFaults {
     const fault = this.#random.pick(RESTARTS.filter((one) => this.#means.includes(one)));
     const downMs = this.#random.chance(0.8) ? spread(0.01, 1, this.#random) : this.#timeouts(0.1, 4);
     const [victim] = this.#strikes.crash(fault, nodes, downMs, moment);
-    if (victim === undefined || this.#hasHadLeader) return;
-    this.#probes.visit(victim, 'read', moment.lagMs + downMs + this.#messageTimes());
+    if (victim === undefined) return;
+    if (!this.#hasHadLeader) this.#probes.visit(victim, 'read', moment.lagMs + downMs + this.#messageTimes());
+    // The leader may be the only node that still has what the victims lose, and would send it again.
+    const [leader] = [...this.#leaders].filter((node) => !this.#minority.includes(node));
+    const losesWrites = nodes.some((node) => node !== leader && this.#unsynced.has(node));
+    if (leader !== undefined && losesWrites && this.#means.includes('partition') && this.#random.chance(0.6))
+      this.#isolate(leader, { event: moment.event, lagMs: moment.lagMs + 2 * this.#messageTimes() });
   }
 
   #others(node: NodeId): NodeId[] {
