@@ -7,7 +7,7 @@ import { addTo } from '../harness/core/lists.ts';
 import { NS_PER_S, nsToMs, secondsToNs } from '../harness/core/time.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker } from './checker.ts';
-import { healingText, underLoad } from './nemesis.ts';
+import { healingText, loadOverNs, underLoad } from './nemesis.ts';
 import { type Contacts, type Side, sidesIn } from './sides.ts';
 
 const GAP_NS = NS_PER_S;
@@ -34,7 +34,8 @@ export const availabilityWith = (load?: Load): Checker => ({
   async check(all) {
     const history = underLoad(all);
     const first = history.find(({ type, process }) => type === 'invoke' && process !== 'nemesis');
-    const loadEndsNs = (first?.time ?? 0) + secondsToNs(load?.seconds ?? Number.POSITIVE_INFINITY);
+    const limitNs = (first?.time ?? 0) + secondsToNs(load?.seconds ?? Number.POSITIVE_INFINITY);
+    const loadEndsNs = Math.min(limitNs, loadOverNs(history) ?? limitNs);
     const gaps = first === undefined ? [] : gapsOf(history, first.time, loadEndsNs);
     const long = gaps.filter(({ lengthNs }) => lengthNs > GAP_NS);
     const evidence = {

@@ -119,6 +119,12 @@ export const recoveryOver = (lateMs: number) => ({
   value: { phase: 'done', ...(lateMs > 0 ? { lateMs } : {}) },
 });
 
+/** The event of a nemesis that ends the load before its time limit. */
+export const LOAD_OVER = { f: 'load-over', value: { phase: 'done' } };
+
+export const loadOverNs = <V extends Vocabulary>(history: readonly Op<V>[]): number | undefined =>
+  history.findLast((op) => op.process === 'nemesis' && op.f === LOAD_OVER.f)?.time;
+
 const RECOVERY_OVER = 'recovery-over';
 
 export function isRecoveryOver<V extends Vocabulary>(history: readonly Op<V>[]): boolean {

@@ -3,7 +3,7 @@
  * faults that the variant promises to survive, and if the user has named some, only those.
  */
 
-import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
+import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import {
@@ -82,14 +82,14 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const hasOwn =
     own.length > 0 && random.chance(variant.faults === undefined && !isFixed(entry, 'nemeses') ? 0.15 : 0.9);
   return [
-    isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, draw.way),
+    isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, draw.way, entry.nemeses),
     ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : []),
   ];
 }
 
 /** Each strategy lasts long enough for several elections with timeouts of seconds. */
-export const adversaryOfWay = (means: readonly Means[], { adversarySteps }: Way): string =>
-  `${adversaryWith(means, `steps=${adversarySteps}`)}@30`;
+export const adversaryOfWay = (means: readonly Means[], { adversarySteps }: Way, named: readonly string[]): string =>
+  `${adversaryWith(means, `steps=${stepsIn(named.join()) ?? adversarySteps}`)}@30`;
 
 /** What the adversary may use: what the variant survives, and if the user has named faults, only those. */
 export function meansOf(entry: Entry, variant: Variant, target: Target): readonly Means[] {

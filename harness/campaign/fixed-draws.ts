@@ -109,7 +109,7 @@ export class FixedDraws {
 export function fits(variant: Variant, target: Target, fixed: FixedOptions): boolean {
   const { workload, nodes, concurrency, nemesis = 'none' } = fixed;
   return (
-    (concurrency === undefined || variant.mostClients === undefined) &&
+    (concurrency === undefined || variant.mostClients === undefined || Number(concurrency) <= variant.mostClients) &&
     (workload === undefined || variant.workloads.includes(workload)) &&
     (nodes === undefined || (variant.nodes?.includes(nodes) ?? true)) &&
     parseNemeses(nemesis, nemesesOf(target)).every(({ name }) => survives(variant, name))

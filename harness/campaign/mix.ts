@@ -51,10 +51,9 @@ export function drawMixed(
   if (classic !== undefined) return { plan: drawPlan(entry, classic, random, target), way: classic };
   const position = (randomOf(run.seed).fork('ways').float() + (run.number - repeats) * GOLDEN_RATIO) % 1;
   const way = wayAt(position, weightsOf(entry, target));
-  const maxCost =
-    isRealTime(entry) || way.adversarySteps
-      ? way.maxCost
-      : Math.min(way.maxCost, EARLY_COST.first + run.number * EARLY_COST.perRun);
+  const maxCost = isRealTime(entry)
+    ? way.maxCost
+    : Math.min(way.maxCost, EARLY_COST.first + run.number * EARLY_COST.perRun);
   return { plan: drawPlan(entry, { ...way, maxCost }, random, target), way };
 }
 
@@ -80,7 +79,10 @@ function waysOf(entry: Entry, target: Target): readonly Way[] {
 const mayHaveAdversary = (entry: Entry, target: Target): boolean =>
   showsSteps(target, entry.env) &&
   !isFixed(entry, 'nemesisIntervalSeconds') &&
-  variantsOf(target).some((variant) => meansOf(entry, variant, target).length > 0);
+  variantsOf(target).some(
+    (variant) =>
+      variant.workloads.some((one) => entry.workloads.includes(one)) && meansOf(entry, variant, target).length > 0,
+  );
 
 const mayKeepOwnFiles = (target: Target): boolean =>
   target.isNodeService === true &&

@@ -22,7 +22,7 @@ test('short plans vary the system and the load, and keep the nemeses', () => {
   expect(new Set(plans.map(systemOf)).size).toBeGreaterThan(20);
   expect(new Set(plans.map(({ readerShare }) => readerShare)).size).toBe(3);
   for (const { nemesis, workload, timeLimitSeconds } of plans) {
-    expect(['partition', 'adversary:partition+steps=1500@30']).toContain(nemesis);
+    expect(['partition', 'adversary:partition+steps=1200@30']).toContain(nemesis);
     // Raft does not promise this workload under partitions.
     expect(workload).not.toBe('leadership');
     expect(timeLimitSeconds).toBeLessThan(DEFAULTS.timeLimitSeconds);
@@ -57,9 +57,9 @@ test('short plans have the time for a round of a scenario', () => {
 });
 
 test.each([
-  [{ nemesis: 'kill,pause' }, ['adversary:kill+pause+steps=1500@30']],
-  [{ nemesis: 'partition,kill:primaries' }, ['adversary:partition+steps=1500@30,kill:primaries']],
-  [{ nemesis: 'packet' }, ['adversary:twice+once+steps=1500@30,packet']],
+  [{ nemesis: 'kill,pause' }, ['adversary:kill+pause+steps=1200@30']],
+  [{ nemesis: 'partition,kill:primaries' }, ['adversary:partition+steps=1200@30,kill:primaries']],
+  [{ nemesis: 'packet' }, ['adversary:twice+once+steps=1200@30,packet']],
   [{ nemesis: 'partition:bridge' }, []],
   [{ nemesis: 'partition@2' }, []],
   [{ nemesis: 'partition', nemesisIntervalSeconds: 1 }, []],

@@ -124,7 +124,7 @@ function aimedNemeses({ plan, target }: Targeted): string | undefined {
   const others = named.filter(
     (name) => PARTLY_AIMED.includes(name) || !meansFor(name).some((one) => means.includes(one)),
   );
-  return means.length === 0 ? undefined : [adversaryOfWay(means, AIMED), ...others].join(',');
+  return means.length === 0 ? undefined : [adversaryOfWay(means, AIMED, named), ...others].join(',');
 }
 
 /** A variant is tested with the faults that it lists or that campaigns draw. Two traitors may be too many for its nodes. */

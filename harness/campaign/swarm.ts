@@ -16,10 +16,9 @@ import type { Random } from '../core/random.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { DEFAULTS, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
-import { meansWithin } from '../plan/survived-faults.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
-import { drawNemeses, faultsOf, mayDraw } from './drawn-faults.ts';
+import { drawNemeses, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
 import { type Amount, type Amounts, capAmount, drawAmount, type Entry, isFixed, variantsOf } from './entry.ts';
 import type { Way } from './ways.ts';
@@ -85,7 +84,8 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const times = way.isSmall ? entry.timeLimitSeconds : shortenForRate(drawnRate, entry.timeLimitSeconds);
   const seconds = drawAmount(times, random);
   const size = { env: entry.env, nodes, concurrency: 1, rate: drawnRate, timeLimitSeconds: seconds };
-  const { rate, timeLimitSeconds } = affordable(size, entry, way);
+  const endsBySteps = way.adversarySteps !== undefined && !isFixed(entry, 'timeLimitSeconds');
+  const { rate, timeLimitSeconds } = endsBySteps ? size : affordable(size, entry, way);
   const intervals = isFixed(entry, 'nemesisIntervalSeconds')
     ? entry.nemesisIntervalSeconds
     : capAmount(entry.nemesisIntervalSeconds, timeLimitSeconds / MIN_DECISIONS);
@@ -198,15 +198,17 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
   const { onlyFault } = way;
   const allowing = onlyFault ? preferring(fitting, (one) => mayDraw(entry, one, onlyFault.name)) : fitting;
   const weightOf = (one: Variant): number =>
-    (one.weight ?? 1) * (one.isExtreme ? way.extremes : 1) * (way.adversarySteps ? fitForAdversary(one, target) : 1);
+    (one.weight ?? 1) *
+    (one.isExtreme ? way.extremes : 1) *
+    (way.adversarySteps ? fitForAdversary(entry, one, target) : 1);
   const weighted = allowing.flatMap((one) => Array<Variant>(weightOf(one)).fill(one));
   return weighted.length > 0 ? weighted : allowing;
 }
 
 /** Chains of faults need many means, and are much more likely among few nodes. */
-function fitForAdversary(variant: Variant, target: Target): number {
+function fitForAdversary(entry: Entry, variant: Variant, target: Target): number {
   const isSmall = variant.nodes?.some((size) => size <= 3) ?? true;
-  const { length } = meansWithin(variant, target);
+  const { length } = meansOf(entry, variant, target);
   return length && 1 + length * (isSmall ? 2 : 1);
 }
 

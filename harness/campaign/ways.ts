@@ -155,7 +155,7 @@ export const ADVERSARIAL_WAY: Way = {
   ...SMALL,
   name: 'adversarial',
   share: 65,
-  adversarySteps: 1_500,
+  adversarySteps: 1_200,
   amounts: {
     nodes: choices(3, 3, 3, 3, 3, 3, 3, 4, 5, 5),
     clients: range(2, 5),
@@ -166,7 +166,7 @@ export const ADVERSARIAL_WAY: Way = {
     opsPerKey: choices(10, 50, 200),
     opTimeoutSeconds: choices(0.3, 0.6, 0.6, 1, 2, 2),
   },
-  maxCost: Number.POSITIVE_INFINITY,
+  maxCost: 500,
   nemesisCounts: [1, 2],
   failoverSeconds: [0, 0, 0.1],
   readerShares: [undefined, undefined, undefined, 0.4],

@@ -30,6 +30,7 @@ import {
 import { reproductionLines, sizeText } from './reproduction.ts';
 import { durationRows, rowLines, serverRows, testedRows, warningLines } from './tested.ts';
 import { problems } from './witness.ts';
+import { stepsIn } from '../../nemesis/adversary/index.ts';
 
 export const summary = (result: TestResult, canvas: Canvas, options: DetailOptions = {}): string =>
   `${verdictText(result, canvas)}\n\n${detailsText(result, canvas, options)}`;
@@ -122,7 +123,7 @@ function headline(result: TestResult, canvas: Canvas): string {
   const when = `after ${duration(virtualMs)} of ${duration(limitMs)}`;
   const early = interrupted
     ? `, interrupted ${when}; only this part was judged`
-    : plan.failFast && valid === false && virtualMs < limitMs && plan.episodes === undefined
+    : plan.failFast && stepsIn(plan.nemesis) === undefined && virtualMs < limitMs && plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
   return lines(paragraph(`${verdict}${early}`, canvas.width), paragraph(planText(plan), canvas.width));
@@ -146,10 +147,21 @@ export function planParts(plan: TestPlan, seeds = `seed ${plan.seed}`): readonly
   ];
 }
 
-const drawnText = ({ nodes, concurrency, rate, timeLimitSeconds, episodes, ...zones }: TestPlan): readonly string[] => [
+const drawnText = ({
+  nodes,
+  concurrency,
+  rate,
+  timeLimitSeconds,
+  episodes,
+  nemesis,
+  ...zones
+}: TestPlan): readonly string[] => [
   `${count(nodes, 'nodes')}${zonesText(zones)}`,
   ...(episodes === undefined
-    ? [count(concurrency, 'clients'), `${number(rate)} operations/s for ${number(timeLimitSeconds)} s`]
+    ? [
+        count(concurrency, 'clients'),
+        `${number(rate)} operations/s for ${stepsIn(nemesis) ? 'at most ' : ''}${number(timeLimitSeconds)} s`,
+      ]
     : [`at most ${count(episodes, 'episodes')}`]),
 ];
 

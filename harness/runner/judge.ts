@@ -10,7 +10,7 @@ import type { LevelName } from '../../checkers/isolation/levels.ts';
 import { checkHistory, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { liveness } from '../../checkers/liveness.ts';
 import { modelFor } from '../../checkers/models/index.ts';
-import { asStopped, healedAt, isRecoveryOver, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
+import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import { withAdvice } from '../../checkers/violation.ts';
 import { outcomesIn } from '../../histories/faults.ts';
@@ -120,7 +120,7 @@ function historyToJudge({ plan: { reproduction, protocol } }: Test, history: rea
 
 function hasEndedEarly({ plan }: Test, history: readonly Op[]): boolean {
   const healedNs = history[healedAt(history) ?? -1]?.time ?? 0;
-  return !isRecoveryOver(history) || healedNs < secondsToNs(plan.timeLimitSeconds);
+  return !isRecoveryOver(history) || healedNs < (loadOverNs(history) ?? secondsToNs(plan.timeLimitSeconds));
 }
 
 /** Several copies of a single server break every promise. The verdict stays, because they may share a database. */

@@ -4,6 +4,7 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
+import { LOAD_OVER } from '../../checkers/nemesis.ts';
 import { faultEventOf } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
@@ -160,7 +161,10 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
-      endLoad: () => this.#interpreter.stop(),
+      endLoad: () => {
+        this.#recorder.record({ process: 'nemesis', type: 'info', ...LOAD_OVER });
+        this.#interpreter.stop();
+      },
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
   }

@@ -1,5 +1,6 @@
 /** The adversary in whole runs: what it may use, what it finds, and that reproductions repeat it. */
 import { expect, test } from 'vitest';
+import { loadOverNs } from '../../checkers/nemesis.ts';
 import { decisionsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { MEANS } from '../../nemesis/adversary/means.ts';
@@ -79,6 +80,7 @@ test('a number of steps makes a run longer if its timeouts are', async () => {
     await tinyRun('raft', options),
     await tinyRun('raft', { ...options, settings: { 'election-timeout': 1_500 } }),
   ];
+  expect(fast.result.tested?.served?.loadMs).toBeLessThanOrEqual((loadOverNs(fast.history) ?? 0) / 1e6);
   expect(fast.result.virtualMs).toBeLessThan(slow.result.virtualMs);
   expect(slow.result.virtualMs).toBeLessThan(60_000);
   expect(slow.result.checkers.liveness?.valid).toBe(true);

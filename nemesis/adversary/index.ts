@@ -33,6 +33,12 @@ export function meansFor(name: string): readonly Means[] {
   return ofNodes.filter((one) => name === ORDINARY_FAULTS[one] || name === familyOf(ORDINARY_FAULTS[one]));
 }
 
+/** The steps after which an adversary in this list of nemeses ends the load. */
+export function stepsIn(nemeses: string): number | undefined {
+  const [, steps] = /(?:^|,)adversary:[^,]*\bsteps=([^+@,]+)/.exec(nemeses) ?? [];
+  return steps === undefined ? undefined : Number(steps);
+}
+
 const NEEDS = ['event', 'timing'] as const;
 type Needs = (typeof NEEDS)[number];
 
@@ -128,11 +134,16 @@ function adversaryNemesis(name: string, means: readonly Means[], maxSteps: numbe
   };
 }
 
+/** A run with fewer gets up to twice its steps. */
+const FEW_SUCCESSES = 10;
+
 /** A number of steps holds about as many elections whether the timeouts are 50 ms or 5 s. */
 function endLoadAfter(maxSteps: number, context: ReactionContext): void {
   let steps = 0;
-  const stopWatching = context.steps.watch(() => {
-    if (++steps < maxSteps) return;
+  const stopWatching = context.steps.watch(({ event }) => {
+    // An idle tick of a timer is no step here.
+    if (event === undefined || ++steps < maxSteps) return;
+    if (context.successes() < FEW_SUCCESSES && steps < 2 * maxSteps) return;
     stopWatching();
     context.after(instantMs(context.random), () => context.endLoad());
   });
