@@ -111,16 +111,25 @@ describe('draws with fixed options', () => {
 describe('swarm', () => {
   // The first runs are the classics.
   const plans = plansOf(campaignOf({ runs: 2_100 })).slice(100);
+  const byTheClock = plans.filter(({ nemesis }) => !nemesis.startsWith('adversary'));
 
-  /** The limits are many standard deviations from the expected counts, so the test cannot fail by chance. */
-  test.each(Object.keys(nemeses))('%s is used in many runs, but not in most', (family) => {
-    const on = plans.filter((plan) => resolve(plan).nemeses.some(({ name }) => name.startsWith(family))).length;
-    expect(on).toBeGreaterThan(100);
-    expect(on).toBeLessThan(1_200);
+  test('most runs have the adversary', () => {
+    expect(byTheClock.length).toBeGreaterThan(200);
+    expect(byTheClock.length).toBeLessThan(800);
   });
 
+  /** The limits are many standard deviations from the expected counts, so the test cannot fail by chance. */
+  test.each(Object.keys(nemeses).filter((name) => name !== 'adversary'))(
+    '%s is used in many other runs, but not in most',
+    (family) => {
+      const on = byTheClock.filter((plan) => resolve(plan).nemeses.some(({ name }) => name.startsWith(family))).length;
+      expect(on).toBeGreaterThan(0.05 * byTheClock.length);
+      expect(on).toBeLessThan(0.6 * byTheClock.length);
+    },
+  );
+
   test('intervals between faults differ by a factor of 30, but allow several faults in each run', () => {
-    const intervals = plans.flatMap((plan) => {
+    const intervals = byTheClock.flatMap((plan) => {
       const all = resolve(plan).nemeses.flatMap(({ everySeconds }) => everySeconds ?? []);
       for (const interval of all) expect(interval).toBeLessThanOrEqual(plan.timeLimitSeconds / 3);
       return all;

@@ -6,14 +6,7 @@
 import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
-import {
-  aimsAtLeader,
-  nemeses as builtIn,
-  type NemesisFamilies,
-  resolveNemesis,
-  shapesOf,
-  traitsOf,
-} from '../../nemesis/index.ts';
+import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
@@ -76,8 +69,7 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
       (PARTLY_AIMED.includes(name) || (meansFor(name).length === 0 && Object.hasOwn(builtIn, familyOf(name))))
     )
       return true;
-    const { scenario } = resolveNemesis(name, target.nemeses) ?? {};
-    return !Object.hasOwn(builtIn, familyOf(name)) && scenario === undefined;
+    return !Object.hasOwn(builtIn, familyOf(name));
   });
   const hasOwn =
     own.length > 0 && random.chance(variant.faults === undefined && !isFixed(entry, 'nemeses') ? 0.15 : 0.9);

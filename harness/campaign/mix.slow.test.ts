@@ -35,10 +35,22 @@ const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total
 
 /** What built-in targets have got since version 0.2.0. The defaults of the settings are how they behaved then. */
 const LATER_WORKLOADS = ['exists', 'reentrant-lock'];
-const LATER_SETTINGS: TestPlan['settings'] = { 'batch-entries': 32, pr: 0, pw: 0, reentrant: 'off' };
+const LATER_SETTINGS: TestPlan['settings'] = {
+  'batch-entries': 32,
+  pr: 0,
+  pw: 0,
+  reentrant: 'off',
+  'chunk-bytes': 16_384,
+  'max-sessions': 5_000,
+};
+const HAD_SNAPSHOTS = ['raft', 'shards'];
 
 function asStoredThen(plan: TestPlan): TestPlan {
-  const settings = Object.entries(plan.settings).filter(([name, value]) => LATER_SETTINGS[name] !== value);
+  const later: TestPlan['settings'] = {
+    ...LATER_SETTINGS,
+    ...(!HAD_SNAPSHOTS.includes(plan.target) && { 'snapshot-entries': 1_000 }),
+  };
+  const settings = Object.entries(plan.settings).filter(([name, value]) => later[name] !== value);
   return { ...plan, settings: Object.fromEntries(settings) };
 }
 
@@ -57,6 +69,15 @@ test.each<[EntryRequest, string]>([
   }));
   const texts = runsOf(entries, 200).map(({ plan }) => JSON.stringify(Object.entries(asStoredThen(plan)).sort()));
   expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe(hash);
+});
+
+const ofVersion = (version: 2 | 3, entries: readonly Entry[]) =>
+  entries.map((entry): Entry => ({ ...entry, draws: { version, fixed: entry.draws?.fixed ?? [] } }));
+
+test('a journal of 0.3.0 keeps the plans that this version draws', () => {
+  const runs = runsOf(ofVersion(3, entriesFor({ target: ['raft', 'locks', 'quorum'] })), 200);
+  const texts = runs.map(({ plan }) => JSON.stringify(Object.entries(asStoredThen(plan)).sort()));
+  expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe('cb2ff6b10233');
 });
 
 describe('the classics', () => {
@@ -126,9 +147,9 @@ describe('the classics', () => {
       expect(crashes(runs)).toEqual([]);
   });
 
-  test('are followed by the runs that the same campaign of the last release has', () => {
-    const entries = entriesFor({ target: ['raft', 'locks'] });
-    const old = entries.map((entry): Entry => ({ ...entry, draws: { version: 2, fixed: [] } }));
+  test('of 0.3.0 are followed by the runs of a campaign without classics', () => {
+    const entries = ofVersion(3, entriesFor({ target: ['raft', 'locks'] }));
+    const old = ofVersion(2, entries);
     const runs = runsOf(entries, 30);
     const { length } = namesIn(runs);
     expect(runs.slice(0, 4).map(({ entry }) => entry)).toEqual([0, 1, 0, 1]);
@@ -140,7 +161,7 @@ describe('the ways', () => {
   test.each<EntryRequest>([{}, { 'time-limit': '30', rate: '50' }])(
     'share the cost and not the runs with %j',
     (fixed) => {
-      const runs = runsOf(entriesFor({ target: ['paxos'], ...fixed }), 600, 10_000);
+      const runs = runsOf(entriesFor({ target: ['paxos'], 'nemesis-interval': '0.5', ...fixed }), 600, 10_000);
       const total = sum(runs.map(({ plan }) => costOf(plan)));
       for (const { name, share } of SIMULATED_WAYS) {
         const own = sum(runs.filter(({ way }) => way?.name === name).map(({ plan }) => costOf(plan)));
@@ -291,7 +312,7 @@ describe('variants', () => {
     const variant: Variant = { workloads, settings: {}, faults: ['kill'], limits: { electionsWon: 99 } };
     const plans = plansWith({ variants: [variant] });
     expect(new Set(plans.flatMap(nemesesIn).map((name) => name.replace(/^kill:.*|\+send$/, '') || 'kill'))).toEqual(
-      new Set(['none', 'kill', 'crash:kill']),
+      new Set(['none', 'kill', 'crash:kill', 'adversary:kill+steps=1200', 'adversary:kill+steps=5000']),
     );
     for (const plan of plans) expect(plan.limits).toEqual(variant.limits);
   });

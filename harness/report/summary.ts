@@ -7,6 +7,7 @@ import { dirname, relative } from 'node:path';
 import type { Verdict } from '../../checkers/checker.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import { DEFAULT_STORE } from '../../histories/store.ts';
+import { stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
 import { count, counter, duration, milliseconds, number, shellWord, speed } from '../core/wording.ts';
@@ -30,7 +31,6 @@ import {
 import { reproductionLines, sizeText } from './reproduction.ts';
 import { durationRows, rowLines, serverRows, testedRows, warningLines } from './tested.ts';
 import { problems } from './witness.ts';
-import { stepsIn } from '../../nemesis/adversary/index.ts';
 
 export const summary = (result: TestResult, canvas: Canvas, options: DetailOptions = {}): string =>
   `${verdictText(result, canvas)}\n\n${detailsText(result, canvas, options)}`;
