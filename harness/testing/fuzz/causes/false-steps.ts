@@ -86,8 +86,22 @@ interface Span {
 
 function problemsOf(step: Step, next: Step | undefined, run: RecordedRun): readonly string[] {
   const span = { step, fromNs: nsOf(step.timeMs), untilNs: nsOf(step.untilMs ?? step.timeMs), run };
-  const text = step.text.replace(AHEAD, '$1 gets').replace(FALL, '').replace(BEHIND, '');
-  return [...stateProblems(span), ...deedProblems({ ...span, step: { ...step, text: spelledOut(text, run) } }, next)];
+  const text = step.text.replace(AHEAD, '$1 gets').replace(FALL, '').replace(BEHIND, '').replace(OLD, '$1 from $4');
+  return [
+    ...stateProblems(span),
+    ...termProblems(span),
+    ...deedProblems({ ...span, step: { ...step, text: spelledOut(text, run) } }, next),
+  ];
+}
+
+const OLD = pattern(`the (${MESSAGE}) that (${HOST}) sent in term (\\d+)`);
+
+function termProblems({ step, run }: Span): readonly string[] {
+  return [...step.text.matchAll(OLD)].flatMap(([, , name, , sender, term]) => {
+    const events = run.events.filter(({ host, status }) => host === sender && String(status?.term) === term);
+    const isSent = events.some(({ sent }) => sent.some((number) => run.messages[number]?.name === name));
+    return isSent ? [] : `${sender} has sent no ${name} in term ${term}`;
+  });
 }
 
 const AHEAD = /(n\d+) \((\S+) (\d+)\) gets/;
