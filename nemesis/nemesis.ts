@@ -74,7 +74,7 @@ export interface RoundCounter {
 export interface Reactions {
   /** Its faults are recorded as theirs, and each of them heals its own. */
   readonly nemeses: readonly Nemesis[];
-  /** Called once in a run, and never in a reproduction. The result gets each of its own decisions. */
+  /** Called once in a run, and never in a reproduction. The returned function gets each decision of this nemesis. */
   begin(context: ReactionContext): (op: FaultOp) => void;
 }
 

@@ -38,7 +38,7 @@ export class FixedDraws {
     const nodes = options.nodes ?? nodesInZones(options.zones) ?? listedNodes(options);
     const fixed = Object.entries({ ...options, nodes }).filter(([, value]) => value !== undefined);
     this.#fixed = Object.fromEntries(fixed);
-    // No journal has these draws, so they have all variants.
+    // These plans are never stored in a journal, so they may use the variants of any version.
     const variants = target.variants.map((one) => ({ ...one, sinceDraws: 0 }));
     this.#target = { ...target, variants: variants.filter((one) => fits(one, target, this.#fixed)) };
     const [entry] = entriesOf(requestOf(target, this.#fixed), () => '', this.#target);

@@ -112,7 +112,7 @@ export class AimedFaults {
     if (isRest || random.chance(bursts) || !this.#hasHadLeader)
       this.#probes.burst(node, 2 * syncMs + (lags > 0 ? 24 : 4));
     this.#probes.mayOperate(node, 0);
-    // The requests of a burst are under way then.
+    // Wait a moment, so that the partition hits the requests of the burst while they are in flight.
     this.#context.after(this.#messageTimes(), () => {
       if (!isRest && random.chance(partitions)) return this.#isolate(node);
       this.#minority = [];

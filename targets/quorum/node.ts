@@ -2,6 +2,8 @@
  * A node of the store. It is a replica for the keys that the ring assigns to it, coordinates requests of clients, and
  * keeps hints for other replicas. It answers only after the state that the answer depends on is on stable storage.
  */
+
+import { stringifyJson } from '../../harness/core/json.ts';
 import type { Key, Stamped } from '../../histories/vocabularies.ts';
 import type { NodeId, Runtime } from '../runtime.ts';
 import type { NodeStatus, RunningNode } from '../target.ts';
@@ -224,8 +226,8 @@ export class QuorumNode implements RunningNode {
   /** All guarantees depend on unique versions (Lynch and Shvartsman 1997, section 4; Preguica et al. 2012). */
   #noteIssued(key: Key, { stamp: version, value }: Stamped): void {
     this.issued++;
-    // Two removals have the same value.
-    const write = { value, number: this.issued, atMs: this.#runtime.clock.wall() };
+    // The value alone would not tell two removals apart.
+    const write = `value ${stringifyJson(value)}, write ${this.issued} at ${Math.floor(this.#runtime.clock.monotonic() / 1e6)} ms of its clock`;
     this.#runtime.invariant?.({
       name: 'a version names one write',
       kind: 'agreed',

@@ -86,7 +86,7 @@ export class RaftInvariants {
     if (!this.#hasData) return;
     const members = outgoing === null ? voters.join(' ') : `${outgoing.join(' ')} to ${voters.join(' ')}`;
     const value = `checksum ${crc32.buf(state) >>> 0}, term ${lastTerm}, members ${members}`;
-    this.#state({ name: 'replicas agree', kind: 'agreed', key: { index: lastIndex, in: 'snapshot' }, value });
+    this.#state({ name: 'replicas agree', kind: 'agreed', key: { index: lastIndex, kind: 'snapshot' }, value });
   }
 
   #voted(term: number, candidate: NodeId | null): void {
