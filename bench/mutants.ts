@@ -147,7 +147,7 @@ async function main(given: Arguments): Promise<number> {
     console.log([...report, uncounted.join('\n  '), paragraph(totals.join(' '), canvas.width)].join('\n\n'));
   }
   if (values.against !== undefined && left === 0)
-    console.error(comparisonWith(values.against, sameSearches(given), counted));
+    console.error(comparisonWith(values.against, sameSearches(given), subtle, runs));
   const refuted = results.filter((result) => isHarmless(result) && (result.withMonitors || isApart(result)));
   for (const { id, seed } of refuted) console.error(`${id} is labelled harmless, but fails with seed ${seed}`);
   return left > 0 ? INTERRUPTED : Number(refuted.length > 0);

@@ -21,16 +21,16 @@ export interface Pair {
 
 /** The first bug of a row is paired with each other one. No bug is in both halves. */
 const ROWS: readonly (readonly [Pair['half'], Pair['target'], string, ...string[]])[] = [
-  ['tuning', 'raft', 'stale-leader-serves-reads', 'log-not-synced', 'retry-applied-twice'],
-  ['tuning', 'quorum', 'read-not-written-back', 'answered-before-sync', 'older-value-repaired'],
-  ['tuning', 'locks', 'token-not-checked', 'retry-runs-job-twice', 'tokens-of-the-leader'],
-  ['tuning', 'raft', 'candidate-log-not-compared', 'votes-twice', 'retry-applied-twice'],
-  ['tuning', 'quorum', 'answered-before-sync', 'first-answer-returned', 'older-value-repaired'],
-  ['held-out', 'raft', 'answered-before-replication', 'state-not-synced', 'late-request-truncates'],
-  ['held-out', 'quorum', 'sent-writes-counted', 'version-reused-after-restart', 'fewer-answers-suffice'],
-  ['held-out', 'locks', 'tokens-start-anew', 'release-not-verified', 'new-leader-forgets-leases'],
-  ['held-out', 'raft', 'outcome-guessed', 'read-before-own-commit', 'ungranted-vote-counted'],
-  ['held-out', 'quorum', 'removed-without-tombstone', 'versions-by-wall-clock', 'fewer-answers-suffice'],
+  ['tuning', 'raft', 'answered-before-replication', 'state-not-synced', 'late-request-truncates'],
+  ['tuning', 'quorum', 'sent-writes-counted', 'version-reused-after-restart', 'fewer-answers-suffice'],
+  ['tuning', 'locks', 'tokens-start-anew', 'release-not-verified', 'new-leader-forgets-leases'],
+  ['tuning', 'raft', 'outcome-guessed', 'read-before-own-commit', 'ungranted-vote-counted'],
+  ['tuning', 'quorum', 'removed-without-tombstone', 'versions-by-wall-clock', 'fewer-answers-suffice'],
+  ['held-out', 'raft', 'overwritten-entry-acknowledged', 'majority-off-by-one', 'commit-past-last-new-entry'],
+  ['held-out', 'locks', 'held-lock-granted-again', 'expiry-ignores-renewal', 'expiry-by-wall-clock'],
+  ['held-out', 'quorum', 'newest-not-asked-for', 'partial-write-called-failed', 'living-nodes-only'],
+  ['held-out', 'raft', 'log-not-matched', 'read-before-applied', 'sessions-left-out'],
+  ['held-out', 'locks', 'expiry-not-checked', 'reads-unseen-by-the-fence', 'held-lock-granted-again'],
 ];
 
 export const PAIRS: readonly Pair[] = ROWS.flatMap(([half, target, first, ...others]) =>
