@@ -103,9 +103,12 @@ async function repeat(bug: Replayable, invalid: TestResult[], options: ReplayOpt
   return {
     tries,
     doubt: invalid.length > 0 ? hidden : tries > 0 ? REAL_DOUBT : doubt || INTERRUPTED,
-    isJudged: tries > 0,
+    isJudged: tries > (mayStayHidden(bug) ? 0 : invalid.length),
   };
 }
+
+/** Otherwise the acceptance of another bug, which fails earlier in the same run, would make the night green. */
+const mayStayHidden = ({ accepted }: Replayable): boolean => accepted !== null;
 
 const unknownBecause = (result: TestResult): string | undefined =>
   notValid(withAnyVictim(result).checkers)[0]?.[1].because;
@@ -134,7 +137,7 @@ async function simulate(
   if (result === undefined) return { tries: 0, doubt: INTERRUPTED, isJudged: false };
   if (result.valid === false) {
     invalid.push(result);
-    return { tries: 1, doubt: 'Its run now fails in another way, which may hide it.', isJudged: true };
+    return { tries: 1, doubt: 'Its run now fails in another way, which may hide it.', isJudged: mayStayHidden(bug) };
   }
   const exact = exactDoubt(result) ?? unknownBecause(result);
   if (isExact) return { tries: 1, doubt: exact, isJudged: exact === undefined };
@@ -144,7 +147,11 @@ async function simulate(
     : searchNearby({ ...plan, reproduction }, { result, history }, search));
   const doubt = searched.doubt ?? (passing === undefined ? unknownBecause(result) : undefined);
   const hidden = searched.found && 'Another order of its statements fails in another way.';
-  return { tries: 1 + nearby.schedules + nearby.seeds, doubt: doubt ?? hidden, isJudged: doubt === undefined };
+  return {
+    tries: 1 + nearby.schedules + nearby.seeds,
+    doubt: doubt ?? hidden,
+    isJudged: doubt === undefined && (!hidden || mayStayHidden(bug)),
+  };
 }
 
 export function failedReplayOf(

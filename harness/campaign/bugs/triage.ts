@@ -92,9 +92,16 @@ function firstNeeded(groups: readonly Group[]): Sighting | undefined {
     open.find(({ proves }) => proves) ??
     sorted.map(shownOf).find(isOpen) ??
     // The state of a known bug depends on these.
-    open.find(({ replayOf }) => replayOf)
+    open.find(({ replayOf }) => replayOf) ??
+    sorted.flatMap(unlikeAccepted).find(isOpen)
   );
 }
+
+/** An accepted bug must not take in a run that needs other faults, unless shrinking shows that it does not. */
+const unlikeAccepted = ({ proven, members, identity }: Group): readonly Sighting[] =>
+  members.filter(
+    (one) => proven?.accepted && one.isNarrowed && one.circumstances?.before.join() !== identity.needs?.join(),
+  );
 
 /** A run that needs other faults than its group comes first. */
 function leastAlike(groups: readonly Group[]): Sighting | undefined {

@@ -208,6 +208,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
     { campaign: plan, directory, isFresh, failedReplays, skipsReplays: change !== undefined },
     finishOptions,
   );
+  const missing = change === undefined ? [] : [`${change}; start a new campaign`];
   const pool = runPool(jobs);
   const progress = progressOf(journal, session);
   try {
@@ -217,7 +218,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
       store,
       signal: session.io.interrupted,
       refused: new Set(refusals.map(([env]) => env)),
-      otherCode: change && `${change}; start a new campaign`,
+      otherCode: missing[0],
       now: () => performance.now(),
       onRecord: (record) => progress.update(record),
       onStored: (run) => addReport(run, (text) => session.warn(text)),
@@ -235,7 +236,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
   const resume = `npx harness campaign --resume ${shellWord(directory)}`;
   return finishCampaign(
     night,
-    { campaign: plan, records, refusals, directory, resume, jobs: pool.jobs },
+    { campaign: plan, records, missing, refusals, directory, resume, jobs: pool.jobs },
     finishOptions,
   );
 }
