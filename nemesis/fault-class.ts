@@ -7,6 +7,7 @@ import type { FaultOp } from './nemesis.ts';
 
 export const [DELAY, DUPLICATE] = ['a delay or loss', 'a duplicate'];
 export const [RESTART, POWER] = ['a restart', 'a power failure'];
+export const FAULTY_DISK = 'a faulty disk';
 
 /** By family, or by family and the field `fault` or `task` of the decision. Any other family is a class of its own. */
 const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
@@ -26,7 +27,7 @@ const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
   [DUPLICATE]: ['packet:duplicate'],
   [RESTART]: ['kill', 'crash:kill'],
   [POWER]: ['crash', 'disk:lose-unsynced', 'disk:torn-write', 'disk:reorder', 'disk:lose-names'],
-  'a faulty disk': ['disk'],
+  [FAULTY_DISK]: ['disk'],
   'clock skew': ['clock'],
 };
 const CLASSES = new Map(Object.entries(MEMBERS).flatMap(([name, members]) => members.map((one) => [one, name])));

@@ -17,7 +17,9 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
+import type { Roles } from './roles.ts';
 import type { Steps } from './steps.ts';
+import type { Progress, Wait } from './waits.ts';
 
 export type { FaultOp, FaultOutcome } from './faults.ts';
 
@@ -44,6 +46,10 @@ export interface ClusterView {
   readonly effects?: ReadonlySet<LinkEffect>;
   /** The kinds of event that nodes have shown since the first fault waited for one, unless a fault waits for them now. */
   readonly events?: readonly EventKind[];
+  /** @internal Set for the decisions of scenarios. */
+  readonly progress?: Progress | undefined;
+  /** @internal Set for their steps. */
+  readonly roles?: Roles;
 }
 
 /** For a nemesis whose decisions wait for an event of a node. Each of its faults ends by itself. */
@@ -62,6 +68,12 @@ export interface Scenario {
   readonly seconds: number;
   stepOf(op: FaultOp): Nemesis;
   countRounds(): RoundCounter;
+  /** @internal Its waits for the cluster, which are not in `seconds`. */
+  readonly waits?: readonly Wait[];
+  /** @internal For a decision that is no fault, such as a wait: the events to record in its place. */
+  notesOf?(op: FaultOp): readonly FaultOp[] | undefined;
+  /** @internal For trials: the same nemesis without those that have such a step. Undefined if none is left. */
+  without?(isImpossible: (step: Nemesis) => boolean): Nemesis | undefined;
 }
 
 /** Takes each decision of a scenario in one run. The bites of `total` are the rounds that tested it. */

@@ -5,6 +5,7 @@
  */
 import type { Random } from '../harness/core/random.ts';
 import { joinNames } from '../harness/core/wording.ts';
+import { fieldsIn } from '../histories/faults.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import { nodesOf, textOf } from './decision.ts';
 import type { AccessFaults, Membership } from './faults.ts';
@@ -12,6 +13,7 @@ import { type ChangeReport, MemberChanges } from './member-changes.ts';
 import type { ClusterView, FaultOp, Nemesis, NemesisFamily } from './nemesis.ts';
 import { requestsOf } from './requests.ts';
 import type { Traits } from './traits.ts';
+import { drawVictims, type NodeSpec, parseNodeSpec } from './victims.ts';
 
 /**
  * `change-members`: the cluster gets exactly these members. `transfer`: this node becomes the leader. `snapshot`: this
@@ -37,6 +39,8 @@ interface ClusterMembers {
   /** Nodes that are no members. */
   readonly others: readonly NodeId[];
   readonly primaries: readonly NodeId[];
+  /** The member that the shape names. */
+  readonly aim?: NodeId | undefined;
 }
 
 /** The smallest cluster that is left. With one member, nothing could fail any more. */
@@ -51,18 +55,18 @@ const TASKS = {
   remove: {
     action: 'change-members',
     summary: 'removes a member',
-    draw: ({ members }, random) => {
+    draw: ({ members, aim }, random) => {
       if (members.length <= FEWEST_MEMBERS) return undefined;
-      const removed = random.pick(members);
+      const removed = aim ?? random.pick(members);
       return members.filter((node) => node !== removed);
     },
   },
   replace: {
     action: 'change-members',
     summary: 'replaces a member by a node that is none',
-    draw: ({ members, others }, random) => {
+    draw: ({ members, others, aim }, random) => {
       if (others.length === 0) return undefined;
-      const removed = random.pick(members);
+      const removed = aim ?? random.pick(members);
       return [...members.filter((node) => node !== removed), random.pick(others)];
     },
   },
@@ -78,15 +82,15 @@ const TASKS = {
   transfer: {
     action: 'transfer',
     summary: 'hands leadership over to another member',
-    draw: ({ members, primaries }, random) => {
+    draw: ({ members, primaries, aim }, random) => {
       const followers = members.filter((node) => !primaries.includes(node));
-      return followers.length === 0 ? undefined : [random.pick(followers)];
+      return followers.length === 0 ? undefined : [aim ?? random.pick(followers)];
     },
   },
   snapshot: {
     action: 'snapshot',
     summary: 'takes a snapshot of a member',
-    draw: ({ members }, random) => [random.pick(members)],
+    draw: ({ members, aim }, random) => [aim ?? random.pick(members)],
   },
 } as const satisfies Record<string, Task>;
 type TaskName = keyof typeof TASKS;
@@ -111,15 +115,19 @@ export function operatorFamily(supported: readonly OperatorAction[], operate: Op
     summary,
     needs: ['access'],
     shapes: Object.fromEntries(names.map((name) => [name, TASKS[name].summary])),
-    of(shape) {
+    of(shape, services) {
       if (shape === undefined) return operator('operator', names, operate);
-      const name = names.find((known) => known === shape);
-      return name && operator(`operator:${name}`, [name], operate);
+      const [task, member, ...more] = shape.split('+');
+      const name = names.find((known) => known === task);
+      if (member === undefined) return name && operator(`operator:${name}`, [name], operate);
+      const spec =
+        more.length > 0 || name === 'add' || name === 'exchange' ? undefined : parseNodeSpec(member, services);
+      return name && Array.isArray(spec) ? operator(`operator:${shape}`, [name], operate, spec) : undefined;
     },
   };
 }
 
-function operator(name: string, tasks: readonly TaskName[], operate: Operate): Nemesis<'access'> {
+function operator(name: string, tasks: readonly TaskName[], operate: Operate, spec?: NodeSpec): Nemesis<'access'> {
   const changesMembers = tasks.some((task) => TASKS[task].action === 'change-members');
   return {
     name,
@@ -129,8 +137,9 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate): N
     isRequest: true,
     next(view, _previous, random): FaultOp {
       const membership = membershipIn(view);
-      const possible = tasks.flatMap((task) => {
-        const nodes = TASKS[task].draw(membership, random);
+      const [aim] = spec === undefined ? [] : drawVictims(spec, view, membership.members, random);
+      const possible = (spec && aim === undefined ? [] : tasks).flatMap((task) => {
+        const nodes = TASKS[task].draw({ ...membership, aim }, random);
         return nodes === undefined ? [] : [{ task, nodes }];
       });
       const { task, nodes } = possible.length === 0 ? { task: 'nothing', nodes: [] } : random.pick(possible);
@@ -177,6 +186,12 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate): N
       });
     },
   };
+}
+
+/** Takes any decision. */
+export function isChangeOfMembers({ f, value }: FaultOp): boolean {
+  const task = String(fieldsIn(value)?.task);
+  return f === 'operator' && isTask(task) && TASKS[task].action === 'change-members';
 }
 
 const restoreAfterHealing = new WeakMap<AccessFaults, () => void>();

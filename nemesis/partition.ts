@@ -25,6 +25,7 @@ import {
   partitionShapes,
   zoneShapes,
 } from './partition-shapes.ts';
+import { withExampleNodes, withNodesForRoles } from './roles.ts';
 import type { BuiltInFamily } from './traits.ts';
 import { minorityOf } from './victims.ts';
 
@@ -107,9 +108,11 @@ export const partition: BuiltInFamily<'network'> = {
     if (Object.hasOwn(SHAPES, shape)) {
       return partitionNemesis({ name, first: (_name, view, random) => start(name, shape, view, random), withClients });
     }
-    const grudgeOf = parseNamedShape(shape, services);
-    if (grudgeOf === undefined) return undefined;
-    const first: Start = (nemesis, { nodes }) => ({ nemesis, shape: 'named', grudge: grudgeOf(nodes) });
+    if (parseNamedShape(services ? shape : withExampleNodes(shape), services) === undefined) return undefined;
+    const first: Start = (nemesis, view, random) => {
+      const grudgeOf = parseNamedShape(services ? shape : withNodesForRoles(shape, view, random), services);
+      return { nemesis, shape: 'named', grudge: grudgeOf?.(view.nodes) ?? {} };
+    };
     return partitionNemesis({ name, first, withClients });
   },
 };

@@ -1,51 +1,56 @@
 /**
- * A scenario is a nemesis that plays a list of steps, again and again: `pause:n1+n2`, `wait 2`, `kill:n3`, `heal pause`.
- * Each step is an ordinary decision of the built-in nemesis that it names, and is recorded under that name. So reports
+ * A scenario is a nemesis that plays a list of steps, again and again: `pause:leader`, `wait for new leader`, `heal pause`.
+ * Each fault is an ordinary decision of the built-in nemesis that it names, and is recorded under that name. So reports
  * and reproductions do not know scenarios. Only the healing has the scenario's name, with the rounds that counted.
  */
-import { excerptOf, UserError } from '../harness/core/errors.ts';
-import { didYouMean, parseDecimal } from '../harness/core/input.ts';
-import { count } from '../harness/core/wording.ts';
+import { LOAD_OVER } from '../checkers/nemesis.ts';
+import type { Random } from '../harness/core/random.ts';
+import { count, duration } from '../harness/core/wording.ts';
+import { trialEvent, waitEvent } from '../histories/trials.ts';
 import { familyOf, fieldsOf, isStop, textOf } from './decision.ts';
-import { type NemesisFamilies, nodesNamedBy, parseNemeses } from './index.ts';
-import type { FaultOp, FaultOutcome, Nemesis, NemesisFamily, RoundCounter } from './nemesis.ts';
+import { type NemesisFamilies, nodesNamedBy } from './index.ts';
+import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily, RoundCounter, Scenario } from './nemesis.ts';
+import { outageOf } from './outage.ts';
+import { type RoundMemory, rolesIn, rolesOf } from './roles.ts';
+import { type FaultMove, type Move, movesOf, type WaitMove } from './scenario-steps.ts';
 
-const MAX_STEPS = 50;
-const MAX_WAIT_SECONDS = 3_600;
-/** The faults that begin with one decision and last until the next. */
-const FAMILIES = ['partition', 'pause', 'kill', 'clock', 'packet', 'disk'];
-const CHANGING = /^partition:(?:swizzle|shifting)\b/;
+/** A wait is a series of decisions, so that other nemeses go on meanwhile. */
+const POLL_MS = 20;
+/** A system without failover would spend all its time in waits. So after one has failed, those during faults are shorter. */
+const IMPATIENT_SHARE = 1 / 6;
 
-/** A mistake in the step with this index. */
-export class StepError extends UserError {
-  readonly index: number;
-
-  constructor(index: number, message: string) {
-    super(message);
-    this.index = index;
-  }
+export interface Round {
+  readonly moves: readonly Move[];
+  /** The name under which the history notes its beginning. */
+  readonly trial?: string;
 }
 
-/** One decision of a round. */
-interface Move {
-  readonly nemesis: Nemesis;
-  readonly phase: 'start' | 'stop';
-  /** The index of the step that starts the fault. */
-  readonly step: number;
-  /** The time until the next move. Undefined: an interval of the run. */
-  waitMs: number | undefined;
-}
-
-/** A decision with what the next one has to know. Only `f` and `value` are recorded. */
-interface Played extends FaultOp {
-  readonly move: number;
+/** What the next decision has to know. */
+interface State {
+  readonly round: number;
+  /** The index of the next move. */
+  readonly at: number;
   /** The last decision of each nemesis, also from earlier rounds: `disk:corrupt` keeps its victims. */
   readonly last: { readonly [nemesis: string]: FaultOp };
+  readonly memory: RoundMemory;
+  readonly faultMs: number;
+  readonly waitingSinceMs?: number | undefined;
+  readonly isImpatient?: boolean;
+}
+
+/** Only `f` and `value` are recorded, or else the notes. */
+interface Played extends FaultOp {
+  readonly state: State;
+  /** The move that this decision completes. */
+  readonly move?: Move;
+  readonly notes?: readonly FaultOp[];
+  readonly unmet?: string;
+  readonly nextMs: number | undefined;
 }
 
 /** `families` are the built-in nemeses as the target has them. Throws StepError. */
 export function scenarioFamily(name: string, steps: readonly string[], families: NemesisFamilies): NemesisFamily {
-  const nemesis = scenarioNemesis(name, steps, movesOf(steps, families));
+  const nemesis = scenarioNemesis(name, `a scenario: ${steps.join(', ')}`, [{ moves: movesOf(steps, families) }]);
   const { summary, needs } = nemesis;
   return {
     summary,
@@ -62,32 +67,126 @@ export const withSteps = (nemeses: readonly Nemesis[]): readonly Nemesis[] =>
     .flatMap((one) => [...(one.scenario?.steps ?? one.reactions?.nemeses ?? []), one])
     .filter((one, index, all) => all.findIndex(({ name }) => name === one.name) === index);
 
-function scenarioNemesis(name: string, texts: readonly string[], moves: readonly Move[]): Nemesis {
-  const steps = withSteps(moves.map(({ nemesis }) => nemesis));
+export const stepsIn = ({ moves }: Round): readonly Nemesis[] =>
+  moves.flatMap((move) => (move.phase === 'wait' ? [] : move.nemesis));
+
+/** Plays the rounds in turn. After `mostRounds`, it ends the load. */
+export function scenarioNemesis(
+  name: string,
+  summary: string,
+  rounds: readonly Round[],
+  mostRounds?: number,
+): Nemesis & { readonly scenario: Scenario } {
+  const steps = withSteps(rounds.flatMap(stepsIn));
   const stepOf = (op: FaultOp): Nemesis => steps.find((one) => one.name === textOf(op, 'nemesis')) ?? notAStep(op);
-  const seconds = moves.reduce((sum, { waitMs = 0 }) => sum + waitMs, 0) / 1_000;
+  const roundOf = ({ round }: State): Round => rounds[round % rounds.length] ?? notAStep(undefined);
   const named = steps.flatMap((one) => nodesNamedBy(one.name)).map((node) => Number(node.slice(1)));
   return {
     name,
-    summary: `a scenario: ${texts.join(', ')}`,
+    summary,
     needs: [...new Set(steps.flatMap(({ needs }) => needs))],
     fewestNodes: Math.max(...named, ...steps.map(({ fewestNodes = 1 }) => fewestNodes)),
     bites: 'rounds in which each step had an effect',
-    scenario: { steps, seconds, stepOf, countRounds: () => roundCounter(moves) },
-    next(view, previous, random): Played {
-      const { move: before = -1, last = {} } = (previous ?? {}) as Partial<Played>;
-      const move = (before + 1) % moves.length;
-      const { nemesis, phase } = moves[move] ?? notAStep(previous);
-      const own = last[nemesis.name];
-      // A stop repeats the fields of its start. The nemesis itself might change its fault first.
-      const decided = (phase === 'stop' ? own : nemesis.next(view, own, random)) ?? notAStep(previous);
-      const op = { f: `${phase}-${familyOf(nemesis.name)}`, value: { ...fieldsOf(decided), scenario: name } };
-      return { ...op, move, last: { ...last, [nemesis.name]: op } };
+    scenario: {
+      steps,
+      seconds: Math.max(...rounds.map(secondsOf)),
+      waits: rounds.flatMap(({ moves }) => moves.flatMap((move) => (move.phase === 'wait' ? move.wait : []))),
+      stepOf,
+      notesOf: (op) => (op as Played).notes,
+      countRounds: () => roundCounter(roundOf),
     },
-    followUpMs: (op) => moves[(op as Played).move]?.waitMs,
+    next(view, previous, random): Played | undefined {
+      let { state } = (previous ?? {}) as Partial<Played>;
+      if (state !== undefined && state.round === mostRounds) return undefined;
+      if (state === undefined || state.at === roundOf(state).moves.length) {
+        state = nextRound(state, view, rounds.length);
+        if (state.round === mostRounds) return noting(state, [LOAD_OVER], undefined);
+        const { trial } = roundOf(state);
+        if (trial !== undefined) return noting(state, [trialEvent(trial)], 0);
+      }
+      const { moves, trial } = roundOf(state);
+      const move = moves[state.at] ?? notAStep(previous);
+      if (move.phase === 'wait') return playWait(move, state, view, trial !== undefined);
+      return playFault(move, state, { view, random, scenario: name });
+    },
+    followUpMs: (op) => (op as Played).nextMs,
     invoke: (faults, op) => stepOf(op).invoke(faults, op),
     // The runner heals the steps, under their own names.
     heal: async () => ({ bites: 0 }),
+  };
+}
+
+const secondsOf = ({ moves }: Round): number => moves.reduce((sum, { waitMs = 0 }) => sum + waitMs, 0) / 1_000;
+
+/** The turn of each trial moves on by one node, however many trials there are. */
+function nextRound(before: State | undefined, view: ClusterView, trials: number): State {
+  const round = (before?.round ?? -1) + 1;
+  const memory = { turn: (round % trials) + Math.floor(round / trials), hit: [] };
+  const [formerLeader] = rolesOf(view, memory).leader;
+  return { last: {}, faultMs: 0, ...before, round, at: 0, memory: { ...memory, formerLeader } };
+}
+
+const noting = (state: State, notes: readonly FaultOp[], nextMs: number | undefined): Played => ({
+  f: 'note',
+  value: null,
+  state,
+  notes,
+  nextMs,
+});
+
+function playFault(
+  move: FaultMove,
+  state: State,
+  { view, random, scenario }: { readonly view: ClusterView; readonly random: Random; readonly scenario: string },
+): Played {
+  const [{ nemesis, phase }, { last, memory }] = [move, state];
+  const [own, roles] = [last[nemesis.name], rolesOf(view, memory)];
+  // A stop repeats the fields of its start. The nemesis itself might change its fault first.
+  const decided = (phase === 'stop' ? own : nemesis.next({ ...view, roles }, own, random)) ?? notAStep(own);
+  const f = phase === 'request' ? decided.f : `${phase}-${familyOf(nemesis.name)}`;
+  const op = { f, value: { ...fieldsOf(decided), scenario } };
+  const named = phase === 'start' ? rolesIn(nemesis.name) : [];
+  const out = phase === 'start' ? outageOf(op, view.nodes).out : [];
+  const leader = named.includes('leader') ? roles.leader[0] : roles.leader.find((node) => out.includes(node));
+  const victim = named.includes('follower') ? roles.follower[0] : (leader ?? out[0]);
+  const next = {
+    turn: memory.turn,
+    hit: [...memory.hit, ...out],
+    formerLeader: leader ?? memory.formerLeader,
+    victim: victim ?? memory.victim,
+  };
+  const faultMs = view.progress?.nowMs ?? 0;
+  return {
+    ...op,
+    move,
+    nextMs: move.waitMs,
+    state: { ...state, at: state.at + 1, last: { ...last, [nemesis.name]: op }, memory: next, faultMs },
+  };
+}
+
+function playWait(move: WaitMove, state: State, { progress, nodes, primaries }: ClusterView, isTrial: boolean): Played {
+  if (progress === undefined) throw new Error('a wait needs the progress of the run');
+  const [{ wait }, { waitingSinceMs = progress.nowMs, faultMs, memory }] = [move, state];
+  const active = Object.values(state.last).filter(({ f }) => f.startsWith('start-'));
+  const out = active.flatMap((op) => outageOf(op, nodes).out);
+  const writes = progress.writesSince(waitingSinceMs, out);
+  const leaders = primaries.filter((node) => !out.includes(node));
+  const isMet = wait.isMet({ progress, writes, leaders, formerLeader: memory.formerLeader, faultMs });
+  const ms = Math.round(progress.nowMs - waitingSinceMs);
+  const { limitMs = progress.limitMs * (state.isImpatient && active.length > 0 ? IMPATIENT_SHARE : 1) } = wait;
+  if (!isMet && ms < limitMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
+  // A trial sets a limit of its own where a correct system may stall.
+  const hasFailed = !isMet && !(isTrial && wait.limitMs !== undefined);
+  const next = {
+    ...state,
+    at: state.at + 1,
+    waitingSinceMs: undefined,
+    ...(hasFailed && isTrial && { isImpatient: true }),
+  };
+  return {
+    ...noting(next, [waitEvent({ for: wait.text, isMet, ms })], move.waitMs),
+    move,
+    ...(hasFailed && { unmet: `wait for ${wait.text}: not within ${duration(limitMs)}` }),
   };
 }
 
@@ -95,91 +194,37 @@ function notAStep(op: FaultOp | undefined): never {
   throw new Error(`a scenario cannot go on from the decision ${JSON.stringify(op)}`);
 }
 
-/** A round counts if it has reached its end, and each of its faults had an effect between its start and its stop. */
-function roundCounter(moves: readonly Move[]): RoundCounter {
-  let [played, begun, bites] = [0, 0, 0];
+/**
+ * A round counts if it has reached its end, each wait was met, and each fault had an effect between its start and its stop.
+ * Requests are answered later, so it is enough that the cluster has accepted one of each kind by the healing.
+ */
+function roundCounter(roundOf: (state: State) => Round): RoundCounter {
+  let [begun, isSpoilt] = [0, false];
   let noEffect = 'the load ended before its last step: raise --time-limit, or lower --nemesis-interval';
-  const outcomes = new Map<number, FaultOutcome>();
+  const starts = new Map<number, FaultOutcome>();
+  const [completed, accepted] = [[] as Round[], new Set<string>()];
+  const refusedIn = (round: Round) => stepsIn(round).find(({ isRequest, name }) => isRequest && !accepted.has(name));
+  const problemOf = (move: FaultMove, op: FaultOp, outcome: FaultOutcome): string | undefined => {
+    const start = starts.get(move.step);
+    starts.set(move.step, outcome);
+    if (!isStop(op) || outcome.bites + (start?.bites ?? 0) > 0) return undefined;
+    return `${move.nemesis.name}: ${Object(start?.detail).noEffect ?? count(0, move.nemesis.bites)}`;
+  };
   return {
     add(op, outcome) {
-      const { nemesis, step } = moves[played % moves.length] ?? notAStep(op);
-      if (played++ % moves.length === 0) {
-        begun++;
-        outcomes.clear();
-      }
-      const start = outcomes.get(step);
-      if (!isStop(op)) outcomes.set(step, outcome);
-      else if (outcome.bites + (start?.bites ?? 0) > 0) outcomes.delete(step);
-      else noEffect = `step ${step + 1}, ${nemesis.name}: ${Object(start?.detail).noEffect ?? count(0, nemesis.bites)}`;
-      if (played % moves.length === 0 && outcomes.size === 0) bites++;
+      if (outcome.bites > 0) accepted.add(textOf(op, 'nemesis'));
+      const { move, state, unmet } = op as Partial<Played>;
+      if (move === undefined || state === undefined) return;
+      if (begun <= state.round) [begun, isSpoilt] = [state.round + 1, false];
+      const problem = move.phase === 'wait' ? unmet : problemOf(move, op, outcome);
+      if (problem !== undefined && !isSpoilt) [noEffect, isSpoilt] = [`step ${move.step + 1}, ${problem}`, true];
+      if (state.at === roundOf(state).moves.length && !isSpoilt) completed.push(roundOf(state));
     },
-    total: () => ({ bites, detail: { rounds: begun, ...(bites === 0 && { noEffect }) } }),
+    total() {
+      const refused = completed.flatMap((round) => refusedIn(round) ?? []);
+      const bites = completed.length - refused.length;
+      const why = refused[0] === undefined ? noEffect : `${refused[0].name}: ${count(0, refused[0].bites)}`;
+      return { bites, detail: { rounds: begun, ...(bites === 0 && { noEffect: why }) } };
+    },
   };
-}
-
-/** Faults that no step heals end together after the last step: after its wait, or else after an interval of the run. */
-function movesOf(steps: readonly string[], families: NemesisFamilies): readonly Move[] {
-  if (steps.length > MAX_STEPS) throw new StepError(MAX_STEPS, `a scenario has at most ${MAX_STEPS} steps: divide it`);
-  const moves: Move[] = [];
-  let active: readonly Move[] = [];
-  const stop = (ended: readonly Move[]): void => {
-    moves.push(...ended.map((start): Move => ({ ...start, phase: 'stop', waitMs: 0 })));
-    active = active.filter((one) => !ended.includes(one));
-  };
-  for (const [step, text] of steps.entries()) {
-    const [, word, rest = ''] = /^(wait|heal)(?:\s+(.*))?$/s.exec(text.trim()) ?? [];
-    const last = moves.at(-1);
-    try {
-      if (word === 'heal') stop(healedBy(rest, active));
-      else if (word === 'wait') {
-        if (last === undefined) throw new UserError('begin with a fault: --nemesis-interval sets the time before it');
-        last.waitMs = (last.waitMs ?? 0) + waitMsOf(rest);
-      } else {
-        const move: Move = { nemesis: faultOf(text.trim(), families, active), phase: 'start', step, waitMs: 0 };
-        moves.push(move);
-        active = [...active, move];
-      }
-    } catch (error) {
-      throw error instanceof UserError ? new StepError(step, error.message) : error;
-    }
-  }
-  const last = moves.at(-1);
-  if (last === undefined) throw new StepError(0, 'expected at least one fault, such as kill:n1');
-  if (last.waitMs === 0) last.waitMs = undefined;
-  const open = active;
-  stop(open);
-  const end = moves.at(-1);
-  if (open.length > 0 && end !== undefined) end.waitMs = undefined;
-  return moves;
-}
-
-function waitMsOf(text: string): number {
-  const seconds = parseDecimal(text) ?? Number.NaN;
-  if (seconds >= 0.001 && seconds <= MAX_WAIT_SECONDS) return seconds * 1_000;
-  throw new UserError(`wait takes seconds from 0.001 to ${MAX_WAIT_SECONDS}, as in wait 2.5, got ${excerptOf(text)}`);
-}
-
-/** `heal pause:n1` ends that fault, `heal pause` every pause, and `heal all` every fault. */
-function healedBy(text: string, active: readonly Move[]): readonly Move[] {
-  const healed = active.filter(({ nemesis: { name } }) => [name, familyOf(name), 'all'].includes(text));
-  if (healed.length > 0) return healed;
-  const names = active.map(({ nemesis }) => nemesis.name);
-  const advice = names.length === 0 ? 'start it in an earlier step' : `heal ${names.join(', ')} or all`;
-  throw new UserError(`${excerptOf(text)} cannot be healed, because no such fault is active here: ${advice}`);
-}
-
-function faultOf(text: string, families: NemesisFamilies, active: readonly Move[]): Nemesis {
-  const [word = ''] = text.split(/[\s:@,]/);
-  if (!FAMILIES.includes(word)) {
-    const known = [...FAMILIES, 'wait', 'heal'];
-    throw new UserError(`unknown step ${excerptOf(word)}${didYouMean(word, known)}; available: ${known.join(', ')}`);
-  }
-  if (/[\s@,]/.test(text))
-    throw new UserError(`write one fault in each step, without spaces or @, as in pause:n1+n2, got ${excerptOf(text)}`);
-  if (!Object.hasOwn(families, word))
-    throw new UserError(`the target has its own nemesis ${word}, and steps are built-in faults: rename the nemesis`);
-  if (CHANGING.test(text)) throw new UserError(`${text} has steps of its own: write each cut as a step`);
-  if (active.some(({ nemesis }) => nemesis.name === text))
-    throw new UserError(`${text} is still active here: write heal ${text} before it`);
-  return parseNemeses(text, families)[0] ?? notAStep(undefined);
 }

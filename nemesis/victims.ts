@@ -9,6 +9,7 @@ import type { Random } from '../harness/core/random.ts';
 import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import type { ClusterView } from './nemesis.ts';
+import { isRole, withNodesForRoles } from './roles.ts';
 import { drawReplicas, replicasNamed } from './services.ts';
 
 export const nodeSpecs = {
@@ -47,14 +48,15 @@ export const needsZones = (nemesis: string): boolean => /:zone|\+zone(?![\w-])/.
 /** Whether a nemesis such as `kill:primaries` needs nodes that report who leads. */
 export const needsLeader = (nemesis: string): boolean => /[:+]primaries/.test(nemesis);
 
-/** Parses a name, or nodes or services joined by `+`. Returns undefined for anything else. */
+/** Parses a name, or nodes, roles or services joined by `+`. Returns undefined for anything else. */
 export function parseNodeSpec(text: string, services?: readonly NamedService[]): NodeSpec | undefined {
   if (Object.hasOwn(nodeSpecs, text)) return text as keyof typeof nodeSpecs;
   if (services !== undefined) {
     const groups = text.split('+').map((name) => replicasNamed(name, services));
     return groups.every((group) => group !== undefined) ? { groups } : undefined;
   }
-  return /^n\d+(\+n\d+)*$/.test(text) ? text.split('+') : undefined;
+  const words = text.split('+');
+  return words.every((word) => /^n\d+$/.test(word) || isRole(word)) ? words : undefined;
 }
 
 /** The `of` of a family whose shapes are node specs. */
@@ -77,7 +79,7 @@ export function drawNodeSpec(view: Pick<ClusterView, 'nodes' | 'zones' | 'servic
 /** Without a spec, it draws one. */
 export function drawVictims(
   fixed: NodeSpec | undefined,
-  view: Pick<ClusterView, 'nodes' | 'primaries' | 'zones' | 'services'>,
+  view: Pick<ClusterView, 'nodes' | 'primaries' | 'zones' | 'services' | 'members' | 'roles'>,
   candidates: readonly NodeId[],
   random: Random,
 ): NodeId[] {
@@ -90,7 +92,10 @@ export function drawVictims(
     }
     return victims;
   }
-  if (typeof spec !== 'string') return candidates.filter((node) => spec.includes(node));
+  if (typeof spec !== 'string') {
+    const named = view.services ? spec : withNodesForRoles(spec.join('+'), view, random).split('+');
+    return candidates.filter((node) => named.includes(node));
+  }
   const size = view.nodes.length;
   switch (spec) {
     case 'none':

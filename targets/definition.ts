@@ -24,6 +24,7 @@ import type {
   Monitor,
   NodeStatus,
   PlantedBug,
+  Promises,
   RefusedPlan,
   RestartRule,
   RunningNode,
@@ -80,9 +81,11 @@ export interface AnyDefinition extends Deployment, Api {
   readonly nemeses?: { readonly [name: string]: NemesisDefinition } | undefined;
   /**
    * Built-in faults in a given order. The keys are names that `--nemesis` accepts. A step is a fault as in `--nemesis`,
-   * `wait SECONDS` or `heal FAULT`: `['pause:n1+n2', 'wait 2', 'disk:lose-unsynced+n3', 'heal all']`.
+   * `wait SECONDS`, `wait for CONDITION` or `heal FAULT`: `['pause:leader', 'wait for new leader', 'heal all']`.
    */
   readonly scenarios?: { readonly [name: string]: readonly string[] } | undefined;
+  /** What the cluster promises and survives. `consensus` promises all of it, as Raft and Paxos do. */
+  readonly promises?: 'consensus' | Promises | undefined;
 
   /**
    * For a protocol: starts a node. After a restart, `runtime.disk` still has the files of

@@ -10,6 +10,7 @@ import type { AnyWorkload } from '../harness/workloads/workload.ts';
 import type { Finding } from '../histories/finding.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
 import type { NemesisFamily } from '../nemesis/nemesis.ts';
+import type { TrialsFamily } from '../nemesis/trials.ts';
 import type { Inspector } from './api-definition.ts';
 import type { AnyClient, ClientError } from './client.ts';
 import type { NamedService } from './named-service.ts';
@@ -32,6 +33,20 @@ export interface NodeStatus {
   /** The members of the cluster as this node knows them, if they can change. */
   readonly members?: readonly NodeId[];
   readonly detail?: { readonly [name: string]: Json | undefined };
+}
+
+/** What a cluster promises beside the answers to its clients. If one of the first three is left out, its violation is a warning. */
+export interface Promises {
+  /** The term that a node reports never falls, also over a restart. */
+  readonly risingTerms?: boolean | undefined;
+  /** No two nodes report that they lead in the same term. */
+  readonly oneLeaderPerTerm?: boolean | undefined;
+  /** Each connected majority accepts writes within the time for recovery, also if it needs a former victim. */
+  readonly majorityServes?: boolean | undefined;
+  /** The data survives if all nodes are killed. With false, campaigns restart no node. */
+  readonly survivesRestart?: boolean | undefined;
+  /** The data survives if all nodes lose power. With false, campaigns have no faults of disks. */
+  readonly survivesPowerFailure?: boolean | undefined;
 }
 
 /** Returns the members of the cluster according to its latest leader, if the nodes report them. */
@@ -260,6 +275,10 @@ export interface Target {
   readonly workloads: readonly (string | AnyWorkload)[];
   /** The target's own faults, by the names that `--nemesis` accepts. They replace built-in nemeses of the same name. */
   readonly nemeses: { readonly [name: string]: NemesisFamily };
+  /** @internal The nemesis `trials`. Named services have none, because they have no leader. */
+  trials?(): TrialsFamily;
+  /** @internal */
+  readonly promises?: Promises;
   /** The nodes that clients contact. The default is all of them. */
   readonly contacts?: readonly NodeId[] | undefined;
   /** Undefined if the nodes are all alike, and named n1, n2 and so on. */

@@ -5,15 +5,25 @@
  */
 import { resolveNemesis, traitsOf } from '../../nemesis/index.ts';
 import type { Classic } from '../../nemesis/traits.ts';
+import { isTrials, TRIALS } from '../../nemesis/trials.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, EPISODES_BY_DEFAULT } from '../plan/plan.ts';
-import { type Amount, choices, DRAWS_WITHOUT_CLASSICS, type Entry, isRealTime, range } from './entry.ts';
+import {
+  type Amount,
+  choices,
+  DRAWS_WITHOUT_ADVERSARY,
+  DRAWS_WITHOUT_CLASSICS,
+  type Entry,
+  isFixed,
+  isRealTime,
+  range,
+} from './entry.ts';
 import { drawPlan } from './swarm.ts';
-import type { Way } from './ways.ts';
+import { TRIALS_WAY, type Way } from './ways.ts';
 
 /** The decisions of a nemesis are 0.5 to 1.5 times `seconds / decisions` apart. */
 interface Size {
@@ -76,12 +86,31 @@ export function classicsOf(entry: Entry, target: Target): readonly ClassicWay[] 
 export const repeatedClassics = (entry: Entry, target: Target): readonly Way[] =>
   classicsOf(entry, target).flatMap((way) => (way.inMix === undefined ? [] : { ...way, name: way.inMix }));
 
+const FIRST_TRIALS: Way = {
+  ...TRIALS_WAY,
+  name: `${PREFIX}trials`,
+  trials: 'in order',
+  extremes: 0,
+  amounts: { ...TRIALS_WAY.amounts, nodes: choices(3) },
+};
+
+/** A user who sets the length of runs or the interval of faults gets faults by the clock. */
+export const playsTrials = (entry: Entry, target: Target): boolean =>
+  isRealTime(entry) &&
+  (entry.draws?.version ?? 0) > DRAWS_WITHOUT_ADVERSARY &&
+  !speaksMaelstrom(target) &&
+  isTrials(TRIALS, target.nemeses) &&
+  !['timeLimitSeconds', 'nemesisIntervalSeconds'].some((field) => isFixed(entry, field)) &&
+  isDrawable(entry, FIRST_TRIALS, target);
+
 function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const sizes = isRealTime(entry) ? IN_REAL_TIME : isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
-  const offered = offeredClassics(entry, target);
+  const hasTrials = playsTrials(entry, target);
+  // Trials have the other simple faults, without a new cluster for each.
+  const offered = offeredClassics(entry, target).filter(({ length }) => !hasTrials || length === 'interruption');
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
-    wayOf(entry, sizes.calm, { name: 'no fault' }),
+    hasTrials ? FIRST_TRIALS : wayOf(entry, sizes.calm, { name: 'no fault' }),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),
     ),

@@ -7,10 +7,12 @@ import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversa
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
+import { trialsWith } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
-import { adversaryWith, meansWithin, survives } from '../plan/survived-faults.ts';
+import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
 import { type Amount, drawAmount, drawableShapes, type Entry, isFixed, isRealTime } from './entry.ts';
 import type { Way } from './ways.ts';
 
@@ -28,6 +30,7 @@ export interface FaultDraw {
 /** Returns the value of `--nemesis`: whole families or their shapes, each with its own interval. */
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
+  if (way.trials !== undefined) return drawnTrials(draw, random);
   const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
@@ -88,6 +91,14 @@ export function meansOf(entry: Entry, variant: Variant, target: Target): readonl
   if (isFixed(entry, 'nemeses')) return meansWithin(variant, target, entry.nemeses);
   // Chosen settings have no variant, and their entry has the faults that the target promises.
   return meansWithin(entry.settings === null ? variant : { faults: entry.nemeses }, target);
+}
+
+/** Throws UserError. */
+function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: Random): string {
+  const { offers } = environmentOf(target, entry.env, entry.options);
+  const words = trialsWithin(target, { nodes, offers }, (name) => mayDraw(entry, variant, name));
+  if (words.length === 0) throw new UserError('no trial is allowed');
+  return trialsWith(way.trials === 'shuffled' ? random.shuffle(words) : words);
 }
 
 function sureFaults(

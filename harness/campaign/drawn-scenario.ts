@@ -10,6 +10,8 @@ const INTERVALS = 3;
 /** For one step itself, such as the start of a real process. */
 const STEP_SECONDS = { real: 3, simulated: 0.2 };
 
+const USUAL_WAIT_SECONDS = 10;
+
 interface Context {
   readonly entry: Entry;
   readonly target: Target;
@@ -30,7 +32,8 @@ export function withRoomForScenario(drawn: PlanOptions, { entry, target, variant
   const nodes = isFixed(entry, 'nodes') || target.services ? drawn.nodes : Math.max(drawn.nodes, fewestNodes);
   if (variant.nodes?.includes(nodes) === false) throw new UserError(`scenario ${name} needs ${nodes} nodes`);
   const stepsSeconds = scenario.steps.length * STEP_SECONDS[isRealTime(entry) ? 'real' : 'simulated'];
-  const round = Math.ceil(scenario.seconds + stepsSeconds + INTERVALS * everySeconds);
+  const waitsSeconds = (scenario.waits?.length ?? 0) * USUAL_WAIT_SECONDS;
+  const round = Math.ceil(scenario.seconds + waitsSeconds + stepsSeconds + INTERVALS * everySeconds);
   const timeLimitSeconds = Math.max(drawn.timeLimitSeconds, isFixed(entry, 'timeLimitSeconds') ? 0 : round);
   if (timeLimitSeconds <= scenario.seconds) throw new UserError(`scenario ${name} needs a time limit of ${round} s`);
   return { ...drawn, nemesis, nodes, timeLimitSeconds };

@@ -47,6 +47,7 @@ interface DriveOptions {
 
 const MS_PER_MINUTE = 60_000;
 const TIME_POLL_MS = 200;
+const TRIALS_SECONDS = { fewest: 5, spare: 5 };
 
 export function driveCampaign(options: DriveOptions): Promise<void> {
   return new CampaignDriver(options).run();
@@ -132,7 +133,9 @@ class CampaignDriver {
     return this.#realLane.run(this.#realTasks(), {
       // The first run begins in any case.
       mayBegin: (task, isAlone) =>
-        !this.#refused.has(task.plan.env) && ((isAlone && !this.#hasRunIn('real')) || this.#endOf(task) <= untilMs),
+        !this.#refused.has(task.plan.env) &&
+        ((isAlone && !this.#hasRunIn('real')) || this.#endOf(this.#fitted(task, untilMs)) <= untilMs),
+      fitted: (task) => this.#fitted(task, untilMs),
       onFinished: async (finished) => {
         this.#finish(finished);
         const run = finished.task.stored?.run ?? null;
@@ -163,8 +166,17 @@ class CampaignDriver {
   /** When a run would end that begins now. The latest run of its entry tells how long the start and the recovery take. */
   #endOf({ plan, drawn }: CampaignTask): number {
     const latest = this.#options.journal.records.findLast(({ entry }) => entry === drawn.entry);
-    const extraMs = latest === undefined ? 0 : latest.wallMs - 1_000 * this.#task(latest).plan.timeLimitSeconds;
+    const extraMs =
+      latest === undefined ? 0 : latest.wallMs - 1_000 * (latest.changed ?? this.#task(latest).plan).timeLimitSeconds;
     return this.#atMs + 1_000 * plan.timeLimitSeconds + Math.max(0, extraMs);
+  }
+
+  /** Trials can end at any time, so they take what is left of it. */
+  #fitted(task: CampaignTask, untilMs: number): CampaignTask {
+    const excess = Math.ceil((this.#endOf(task) - untilMs) / 1_000) + TRIALS_SECONDS.spare;
+    if (task.drawn.way?.trials === undefined || excess <= 0) return task;
+    const timeLimitSeconds = Math.max(TRIALS_SECONDS.fewest, task.plan.timeLimitSeconds - excess);
+    return { ...task, plan: { ...task.plan, timeLimitSeconds } };
   }
 
   /** Without any run a lane would have no verdict, so its first one may take longer. */
@@ -202,11 +214,16 @@ class CampaignDriver {
 
   /** Aborted runs do not get here. The campaign repeats them when it is resumed. */
   #finish(finished: Finished<CampaignTask>): void {
-    const { runNumber, drawn, stored } = finished.task;
+    const { runNumber, drawn, stored, plan } = finished.task;
+    const changed = plan !== drawn.plan && stored && { nemesis: plan.nemesis, timeLimitSeconds: plan.timeLimitSeconds };
     const done = { ...runNumber, drawn, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {
       const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
-      this.#record({ ...recordOf(done, outcome), ...(stored && { without: stored.without }) });
+      this.#record({
+        ...recordOf(done, outcome),
+        ...(stored && { without: stored.without }),
+        ...(changed && { changed }),
+      });
       return;
     }
     const { error } = finished;

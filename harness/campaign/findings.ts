@@ -17,11 +17,11 @@ import type { Storing } from './bugs/examine.ts';
 import { isSimulated, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { shownOf } from './bugs/triage.ts';
-import { type Campaign, drawRun } from './campaign.ts';
+import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
 import { classicOf } from './classics.ts';
 import type { BugRow } from './database.ts';
-import { withoutNemeses } from './real-lane.ts';
+import { planOfRecord } from './real-lane.ts';
 import type { FailureGroup } from './totals.ts';
 
 /** The drawn runs that are not valid for one reason. */
@@ -164,7 +164,7 @@ export function findingOf(tracked: TrackedBug, bug: Bug, cwd: string): readonly 
 
 /** For runs that are unknown, or have crashed the harness. */
 export function doubtOf(campaign: Campaign, failing: FailureGroup, run: string | null): Finding {
-  const plan = withoutNemeses(drawRun(campaign, failing.best).plan, failing.best.without ?? []);
+  const plan = planOfRecord(campaign, failing.best);
   return { failing, replay: replayLine(plan), run, shrunk: null, regression: null };
 }
 

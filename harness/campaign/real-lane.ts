@@ -5,19 +5,22 @@
 
 import { StartFailure } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { failsAs, failuresOf } from '../runner/failure.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest, warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
+import { trialAlone } from '../search/real-runs.ts';
 import { outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
-import type { DrawnRun } from './campaign.ts';
+import { type Campaign, type DrawnRun, drawRun } from './campaign.ts';
 import { drawsVictims, type Entry } from './entry.ts';
-import { outcomeOf as kindOf } from './record.ts';
+import { outcomeOf as kindOf, type RunRecord } from './record.ts';
 
 /** Most real runs wait most of the time. The load of the machine decides how many of these places are used. */
 const RUNS_PER_JOB = 8;
@@ -39,6 +42,8 @@ export interface RealLaneOptions extends RealRunOptions {
 interface Turns<T extends RealTask> {
   /** Asked before a run waits for its seat, and again when it has one. */
   mayBegin(task: T, isAlone: boolean): boolean;
+  /** The task as it runs if it begins now. */
+  fitted?(task: T): T;
   /** Aborted runs do not get here. */
   onFinished(finished: Finished<T>): Promise<void>;
 }
@@ -51,6 +56,8 @@ export class RealLane {
   readonly #runs: RealRuns;
   /** By entry. Undefined: its runs go one at a time. */
   readonly #runners = new Map<number, Runner | undefined>();
+  /** The trials that have failed alone, each with its entry and its symptom. */
+  readonly #confirmed = new Set<string>();
 
   constructor(options: RealLaneOptions) {
     this.#options = options;
@@ -58,7 +65,7 @@ export class RealLane {
     this.#runs = new RealRuns({ ...options, signal: this.#signal });
   }
 
-  async run<T extends RealTask>(tasks: Iterable<T>, { mayBegin, onFinished }: Turns<T>): Promise<void> {
+  async run<T extends RealTask>(tasks: Iterable<T>, { mayBegin, fitted, onFinished }: Turns<T>): Promise<void> {
     const crowd = new SideBySide(RUNS_PER_JOB * this.#options.jobs);
     const running = new Set<Promise<void>>();
     let passedOver = 0;
@@ -70,7 +77,7 @@ export class RealLane {
         const seat = fits() ? await crowd.enter(runner === undefined) : undefined;
         if (seat !== undefined && fits()) {
           passedOver = 0;
-          const run: Promise<void> = this.#runSeated(task, { seat, crowd, runner })
+          const run: Promise<void> = this.#runSeated(fitted?.(task) ?? task, { seat, crowd, runner })
             .then((finished) => finished && onFinished(finished))
             .catch((error: unknown) => this.#failed.abort(error))
             .finally(() => running.delete(run));
@@ -99,14 +106,41 @@ export class RealLane {
     task: T,
     { seat, crowd, runner }: { readonly seat: Seat; readonly crowd: SideBySide; readonly runner: Runner | undefined },
   ): Promise<Finished<T> | undefined> {
-    const first = await this.#runOnce(task, runner);
+    const whole = await this.#runOnce(task, runner);
+    const first = whole && (await this.#withTrialAlone(whole, runner));
     const alone = first !== undefined && mayBeDisturbed(first, seat) ? crowd.enter(true) : undefined;
     seat.leave();
     if (first === undefined || alone === undefined) return first;
     const own = await alone;
-    const again = this.#signal.aborted ? undefined : await this.#runOnce(task, runner);
+    const again = this.#signal.aborted ? undefined : await this.#runOnce(first.task, runner);
     own.leave();
     return this.#better(first, again, seat);
+  }
+
+  /** Repeats a failed trial in a new cluster. That run takes the place of the long one, if it has all its violations. */
+  async #withTrialAlone<T extends RealTask>(whole: Finished<T>, runner: Runner | undefined): Promise<Finished<T>> {
+    const { task, outcome } = whole;
+    const { failedIn, begun = 0 } = outcome?.result?.tested?.trials ?? {};
+    if (outcome === undefined || failedIn === undefined || this.#signal.aborted) return whole;
+    const plan = { ...task.plan, nemesis: trialAlone(task.plan, failedIn) };
+    if (begun === 1) return { ...whole, task: { ...task, plan } };
+    const failures = failuresOf(outcome.problems);
+    const key = JSON.stringify([task.drawn.entry, failedIn, failures.map(({ shape }) => shape)]);
+    if (this.#confirmed.has(key)) return whole;
+    const alone = await this.#runOnce({ ...task, plan }, runner);
+    const again = alone?.outcome;
+    const isSame =
+      alone !== undefined && again !== undefined && failures.every((failure) => failsAs(again.problems, failure));
+    discard({ run: (isSame ? whole : alone)?.task.stored?.run ?? null }, this.#options);
+    if (!isSame) return whole;
+    this.#confirmed.add(key);
+    const both = {
+      ...trialsAndWarningsIn([outcome, again]),
+      nemesis: outcome.nemesis,
+      faults: outcome.faults + again.faults,
+      operations: outcome.operations + again.operations,
+    };
+    return { task: alone.task, outcome: { ...again, ...both }, cpuMs: 0 };
   }
 
   /** Undefined if the run was aborted. */
@@ -209,6 +243,10 @@ export function withoutNemeses<T extends Pick<TestPlan, 'nemesis'>>(plan: T, nam
   const remaining = plan.nemesis.split(',').filter((text) => !names.includes(nameOf(text)));
   return { ...plan, nemesis: remaining.join(',') || 'none' };
 }
+
+/** The plan with which a recorded run was made. */
+export const planOfRecord = (campaign: Campaign, record: RunRecord): TestPlan =>
+  withoutNemeses({ ...drawRun(campaign, record).plan, ...record.changed }, record.without ?? []);
 
 export const nemesesIn = ({ nemesis }: Pick<TestPlan, 'nemesis'>): readonly string[] => nemesis.split(',').map(nameOf);
 const nameOf = (text: string): string => text.split('@')[0] ?? text;

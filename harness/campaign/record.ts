@@ -7,10 +7,12 @@
 import { familyOf } from '../../nemesis/decision.ts';
 import { WITHOUT_RULES } from '../episodes/serial/verdict.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
 import { failureOf } from '../runner/failure.ts';
 import { hasMissedLeader } from '../runner/missed-leader.ts';
+import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { LOST_WORKER, type RunOutcome } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
 import type { Way } from './ways.ts';
@@ -44,6 +46,10 @@ export interface RunRecord extends RunNumber {
   readonly notReached?: readonly string[];
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
   readonly changedMeanings?: readonly string[];
+  /** What the nemesis `trials` has done. */
+  readonly trials?: TrialCounts;
+  /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
+  readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** Why the run is not valid; null if it is. */
@@ -58,6 +64,8 @@ export interface RunRecord extends RunNumber {
   readonly under: readonly string[];
   /** Nemeses of the drawn plan that were left out, because the environment does not support them. */
   readonly without?: readonly string[];
+  /** Replaces these fields of the drawn plan: trials end with the campaign, and a failed one is repeated alone. */
+  readonly changed?: Pick<TestPlan, 'nemesis' | 'timeLimitSeconds'>;
   /** The folder of the run; null for runs that can be repeated, and are not stored. */
   readonly run: string | null;
   /** Duration of the campaign until the end of this run. */
@@ -95,6 +103,7 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     faults: outcome.faults,
     bit: effectiveFamilies(outcome),
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
+    ...trialsAndWarningsIn([outcome]),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
     cause: causeOf(outcome, doubtsIn(outcome, way)),

@@ -9,10 +9,12 @@ import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { isReaction } from '../../nemesis/cue.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
+import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
-import { nemesesOf } from '../definitions/names.ts';
+import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
+import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
 import { faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
@@ -101,6 +103,11 @@ function injects({ entry, target, variant }: Scope, name: string): boolean {
   if (name === 'none' || faultsOf(entry, variant).includes(name)) return true;
   if (isAdversary(name, target.nemeses))
     return meansFor(name).every((one) => meansOf(entry, variant, target).includes(one));
+  if (isTrials(name, target.nemeses)) {
+    const room = { nodes: target.maximumNodes, offers: environmentOf(target, entry.env, entry.options).offers };
+    const allowed = trialsWithin(target, room, (fault) => mayDraw(entry, variant, fault));
+    return wordsOfTrials(name).names.every((one) => allowed.includes(one));
+  }
   if (!mayDraw(entry, variant, name)) return false;
   // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;

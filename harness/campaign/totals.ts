@@ -9,6 +9,7 @@ import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
+import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { symptomKey, symptomOf } from './bugs/identity.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
@@ -42,6 +43,10 @@ export interface Totals {
   readonly notReached: readonly string[];
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
   readonly changedMeanings?: readonly string[];
+  /** What the nemesis `trials` has done. */
+  readonly trials?: TrialCounts;
+  /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
+  readonly warnings?: { readonly [kind: string]: string };
   /** The same as `notTried`, once there are so many runs that this makes the verdict unknown. */
   readonly toothless: readonly string[];
   /** Failures by their cause, the most frequent first. */
@@ -118,12 +123,13 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     notTried: records.length < MIN_RUNS ? ineffective.filter((family) => !asParts.includes(family)) : ineffective,
     notReached: notReachedIn(records),
     ...changedMeaningsIn(records),
+    ...trialsAndWarningsIn(records),
     toothless: records.length < MIN_RUNS ? [] : ineffective,
     failures: failuresIn(records),
     failedReplays: [],
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
-    missing: [...missing, ...new Set(records.flatMap(({ otherCode }) => otherCode ?? []))],
+    missing: [...new Set([...missing, ...records.flatMap(({ otherCode }) => otherCode ?? [])])],
   };
 }
 

@@ -42,6 +42,8 @@ export interface Way {
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
   /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
   readonly adversarySteps?: number;
+  /** Its runs play all trials that are allowed. A frequent bug ends each run, so later ones have another order. */
+  readonly trials?: 'in order' | 'shuffled';
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
   /** Its runs may be too small for a checker to have anything to judge. */
@@ -325,3 +327,24 @@ export const REAL_WAYS: readonly Way[] = [
   },
   { ...FIRST_WAY, share: 25, extremes: 1 },
 ];
+
+/** Writes end most waits of trials, so a high rate makes them short. */
+export const TRIALS_WAY: Way = {
+  ...REAL,
+  name: 'trials',
+  share: 150,
+  trials: 'shuffled',
+  amounts: {
+    nodes: choices(3, 3, 3, 5),
+    clients: choices(10),
+    rate: choices(120),
+    timeLimitSeconds: choices(90),
+    keyCount: choices(2, 3, 5),
+    opsPerKey: choices(50, 100),
+    opTimeoutSeconds: choices(5),
+  },
+  failoverSeconds: [0.3],
+  nemesisCounts: [0],
+  zones: 0,
+  readBack: 1,
+};

@@ -86,7 +86,8 @@ export function workloadOf(target: Target, name: string | undefined = workloadNa
 }
 
 /** The nemeses that can be used with this target, by name: the built-in ones and its own. */
-export const nemesesOf = ({ nemeses }: Target): { readonly [name: string]: NemesisFamily } => ({
+export const nemesesOf = ({ nemeses, trials }: Target): { readonly [name: string]: NemesisFamily } => ({
   ...builtInNemeses,
   ...nemeses,
+  ...(trials && !Object.hasOwn(nemeses, 'trials') && { trials: trials() }),
 });

@@ -4,16 +4,31 @@ import { diskOfServices } from '../../nemesis/disk.ts';
 import { isBuiltInName, type NemesisFamilies, nemeses, nodesNamedBy } from '../../nemesis/index.ts';
 import { namingServices } from '../../nemesis/named-families.ts';
 import { outsideFamily } from '../../nemesis/outside.ts';
-import { StepError, scenarioFamily } from '../../nemesis/scenario.ts';
+import { scenarioFamily } from '../../nemesis/scenario.ts';
+import { StepError } from '../../nemesis/scenario-steps.ts';
+import { type TrialsFamily, trialsFamily } from '../../nemesis/trials.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
 import { servicesOf } from '../placeholders/named-services.ts';
+import { nemesesOf } from './nemesis.ts';
 import type { Problem } from './problems.ts';
 import { MAX_NODES } from './services.ts';
 
-export function scenariosOf(definition: AnyDefinition): NemesisFamilies {
+/** `own` are the nemeses of the target. */
+export function scenariosOf(definition: AnyDefinition, own: NemesisFamilies): NemesisFamilies {
   const entries = Object.entries(definition.scenarios ?? {});
-  return Object.fromEntries(entries.map(([name, steps]) => [name, scenarioFamily(name, steps, faultsOf(definition))]));
+  return Object.fromEntries(
+    entries.map(([name, steps]) => [name, scenarioFamily(name, steps, faultsOf(definition, own))]),
+  );
+}
+
+/** They are parsed on demand, because each command makes all built-in targets. */
+export function trialsOf(definition: AnyDefinition, own: NemesisFamilies): () => TrialsFamily {
+  let family: TrialsFamily | undefined;
+  return () => {
+    family ??= trialsFamily(faultsOf(definition, own));
+    return family;
+  };
 }
 
 /** Its shapes name hosts, and no services. */
@@ -32,7 +47,7 @@ export function* scenarioProblems(definition: AnyDefinition): Generator<Problem>
     if (isBuiltInName(name) || Object.hasOwn(own, name))
       yield { path, text: `--nemesis ${name} has a meaning already: choose another name` };
     try {
-      scenarioFamily(name, steps, faultsOf(definition));
+      scenarioFamily(name, steps, faultsOf(definition, nemesesOf(definition, undefined)));
     } catch (error) {
       if (!(error instanceof StepError)) throw error;
       yield { path: [...path, error.index], text: error.message };
@@ -49,12 +64,12 @@ export function* scenarioProblems(definition: AnyDefinition): Generator<Problem>
 }
 
 /** Without those that the target replaces, because a reproduction would find the target's own under their names. */
-function faultsOf(definition: AnyDefinition): NemesisFamilies {
+function faultsOf(definition: AnyDefinition, { operator }: NemesisFamilies): NemesisFamilies {
   const ofServices = definition.start === undefined && { disk: diskOfServices };
   const all = {
     ...nemeses,
     ...ofServices,
-    ...namingServices({}, servicesOf(definition)),
+    ...namingServices(operator ? { operator } : {}, servicesOf(definition)),
     ...outsideNemeses(definition),
   };
   return Object.fromEntries(Object.entries(all).filter(([name]) => !Object.hasOwn(definition.nemeses ?? {}, name)));

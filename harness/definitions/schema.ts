@@ -515,6 +515,21 @@ export const definitionSchema = strictFields({
     ),
     "expected scenarios such as { outage: ['kill:all', 'wait 5'] }",
   ).optional(),
+  promises: z
+    .union(
+      [
+        z.literal('consensus'),
+        z.strictObject({
+          risingTerms: z.boolean('expected true or false').optional(),
+          oneLeaderPerTerm: z.boolean('expected true or false').optional(),
+          majorityServes: z.boolean('expected true or false').optional(),
+          survivesRestart: z.boolean('expected true or false').optional(),
+          survivesPowerFailure: z.boolean('expected true or false').optional(),
+        }),
+      ],
+      'expected consensus, or promises such as { majorityServes: true, survivesRestart: false }',
+    )
+    .optional(),
   isolation: z
     .union([level, byName(level, LEVEL)], { error: `${LEVEL}, or one for each value of the setting isolation` })
     .optional(),

@@ -19,12 +19,13 @@ import { accessOfApi, workloadOfApi } from './api.ts';
 import { foreignDatabase } from './api-checks.ts';
 import { ApiClient } from './api-client.ts';
 import { blindSpotsOf } from './blind-spots.ts';
+import { promisedVariants, promisesOf } from './cluster-promises.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
 import { unreachableStandIn } from './outside-checks.ts';
 import { errorAt, type FieldPath, type Source } from './problems.ts';
-import { outsideNemeses, scenariosOf } from './scenarios.ts';
+import { outsideNemeses, scenariosOf, trialsOf } from './scenarios.ts';
 import { localCommands, missingProgram, simulationObstacle, writtenLaunch } from './service.ts';
 import { MAX_NODES, partsOf, pathInFile, systemOf, withSchemaPaths } from './services.ts';
 import { UserClient } from './user-client.ts';
@@ -55,6 +56,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const size = services?.flatMap(({ nodes }) => nodes).length;
   const programs = parts.flatMap(localCommands).flatMap((command) => wordsOf(command).slice(0, 1));
   const areServers = programs.map((program) => serverOf(program) !== undefined);
+  const own = nemesesOf(definition, code);
   const release = releaseOf(definition);
   const isSingle = definition.nodes === 1 && release !== '0.2.0';
   return {
@@ -82,13 +84,15 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     },
     logRules: { forbidden: definition.forbiddenLogs ?? [], allowed: definition.allowedLogs ?? [] },
     hasAttempts: definition.attemptOf !== undefined,
-    variants: definition.variants ?? [],
+    variants: promisedVariants(definition, workloads, own),
     settings,
     nemeses: {
-      ...namingServices(nemesesOf(definition, code), services),
+      ...namingServices(own, services),
       ...outsideNemeses(definition),
-      ...scenariosOf(definition),
+      ...scenariosOf(definition, own),
     },
+    ...(services === undefined && { trials: trialsOf(definition, own) }),
+    promises: promisesOf(definition, origin === undefined),
     refuse(chosen, plan) {
       const problem =
         definition.refuse?.(chosen, plan) ?? (ofApi[0] ?? builtInWorkload(plan.workload))?.refuse?.(chosen);

@@ -273,6 +273,8 @@ export interface ClusterReport {
   readonly notReached?: readonly string[];
   /** @internal Where 0.2.0 would have made this run in another way. */
   readonly changedMeanings?: readonly ChangedMeaning[];
+  /** @internal What would break a promise that the target has not made, by its kind. The runner adds this. */
+  readonly warnings?: { readonly [kind: string]: string };
   /** The names that simulated processes looked up in vain, such as that of a payment provider. */
   readonly unknownHosts?: readonly string[];
   /** What the nodes logged as errors, the most frequent one first. The runner adds this. */

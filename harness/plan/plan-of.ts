@@ -42,7 +42,7 @@ import {
   type TestPlan,
   threadsOf,
 } from './plan.ts';
-import { withPromisedMeans } from './survived-faults.ts';
+import { withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -63,12 +63,15 @@ export function planOf(options: PlanOptions): TestPlan {
   });
   if (objection !== undefined) throw new UserError(objection);
   const environment = checkedEnvironment(target, options);
-  const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options }), target, {
+  const run = {
     env: environment.name,
+    offers: environment.offers,
     workload: workload.name,
     settings,
     nodes: options.nodes,
-  });
+  };
+  const withTrials = { ...options, nemesis: withPromisedTrials(options.nemesis, target, run) };
+  const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options: withTrials }), target, run);
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
   return {
     version: RUN_VERSION,

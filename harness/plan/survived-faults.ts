@@ -1,11 +1,13 @@
-/** Tells which faults a target promises to survive, and keeps the adversary within them. */
+/** Tells which faults a target promises to survive, and keeps the adversary and the trials within them. */
 import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
+import { isTrials, NO_PROBE, PROBE_FAULT, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { nemesesOf } from '../definitions/names.ts';
+import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
 
@@ -63,7 +65,7 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
     }
     const [, ...words] = name.split(/[:+]/);
     if (!words.every((word) => word.includes('='))) return text;
-    const means = promisedMeans(target, plan);
+    const means = promised(target, plan, (variant) => meansWithin(variant, target));
     if (means.length > 0) return [adversaryWith(means, ...words), ...interval].join('@');
     throw new UserError(
       `${target.name} promises to survive no fault of the adversary with these options: name what it may use, as in ${ADVERSARY}:partition+kill`,
@@ -72,10 +74,54 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
   return nemesis.split(',').map(limited).join(',');
 }
 
+/** The words for a shape of `trials` whose faults are all allowed and possible. Empty if no trial is. */
+export function trialsWithin(
+  target: Target,
+  { nodes, offers }: Room,
+  isAllowed: (name: string) => boolean,
+): readonly string[] {
+  const names = (target.trials?.().trials ?? [])
+    .filter(
+      ({ fewestNodes, faults }) =>
+        fewestNodes <= nodes && faults.every(({ needs }) => needs.every((kind) => offers.has(kind))),
+    )
+    .filter(({ name, faults }) => isAllowed(trialsWith([name])) || faults.every((fault) => isAllowed(fault.name)))
+    .map(({ name }) => name);
+  const probes = offers.has('pause') && (isAllowed(PROBE_FAULT) || isAllowed(TRIALS));
+  return names.length === 0 || probes ? names : [...names, NO_PROBE];
+}
+
+type Room = Pick<TestPlan, 'nodes'> & Pick<Environment, 'offers'>;
+
+/** Gives `trials` without names those that fit the plan and the promise of the target. Throws UserError. */
+export function withPromisedTrials(nemesis: string, target: Target, plan: Promised & Room): string {
+  const limited = (text: string): string => {
+    const { names, options } = wordsOfTrials(text);
+    if (!isTrials(text.trim().replace(/@.*/, ''), target.nemeses) || names.length > 0) return text;
+    const words = promised(target, plan, (variant) => trialsWithin(target, plan, (name) => survives(variant, name)));
+    if (words.length === 0)
+      throw new UserError(
+        `no trial fits ${target.name} here, because trials need nodes that are alike, and faults that they survive: name other nemeses`,
+      );
+    const isAll =
+      words.join() ===
+      target
+        .trials?.()
+        .trials.map(({ name }) => name)
+        .join();
+    return isAll ? text : trialsWith([...new Set([...words, ...options])]);
+  };
+  return nemesis.split(',').map(limited).join(',');
+}
+
 type Promised = Pick<TestPlan, 'env' | 'workload' | 'settings' | 'nodes'>;
 
 /** The widest promise of the variants that contain the plan, or else the narrowest of those that differ least from it. */
-function promisedMeans(target: Target, { workload, settings, nodes }: Promised): readonly Means[] {
+function promised<T>(
+  target: Target,
+  { workload, settings, nodes }: Promised,
+  within: (promise: Pick<Variant, 'faults'>) => readonly T[],
+): readonly T[] {
   const differences = (variant: Variant): number =>
     Number(variant.nodes?.includes(nodes) === false) +
     Object.entries(settings).filter(
@@ -83,6 +129,6 @@ function promisedMeans(target: Target, { workload, settings, nodes }: Promised):
     ).length;
   const variants = target.variants.filter(({ workloads }) => workloads.includes(workload));
   const least = Math.min(...variants.map(differences));
-  const nearest = variants.filter((one) => differences(one) === least).map((one) => meansWithin(one, target));
-  return nearest.sort((a, b) => a.length - b.length).at(least === 0 ? -1 : 0) ?? meansWithin({}, target);
+  const nearest = variants.filter((one) => differences(one) === least).map(within);
+  return nearest.sort((a, b) => a.length - b.length).at(least === 0 ? -1 : 0) ?? within({});
 }

@@ -25,6 +25,7 @@ export function testedRows(tested: Tested, mark = (text: string): string => text
     ...answerRows(answers),
     ...answerRows(tested.calls ?? {}, 'Outside'),
     ...episodeRows(tested.episodes && episodeLines(tested.episodes)),
+    ...trialRows(tested.trials),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],
     ['Not tried', missed.join('; ')],
@@ -34,6 +35,18 @@ export function testedRows(tested: Tested, mark = (text: string): string => text
 
 export const episodeRows = (lines: readonly string[] = []): readonly Row[] =>
   lines.map((line, at) => [at === 0 ? 'Episodes' : '', line]);
+
+export function trialRows(trials: Tested['trials']): readonly Row[] {
+  if (trials === undefined) return [];
+  const { begun, failovers, names, failedIn } = trials;
+  const failure =
+    failedIn === undefined
+      ? ''
+      : `. The violation showed in ${failedIn}; --nemesis trials:${failedIn} repeats it alone`;
+  return [
+    ['Trials', `${number(begun)}, of which ${number(failovers)} changed the leader: ${names.join(', ')}${failure}`],
+  ];
+}
 
 const SHOWN_FORMS = 4;
 
@@ -107,7 +120,8 @@ function faultAdvice(nemeses: readonly string[], gentle = GENTLE_FAULTS): string
 /** The warnings below a verdict. A violation is one however little was tested. */
 export function warningsOf(valid: Validity | 'none', tested: Tested | undefined): readonly string[] {
   const weak = valid === false ? undefined : tested && weakTestWarning(tested);
-  return [weak, changedMeaningsNote(tested?.changedMeanings)].filter((text) => text !== undefined);
+  const ofNodes = Object.values(tested?.warnings ?? {}).map((text) => `Warning: ${text}`);
+  return [...ofNodes, weak, changedMeaningsNote(tested?.changedMeanings)].filter((text) => text !== undefined);
 }
 
 export const warningLines = (

@@ -4,7 +4,7 @@ import type { NodeStatus } from '../../targets/target.ts';
 import { DurationRecorder } from '../core/durations.ts';
 import { randomOf } from '../core/random.ts';
 import { hideSecrets } from '../core/secrets.ts';
-import { msToNs } from '../core/time.ts';
+import { msToNs, nsToMs } from '../core/time.ts';
 import { isBuiltIn, nemesesOf } from '../definitions/names.ts';
 import { requireSecrets } from '../definitions/needed-secrets.ts';
 import type { Cluster, MessageOverrides } from '../environments/environment.ts';
@@ -21,6 +21,8 @@ import { refuseImpossible } from './impossible.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { NodeLogs } from './node-logs.ts';
 import { nodeAccess, programOrigin } from './open-client.ts';
+import { ReportedTerms } from './promises/terms.ts';
+import { PromiseFindings } from './promises/verdict.ts';
 import type { DeploymentSteps, LiveOptions } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import { Script } from './script.ts';
@@ -36,6 +38,11 @@ export interface Deployment {
   readonly leaders: LeaderChanges;
   readonly durations: DurationRecorder;
   readonly logs: NodeLogs;
+  readonly findings: PromiseFindings;
+  /** Undefined if the target promises nothing about terms. */
+  readonly terms: ReportedTerms | undefined;
+  /** When each text for which a scenario waits was last logged. */
+  readonly loggedMs: ReadonlyMap<string, number>;
 }
 
 interface RunStart {
@@ -64,8 +71,18 @@ export async function deploy<T>(
   const durations = new DurationRecorder((node, text) => writer.warnOf(node, text));
   const reached = (situation: string) => coverage.reached(situation);
   const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
+  const findings = new PromiseFindings(target.promises);
+  const terms =
+    findings.isWatched('risingTerms') || findings.isWatched('oneLeaderPerTerm')
+      ? new ReportedTerms(findings)
+      : undefined;
+  const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
+  const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
+  const needsStatus = waits.length > 0 || target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
+  let cluster: Cluster | undefined;
   const onStatus = (node: NodeId, status: NodeStatus): void => {
     leaders.see(node, status);
+    if (cluster !== undefined) terms?.see(node, status, cluster.clock.now());
     if (status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
   };
   const deployment = environment.deploy({
@@ -90,9 +107,10 @@ export async function deploy<T>(
     log(node, line) {
       writer.log(node, line);
       logs.read(node, line);
+      for (const text of logTexts) if (line.includes(text)) loggedMs.set(text, nsToMs(cluster?.clock.now() ?? 0));
     },
     // Searches do not show the count, and the simulation would ask for the status after each event.
-    onStatus: options.isTrial ? undefined : onStatus,
+    onStatus: options.isTrial && !needsStatus ? undefined : onStatus,
     observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
     inTurn: options.inTurn,
@@ -103,13 +121,12 @@ export async function deploy<T>(
     reached,
     measured: options.isTrial && plan.limits === undefined ? undefined : durations.record,
   });
-  let cluster: Cluster | undefined;
   try {
     cluster = await deployment;
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);
     writer.clusterStarted();
-    return connect({ cluster, faults, script, coverage, leaders, durations, logs });
+    return connect({ cluster, faults, script, coverage, leaders, durations, logs, findings, terms, loggedMs });
   } catch (error) {
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));

@@ -27,8 +27,12 @@ type ClusterAbilities = Pick<Cluster, 'faults' | 'unavailableFaults'> & {
   readonly effects?: Cluster['effects'] | undefined;
 };
 
+/** Trials do without those of them that this cluster cannot have. The summary lists their faults as not tried. */
+export const withPossibleTrials = (nemeses: readonly Nemesis[], cluster: ClusterAbilities): readonly Nemesis[] =>
+  nemeses.map((one) => one.scenario?.without?.((step) => reasonAgainst(step, cluster) !== undefined) ?? one);
+
 export function refuseImpossible(nemeses: readonly Nemesis[], cluster: ClusterAbilities): void {
-  const unsupported = nemeses.flatMap((nemesis) => {
+  const unsupported = withPossibleTrials(nemeses, cluster).flatMap((nemesis) => {
     const reason = reasonAgainst(nemesis, cluster);
     return reason === undefined ? [] : [{ name: nemesis.name, reason }];
   });

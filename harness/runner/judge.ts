@@ -36,6 +36,7 @@ import { needsFinalReads } from './failure.ts';
 import { judgeLimits } from './limits.ts';
 import { missedLeader } from './missed-leader.ts';
 import { standInAdvice, unansweredVerdicts } from './outside-calls.ts';
+import { withHintAtPromises } from './promises/verdict.ts';
 import { type NemesisCounts, notValid, type OpCounts, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
 
@@ -78,7 +79,10 @@ export async function judgeRun(
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const found = {
     ...ofCluster,
-    ...withRecoveryDoubts(withHintAtNodes(test, verdicts, workloadCheckers), report?.recoveryDoubts),
+    ...withRecoveryDoubts(
+      withHintAtNodes(test, withHintAtPromises(test, verdicts, history), workloadCheckers),
+      report?.recoveryDoubts,
+    ),
     ...unansweredVerdicts(history),
     ...withLikelyReasons(verdicts, report),
     ...(report === undefined || plan.limits === undefined

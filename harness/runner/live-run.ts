@@ -16,7 +16,7 @@ import { nsToMs, secondsToNs } from '../core/time.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { hasEpisodes } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
@@ -28,6 +28,7 @@ import { runEpisodes } from './episode-phases.ts';
 import { FailFast } from './fail-fast.ts';
 import { Failover } from './failover.ts';
 import { HiddenEvents } from './hidden-run.ts';
+import { withPossibleTrials } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { lastStatuses } from './last-statuses.ts';
 import type { LeaderChanges } from './leader-changes.ts';
@@ -37,6 +38,10 @@ import type { NodeLogs } from './node-logs.ts';
 import { openClient, openInspector } from './open-client.ts';
 import { eventOfCall } from './outside-calls.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
+import { ClusterProgress } from './progress.ts';
+import { probeFormerVictims } from './promises/final-probe.ts';
+import { MajorityService } from './promises/majority.ts';
+import type { PromiseFindings } from './promises/verdict.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
 import { Recovery } from './recovery.ts';
@@ -69,6 +74,8 @@ export class LiveRun {
   readonly #leaders: LeaderChanges;
   readonly #durations: DurationRecorder;
   readonly #logs: NodeLogs;
+  readonly #findings: PromiseFindings;
+  readonly #majority: MajorityService | undefined;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
@@ -91,7 +98,7 @@ export class LiveRun {
     test: Test,
     options: LiveOptions,
     writer: RunWriter,
-    { cluster, faults, script, coverage, leaders, durations, logs }: Deployment,
+    { cluster, faults, script, coverage, leaders, durations, logs, findings, terms, loggedMs }: Deployment,
   ) {
     const { plan, target } = test;
     this.#test = test;
@@ -103,14 +110,35 @@ export class LiveRun {
     this.#leaders = leaders;
     this.#durations = durations;
     this.#logs = logs;
+    this.#findings = findings;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
     // Episodes end at their first violation by themselves.
     const stopsEarly = plan.failFast && !options.runsToEnd && !hasEpisodes(plan);
-    this.#failFast = stopsEarly ? new FailFast(test, cluster, () => logs.verdicts()) : undefined;
+    this.#failFast = stopsEarly
+      ? new FailFast(test, cluster, () => ({ ...logs.verdicts(), ...findings.verdicts }))
+      : undefined;
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
+    const hasScenario = script === undefined && test.nemeses.some(({ scenario }) => scenario);
+    const sources = {
+      test,
+      cluster,
+      loggedMs,
+      isReadBack: () => !this.#readBack?.due.length,
+      hasLeaders: () => leaders.count !== undefined,
+    };
+    const progress = hasScenario ? new ClusterProgress(sources) : undefined;
+    this.#majority =
+      findings.isWatched('majorityServes') && !target.services && (hasScenario || plan.env !== DEFAULTS.env)
+        ? new MajorityService({
+            findings,
+            cluster,
+            contacts: contactsOf(test),
+            latenessMs: () => nsToMs(this.#latenessNs),
+          })
+        : undefined;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
       writer.append(op);
@@ -122,6 +150,9 @@ export class LiveRun {
       if (faultEventOf(op)?.decision !== undefined) leaders.startCounting();
       recovery.record(op);
       this.#readBack?.record(op);
+      progress?.record(op);
+      terms?.record(op);
+      this.#majority?.record(op, progress);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
     cluster.watchCalls?.((call) => {
@@ -156,7 +187,8 @@ export class LiveRun {
         ? withVisits(faults, { nodes: cluster.nodes, clock, visit: (node) => this.#interpreter.visit(node), failover })
         : faults,
       recorder: this.#recorder,
-      nemeses: script?.nemeses ?? test.nemeses,
+      nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
+      progress,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
       startNs: clock.now(),
@@ -245,8 +277,18 @@ export class LiveRun {
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
-      const [logs, loggedErrors] = [this.#logs.verdicts(), this.#logs.errors()];
-      return { ...report, lostMachines, logs, loggedErrors, isLeaderless: this.leaderChanges === undefined };
+      const { verdicts, warnings, unchecked } = this.#findings;
+      const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
+      const notReached = [...(report.notReached ?? []), ...unchecked];
+      return {
+        ...report,
+        notReached,
+        warnings,
+        lostMachines,
+        logs,
+        loggedErrors,
+        isLeaderless: this.leaderChanges === undefined,
+      };
     } finally {
       await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
     }
@@ -371,7 +413,17 @@ export class LiveRun {
         fail: (error) => this.#fail(error),
       });
     }
-    return this.#script === undefined ? runGeneratedPhases(context) : runScript(context, this.#script);
+    if (this.#script !== undefined) return runScript(context, this.#script);
+    const phases = runGeneratedPhases(context);
+    return context.plan.env === DEFAULTS.env ? phases : phases.then(() => this.#probe(context));
+  }
+
+  /** A cluster that has not recovered is the concern of `liveness`. */
+  async #probe(context: RunContext): Promise<void> {
+    const hasRecovered = this.history.findLast(({ process }) => process !== 'nemesis')?.type === 'ok';
+    if (this.#majority === undefined || !hasRecovered || this.#hasFailed()) return;
+    await this.#closeClients();
+    await probeFormerVictims({ test: this.#test, cluster: this.#cluster, majority: this.#majority, context });
   }
 
   get #isInterrupted(): boolean {
@@ -446,7 +498,8 @@ function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | unde
   const { readsOf } = workload;
   if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
-  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries });
+  const skipsDueKeys = plan.env !== DEFAULTS.env && workload.independent !== undefined;
+  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
 }
 
 const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;

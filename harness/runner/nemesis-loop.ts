@@ -4,6 +4,7 @@
  * the run.
  */
 
+import { LOAD_OVER } from '../../checkers/nemesis.ts';
 import { HEAL_ALL } from '../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../nemesis/cue.ts';
 import { textOf } from '../../nemesis/decision.ts';
@@ -31,6 +32,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
+  /** Needed by scenarios that wait for the cluster. */
+  readonly progress?: ClusterView['progress'];
   endLoad?(): void;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
@@ -100,8 +103,10 @@ export class NemesisLoop {
         errors.add(error);
       }
     };
-    const healed = ({ name }: Nemesis, outcome: FaultOutcome): void =>
+    const healed = ({ name }: Nemesis, outcome: FaultOutcome): void => {
+      for (const rounds of this.#rounds.values()) rounds.add({ f: `heal-${name}`, value: { nemesis: name } }, outcome);
       this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
+    };
     const triggered = this.#triggered.finished();
     if (triggered !== undefined) await attempt(() => triggered);
     await attempt(() => this.#record(HEAL_ALL, { phase: 'start' }));
@@ -121,16 +126,28 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { cluster, zones, schedule } = this.#options;
+    const { cluster, zones, schedule, progress } = this.#options;
     const { nemesis, decide, missed } = fault;
-    const op = decide(zones === undefined ? cluster.view() : { ...cluster.view(), zones });
-    if (op === undefined) return;
+    const op = decide({ ...cluster.view(), ...(zones && { zones }), ...(progress && { progress }) });
+    if (op === undefined || this.#recordsNotes(nemesis, op)) return;
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
     this.#recordOutcome(nemesis, op, outcome);
     // A given schedule has the reactions among its faults.
     if (schedule === undefined) this.#reactorOf(nemesis)?.(op);
+  }
+
+  /** Returns false if the decision is a fault. */
+  #recordsNotes({ name, scenario }: Nemesis, op: FaultOp): boolean {
+    const notes = scenario?.notesOf?.(op);
+    if (notes === undefined) return false;
+    this.#rounds.get(name)?.add(op, { bites: 0 });
+    for (const note of notes) {
+      if (note === LOAD_OVER) this.#options.endLoad?.();
+      else this.#options.recorder.record({ process: 'nemesis', type: 'info', ...note });
+    }
+    return true;
   }
 
   /** Returns false if the decision waits for no event. If the fault ends by itself, the history has only the outcome of its end. */

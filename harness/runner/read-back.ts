@@ -21,10 +21,15 @@ interface ReadBackOptions {
   /** See `AnyWorkload.readsOf`. */
   readsOf(operation: Invocation): readonly Invocation[];
   primaries(): readonly NodeId[];
+  /** While the reads fail, the load moves on to other keys, because logs diverge only through writes during elections. */
+  readonly skipsDueKeys?: boolean;
 }
 
 /** Keys that were replaced a moment ago may have lost writes, too. So this many times `keyCount` count as in use. */
 const GENERATIONS = 4;
+
+/** A load with fixed keys never gets to a new one. */
+const MAX_SKIPPED = 400;
 
 /** A key is identified by the text of its read. */
 const idOf = ({ f, value }: Invocation): string => stringifyJson([f, value]);
@@ -40,6 +45,7 @@ export class ReadBack {
   /** The reads of due keys that are in progress, by process. */
   readonly #reading = new Map<number, string>();
   #retryAtNs = 0;
+  #areReadsFailing = false;
   #primaries: readonly NodeId[] = [];
 
   constructor(options: ReadBackOptions) {
@@ -70,6 +76,7 @@ export class ReadBack {
     this.#reading.delete(process);
     const read = this.#due.get(id);
     this.#due.delete(id);
+    this.#areReadsFailing = type !== 'ok';
     if (type === 'ok' || read === undefined) return;
     // To the end, so that a key that cannot be read does not block the others.
     this.#due.set(id, read);
@@ -90,6 +97,8 @@ export class ReadBack {
         if (this.#due.size === 0) return withRest(next, this.guard(next.rest));
         const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#isHeldBack(idOf(one)));
         if (read === undefined) return withRest(next, this.guard(next.rest));
+        const other = this.#onOtherKey(next.rest, context);
+        if (other !== null) return withRest(other, this.guard(other.rest));
         return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
       },
       update: (context, event) => {
@@ -97,6 +106,16 @@ export class ReadBack {
         return this.guard(updated, undecided === load ? updated : undecided.update(context, event));
       },
     };
+  }
+
+  #onOtherKey(load: Generator<Invocation>, context: GeneratorContext): Next<Invocation> {
+    if (!this.#options.skipsDueKeys || !this.#areReadsFailing) return null;
+    let next = load.op(context);
+    for (let skipped = 0; skipped < MAX_SKIPPED && next !== null && next.scheduled !== 'pending'; skipped++) {
+      if (!this.#options.readsOf(next.scheduled.op).some((one) => this.#isHeldBack(idOf(one)))) return next;
+      next = next.rest.op(context);
+    }
+    return null;
   }
 
   /** The same load, and in its gaps the reads of due keys. */
@@ -179,7 +198,8 @@ export class ReadBack {
   /** The newest first, because their writes are the most likely to be lost. */
   #makeAllDue(spared: ReadonlySet<string> = new Set()): void {
     this.#spared = spared;
-    this.#due = new Map([...this.#inUse].reverse());
+    // Keys that the load has left during an outage still hold the last acknowledged writes.
+    this.#due = new Map([...[...this.#inUse].reverse(), ...(this.#options.skipsDueKeys ? this.#due : [])]);
     this.#reading.clear();
   }
 }

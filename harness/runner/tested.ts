@@ -9,6 +9,7 @@ import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
+import { rolesIn } from '../../nemesis/roles.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
@@ -18,6 +19,7 @@ import { nemesesOf } from '../definitions/names.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
+import { type TrialCounts, trialCounts, trialsAndWarningsIn } from './trial-counts.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
 
@@ -43,6 +45,10 @@ export interface Tested {
   readonly calls?: { readonly [name: string]: { readonly [outcome: string]: number } };
   /** For a run with episodes that have found no violation: the orders and kills that it has tried. */
   readonly episodes?: TriedEpisodes;
+  /** What the nemesis `trials` has done. */
+  readonly trials?: TrialCounts;
+  /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
+  readonly warnings?: { readonly [kind: string]: string };
   /** Set if the system served so little that a verdict without a violation says little. */
   readonly warning?: 'mostly-outage' | 'few-successes';
   /** Faults under which clients are still served. Empty if they need every node; left out for nodes n1, n2 and so on. */
@@ -73,6 +79,7 @@ export interface Served {
 
 /** What only the running cluster knows. */
 interface Observed {
+  readonly warnings?: NonNullable<Tested['warnings']>;
   readonly leaderChanges?: number | undefined;
   readonly notReached?: readonly string[] | undefined;
   readonly unknownHosts?: readonly string[] | undefined;
@@ -83,7 +90,12 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
   const faults = injectedFaults(history, test.nemeses);
   const [served, episodes] = [servedIn(verdicts), failedIn(history) ? undefined : triedIn(history)];
-  const isBlind = leaderChanges === undefined && Object.keys(faults).some(aimsAtLeader);
+  const isBlind =
+    leaderChanges === undefined &&
+    Object.keys(faults).some(
+      (name) => aimsAtLeader(name) || (!test.target.services && rolesIn(name).includes('leader')),
+    );
+  const trials = trialCounts(history, verdicts, leaderChanges !== undefined);
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
   const changed = [
     ...(isAlone ? ['nodes' as const] : []),
@@ -108,6 +120,8 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...answersIn(verdicts.requests?.evidence?.answers),
     ...(test.target.hasStandIns && { calls: callCounts(history) }),
     ...(episodes && { episodes }),
+    ...trialsAndWarningsIn([observed]),
+    ...(trials && { trials }),
     ...warningOf(served),
     ...gentleFaultsOf(test.plan),
   };
@@ -154,10 +168,10 @@ function warningOf(served: Served | undefined): Pick<Tested, 'warning'> {
 
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
-/** A reproduction may have other nemeses than its plan. Those of reactions are listed only if they were used. */
+/** A reproduction may have other nemeses than its plan. Those of reactions and trials are listed only if they were used. */
 function injectedFaults(history: readonly Op[], nemeses: Test['nemeses']): Tested['faults'] {
   const units = new Map(withSteps(nemeses).map((one) => [one.name, one.bitesBesidePower ?? one.bites]));
-  const planned = nemeses.flatMap((one) => [...(one.scenario?.steps ?? []), one]);
+  const planned = nemeses.flatMap((one) => (one.scenario?.without ? [] : [...(one.scenario?.steps ?? []), one]));
   const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));
   for (const event of outcomesIn(history)) {
     const [{ nemesis }, { bites, effects, detail }, begins] = [event, event.outcome, beginsFault(event)];
@@ -221,6 +235,7 @@ export function addTested(a: Tested, b: Tested): Tested {
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
     ...changedMeaningsIn([a, b]),
+    ...trialsAndWarningsIn([a, b]),
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),
     ...((a.calls ?? b.calls) && { calls: merged([a.calls ?? {}, b.calls ?? {}], addCounts) }),

@@ -10,7 +10,7 @@
  * before the fault, which may see the old state, and the visitors only after it has heard of the new leader.
  */
 import type { Faults, Link } from '../../nemesis/faults.ts';
-import { majorityOf } from '../../nemesis/victims.ts';
+import { isolatedNodes } from '../../nemesis/outage.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { msToNs } from '../core/time.ts';
 import type { RunClock } from '../environments/environment.ts';
@@ -156,13 +156,4 @@ class Visits {
       clock.at(clock.now() + msToNs(ms), resolve);
     });
   }
-}
-
-/** The nodes that are not connected to a majority, counting themselves. */
-function isolatedNodes(nodes: readonly NodeId[], links: readonly Link[]): readonly NodeId[] {
-  const cut = new Set(links.filter((link) => link.cut === true).map(({ from, to }) => `${from} ${to}`));
-  return nodes.filter((node) => {
-    const reached = nodes.filter((other) => !cut.has(`${node} ${other}`) && !cut.has(`${other} ${node}`));
-    return reached.length < majorityOf(nodes.length);
-  });
 }

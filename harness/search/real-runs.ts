@@ -3,6 +3,7 @@
  * and a run that passes proves little. The caller stores the runs.
  */
 
+import { NO_PROBE, trialsWith } from '../../nemesis/trials.ts';
 import type { Target } from '../../targets/target.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -84,9 +85,16 @@ export interface ShrunkRealRun {
   readonly cutShort: boolean;
 }
 
-/** Halves the time and drops nemeses, as long as the same checker finds a violation in one of a few runs. */
+/** Several rounds, because a trial may need the right victim or moment. */
+const ROUNDS_ALONE = 5;
+
+/** The value of `--nemesis` that plays one trial of this plan alone. */
+export const trialAlone = ({ nemesis }: TestPlan, trial: string): string =>
+  trialsWith([trial, ...(nemesis.includes(NO_PROBE) ? [NO_PROBE] : []), `rounds=${ROUNDS_ALONE}`]);
+
+/** Plays the failed trial alone, drops nemeses and halves the time, as long as the same checker finds a violation in one of a few runs. */
 export async function shrinkRealRun(
-  { plan, target, failure }: Targeted & { readonly failure: Failure },
+  { plan, target, failure, trial }: Targeted & { readonly failure: Failure; readonly trial?: string | undefined },
   options: RealOptions,
 ): Promise<ShrunkRealRun> {
   let best = { ...plan, failFast: true };
@@ -111,6 +119,8 @@ export async function shrinkRealRun(
     while (isShorter && best.timeLimitSeconds / 2 >= SHORTEST_SECONDS)
       isShorter = await stillFails({ timeLimitSeconds: Math.ceil(best.timeLimitSeconds / 2) });
   };
+  if (trial !== undefined && (await stillFails({ nemesis: trialAlone(plan, trial) })))
+    return { smallest, runs, cutShort: false };
   // Nemeses come first: a run that is just long enough fails too seldom to tell which of them it needs.
   await ddmin(
     nemesisNames(plan, target),

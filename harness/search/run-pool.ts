@@ -23,6 +23,7 @@ import { runTest } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
+import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -47,6 +48,10 @@ export interface RunOutcome {
   readonly notReached?: readonly string[];
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
   readonly changedMeanings?: readonly string[];
+  /** What the nemesis `trials` has done. */
+  readonly trials?: TrialCounts;
+  /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
+  readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
   /** Set if a pool has made the run, and it is invalid. */
@@ -196,6 +201,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const summary = {
     ...(notReached.length > 0 && { notReached }),
     ...changedMeaningsIn([result.tested ?? {}]),
+    ...trialsAndWarningsIn([result.tested ?? {}]),
     operations,
     ops,
     measures,

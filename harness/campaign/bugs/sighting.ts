@@ -5,8 +5,8 @@ import { DEFAULTS, type ReproductionPlan, type TestPlan } from '../../plan/plan.
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import type { Circumstances } from '../../runner/circumstances.ts';
-import { type Campaign, drawRun } from '../campaign.ts';
-import { withoutNemeses } from '../real-lane.ts';
+import type { Campaign } from '../campaign.ts';
+import { planOfRecord } from '../real-lane.ts';
 import type { RunRecord } from '../record.ts';
 import type { Identity } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -44,9 +44,9 @@ export interface ShrunkSighting {
 export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]): readonly Sighting[] {
   const invalid = records.filter(({ outcome }) => outcome === 'invalid').sort((a, b) => a.number - b.number);
   return invalid.map((record) => {
-    const { cause, circumstances, run, without = [] } = record;
+    const { cause, circumstances, run } = record;
     const failure = cause ?? { checker: 'journal', shape: 'violation', because: 'The journal does not say why.' };
-    return { plan: withoutNemeses(drawRun(campaign, record).plan, without), failure, circumstances, record, run };
+    return { plan: planOfRecord(campaign, record), failure, circumstances, record, run };
   });
 }
 

@@ -13,6 +13,7 @@ import { addReport } from '../../actions/test.ts';
 import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
+import { objectOf } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
 import { storedFailure } from '../../explain/stored-failure.ts';
@@ -124,8 +125,14 @@ async function shrinkRealProcesses(
   if (remark !== undefined) session.warn(remark);
   const signal = session.io.interrupted;
   session.print(`Trying each smaller plan up to ${runs} times, in at most ${MOST_PLANS * runs} runs.\n`);
+  const trial = objectOf(objectOf(objectOf(run.results).tested).trials).failedIn;
   const shrunk = await shrinkRealRun(
-    { plan: withFabric(plan, prepared.fabric), target: targetIn(plan), failure },
+    {
+      plan: withFabric(plan, prepared.fabric),
+      target: targetIn(plan),
+      failure,
+      trial: typeof trial === 'string' ? trial : undefined,
+    },
     {
       runs,
       signal,

@@ -117,6 +117,8 @@ const summarySchema = object({
     idleEnvironments: z.array(text),
     notTried: added(text),
     notReached: added(text),
+    trials: object({ names: z.array(text), begun: number, failovers: number }).optional(),
+    warnings: z.record(text, text).optional(),
     changedMeanings: z.array(text).optional(),
     toothless: z.array(text),
     failures: z.array(group),

@@ -15,7 +15,7 @@ import { count, duration, number, printable, shellWord, speed } from '../../core
 import { hasCause } from '../../explain/cause-search.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
-import { episodeRows } from '../tested.ts';
+import { episodeRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 
 export interface CampaignReport extends Omit<NightResult, 'rest'> {
@@ -77,6 +77,7 @@ export function untestedRows(
   const each = (label: string, texts: readonly string[]): readonly Row[] => texts.map((text) => [label, text]);
   const lost = failedReplays.filter(({ run }) => run === null);
   return present([
+    ...each('Warning', Object.values(totals.warnings ?? {})),
     ['Not reached', list(unreached)],
     ['No effect', list(toothless)],
     ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(notTried)}${why}`] : []), ...notReached].join('; ')],
@@ -137,10 +138,11 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [`${parts.join(', ') || 'none'}${partlyChecked}`, ...groups].join('; ');
 }
 
-function waysRows({ ways }: Totals): readonly Row[] {
+function waysRows({ ways, trials }: Totals): readonly Row[] {
   const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
   return [
     ['Classics', [...classics].join(', ')],
+    ...trialRows(trials),
     ['Mix', mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
   ];
 }

@@ -1,0 +1,89 @@
+/** Keeps what the waits of scenarios ask for: the answers that clients got from each node, and the log lines that came. */
+import type { Op } from '../../histories/op.ts';
+import type { Progress } from '../../nemesis/waits.ts';
+import type { NodeId } from '../../targets/runtime.ts';
+import { nsToMs } from '../core/time.ts';
+import type { Cluster } from '../environments/environment.ts';
+import type { Test } from '../plan/test.ts';
+import { contactOf } from './contacts.ts';
+
+interface Answer {
+  readonly node: NodeId;
+  readonly invokedMs: number;
+  readonly endedMs: number;
+  readonly isOk: boolean;
+  readonly isWrite: boolean;
+}
+
+interface Sources {
+  readonly test: Test;
+  readonly cluster: Cluster;
+  isReadBack(): boolean;
+  hasLeaders(): boolean;
+  /** When each awaited text was last logged. */
+  readonly loggedMs?: ReadonlyMap<string, number>;
+}
+
+export class ClusterProgress implements Progress {
+  readonly #sources: Sources;
+  readonly #invokedMs = new Map<number, number>();
+  readonly #answers: Answer[] = [];
+
+  constructor(sources: Sources) {
+    this.#sources = sources;
+  }
+
+  get nowMs(): number {
+    return nsToMs(this.#sources.cluster.clock.now());
+  }
+
+  get limitMs(): number {
+    return Math.round(this.#sources.test.plan.recoverySeconds * 1_000);
+  }
+
+  get isReadBack(): boolean {
+    return this.#sources.isReadBack();
+  }
+
+  get hasLeaders(): boolean {
+    return this.#sources.hasLeaders();
+  }
+
+  /** Call this for each event. If a workload does not name its reads, every operation counts as a write. */
+  record({ process, type, time, f }: Op): void {
+    if (process === 'nemesis') return;
+    const [{ test }, endedMs] = [this.#sources, nsToMs(time)];
+    if (type === 'invoke') {
+      this.#invokedMs.set(process, endedMs);
+      return;
+    }
+    const [invokedMs = endedMs, isWrite] = [
+      this.#invokedMs.get(process),
+      !test.workload.independent?.reads.includes(f),
+    ];
+    this.#invokedMs.delete(process);
+    this.#answers.push({ node: contactOf(test, process), invokedMs, endedMs, isOk: type === 'ok', isWrite });
+  }
+
+  termOf(node: NodeId): number | undefined {
+    return this.#sources.cluster.status(node)?.term;
+  }
+
+  writesSince(ms: number, except: readonly NodeId[]): number {
+    return this.#since(ms).filter(({ isOk, isWrite, node }) => isOk && isWrite && !except.includes(node)).length;
+  }
+
+  /** Whether this node was sent an operation since then, which did not succeed. */
+  hasFailedSince(ms: number, node: NodeId): boolean {
+    return this.#since(ms).some((answer) => !answer.isOk && answer.node === node);
+  }
+
+  hasLogged(text: string, sinceMs: number): boolean {
+    return (this.#sources.loggedMs?.get(text) ?? -1) >= sinceMs;
+  }
+
+  #since(ms: number): readonly Answer[] {
+    const first = this.#answers.findLastIndex(({ endedMs }) => endedMs < ms) + 1;
+    return this.#answers.slice(first).filter(({ invokedMs }) => invokedMs >= ms);
+  }
+}

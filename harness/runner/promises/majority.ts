@@ -1,0 +1,123 @@
+/**
+ * Judges the waits of scenarios: a connected majority must accept a write within the time for recovery. It blames the system
+ * only if the faults stayed the same, left that majority alone, and each of its nodes was asked late in that time.
+ */
+import { at, invalid } from '../../../checkers/violation.ts';
+import { FaultTimeline, faultEventOf } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { waitOf } from '../../../histories/trials.ts';
+import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
+import { isChangeOfMembers } from '../../../nemesis/operator.ts';
+import { outageOf } from '../../../nemesis/outage.ts';
+import { PROBE_FAULT } from '../../../nemesis/trials.ts';
+import { majorityOf } from '../../../nemesis/victims.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+import { msToNs, nsToMs } from '../../core/time.ts';
+import { duration, joinNames } from '../../core/wording.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import type { ClusterProgress } from '../progress.ts';
+import type { PromiseFindings } from './verdict.ts';
+
+/** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
+const MOST_LATENESS_MS = 1_000;
+
+interface MajorityOptions {
+  readonly findings: PromiseFindings;
+  readonly cluster: Pick<Cluster, 'view'>;
+  readonly contacts: readonly NodeId[];
+  latenessMs(): number;
+}
+
+export interface Silence {
+  /** The answers of clients in that time. */
+  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'hasFailedSince'>;
+  readonly sinceMs: number;
+  readonly out: readonly NodeId[];
+  /** The former victims for whose sake the nodes of `out` were paused. */
+  readonly probed: readonly NodeId[];
+}
+
+export class MajorityService {
+  readonly #options: MajorityOptions;
+  readonly #timeline = new FaultTimeline();
+  /** The nodes that a fault has taken out, and that have not been needed since. */
+  readonly unproven = new Set<NodeId>();
+  #latestVictims: readonly NodeId[] = [];
+  #faultMs = 0;
+  #hasServed = false;
+  #doubt: string | undefined;
+
+  constructor(options: MajorityOptions) {
+    this.#options = options;
+  }
+
+  /** Call this for each event of the history. `progress` is set in runs with scenarios. */
+  record(op: Op, progress: Silence['progress'] | undefined): void {
+    this.#hasServed ||= op.type === 'ok';
+    if (op.process !== 'nemesis') return;
+    this.#timeline.record(op);
+    const event = faultEventOf(op);
+    if (event !== undefined) this.#faultMs = nsToMs(op.time);
+    if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
+      const fault = { f: event.f, value: event.decision };
+      if (isChangeOfMembers(fault) || classOf(fault) === FAULTY_DISK)
+        this.#doubt = 'This is only a warning, because members had changed, or a disk was damaged.';
+      const { out } = outageOf(fault, this.#options.cluster.view().nodes);
+      if (out.length > 0) this.#latestVictims = out;
+      for (const node of out) this.unproven.add(node);
+    }
+    if (progress !== undefined && waitOf(op) !== undefined) this.#judgeWait(progress, waitOf(op)?.ms ?? 0);
+  }
+
+  #judgeWait(progress: Silence['progress'], waitedMs: number): void {
+    const { nodes } = this.#options.cluster.view();
+    const faults = this.#timeline.active.map(({ event }) => event);
+    const outages = faults.map(({ f, decision = null }) => outageOf({ f, value: decision }, nodes));
+    if (!outages.every(({ isClean }) => isClean)) return;
+    const out = outages.flatMap((one) => one.out);
+    const isProbe = faults.length === 1 && faults[0]?.nemesis === PROBE_FAULT;
+    const sinceMs = Math.max(this.#faultMs, progress.nowMs - waitedMs - 1);
+    this.judge({
+      progress,
+      sinceMs,
+      out,
+      probed: isProbe ? this.#latestVictims.filter((node) => !out.includes(node)) : [],
+    });
+  }
+
+  judge({ progress, sinceMs, out, probed }: Silence): void {
+    const { findings, cluster, contacts, latenessMs } = this.#options;
+    const { nodes, members = nodes, up } = cluster.view();
+    const majority = members.filter((node) => up.includes(node) && !out.includes(node));
+    if (majority.length < majorityOf(members.length) || !this.#hasServed) return;
+    if (progress.writesSince(sinceMs, out) > 0) {
+      if (out.length > 0) findings.checked('majorityServes');
+      if (majority.length === majorityOf(members.length)) for (const node of majority) this.unproven.delete(node);
+      return;
+    }
+    const ms = Math.round(progress.nowMs - sinceMs);
+    const asked = majority.filter((node) => contacts.includes(node));
+    if (ms < progress.limitMs || asked.length === 0) return;
+    if (!asked.every((node) => progress.hasFailedSince(sinceMs + ms / 2, node))) return;
+    const silence = `${joinNames(majority)} accepted no write for ${duration(ms)} from ${at(msToNs(sinceMs))} on`;
+    const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(progress.nowMs)) };
+    const without =
+      out.length === 0
+        ? 'no fault was active'
+        : `they were a connected majority without ${joinNames([...new Set(out)])}`;
+    const violation =
+      probed.length > 0
+        ? invalid(
+            'replica-left-behind',
+            `A former victim does not count again: the fault of ${joinNames(probed)} was healed, but with ${joinNames(out)} paused, ${silence}.`,
+            parts,
+          )
+        : invalid('standstill', `Standstill: ${silence}, although ${without}.`, parts);
+    const busy =
+      latenessMs() > MOST_LATENESS_MS
+        ? 'This is only a warning, because this machine was too busy to be sure.'
+        : undefined;
+    findings.broken('majorityServes', violation, this.#doubt ?? busy);
+    this.unproven.clear();
+  }
+}

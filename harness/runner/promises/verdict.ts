@@ -1,0 +1,105 @@
+/**
+ * Collects the broken promises of a cluster. One that the target has made is a violation. One of which it says nothing is a
+ * warning, because many correct systems have no failover, or a term for each shard.
+ */
+import { type Violation, withAdvice } from '../../../checkers/violation.ts';
+import { faultsIn } from '../../../histories/faults.ts';
+import { isFinding } from '../../../histories/finding.ts';
+import type { Op } from '../../../histories/op.ts';
+import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
+import { outageOf } from '../../../nemesis/outage.ts';
+import type { Promises } from '../../../targets/target.ts';
+import { DEFAULTS, nodeNames } from '../../plan/plan.ts';
+import type { Test } from '../../plan/test.ts';
+import { notValid, type Verdicts } from '../result.ts';
+
+/** The name of each promise's checker. */
+export const PROMISE_CHECKERS = {
+  risingTerms: 'terms',
+  oneLeaderPerTerm: 'term-leaders',
+  majorityServes: 'majority',
+} as const;
+type Checked = keyof typeof PROMISE_CHECKERS;
+
+/** Sentences, by the kind of their finding. */
+export type Warnings = { readonly [kind: string]: string };
+
+export class PromiseFindings {
+  readonly #promises: Promises;
+  readonly #checked = new Set<Checked>();
+  readonly #violations = new Map<Checked, Violation>();
+  readonly #warnings = new Map<string, string>();
+
+  constructor(promises: Promises = {}) {
+    this.#promises = promises;
+  }
+
+  isWatched(promise: Checked): boolean {
+    return this.#promises[promise] !== false;
+  }
+
+  /** The run had an occasion to see this promise broken. */
+  checked(promise: Checked): void {
+    this.#checked.add(promise);
+  }
+
+  /** With a `doubt`, which is a sentence, it is a warning in any case. */
+  broken(promise: Checked, violation: Violation, doubt?: string): void {
+    if (!this.isWatched(promise) || this.#violations.has(promise)) return;
+    const { because, finding } = violation;
+    if (doubt === undefined) this.#violations.set(promise, violation);
+    else if (this.#warnings.has(finding.kind)) return;
+    const advice = `If that is a bug, add promises: { ${promise}: true } to the target. If not, set it to false.`;
+    if (doubt === undefined && this.#promises[promise]) this.#warnings.delete(finding.kind);
+    else this.#warnings.set(finding.kind, `${because} ${doubt ?? advice}`);
+  }
+
+  get verdicts(): Verdicts {
+    const judged = this.#made.filter((promise) => this.#isJudged(promise));
+    return Object.fromEntries(
+      judged.map((promise) => [PROMISE_CHECKERS[promise], this.#violations.get(promise) ?? { valid: true }]),
+    );
+  }
+
+  get warnings(): Warnings {
+    return Object.fromEntries(this.#warnings);
+  }
+
+  /** Clauses for "Not tried". */
+  get unchecked(): readonly string[] {
+    return this.#made
+      .filter((promise) => !this.#isJudged(promise))
+      .map(
+        (promise) =>
+          `the promise ${promise}, which needs ${promise === 'majorityServes' ? '--nemesis trials' : 'a status with role and term'}`,
+      );
+  }
+
+  get #made(): readonly Checked[] {
+    return (Object.keys(PROMISE_CHECKERS) as Checked[]).filter((promise) => this.#promises[promise]);
+  }
+
+  #isJudged(promise: Checked): boolean {
+    return this.#checked.has(promise) || this.#violations.has(promise);
+  }
+}
+
+/** A store in memory fails by design if all its nodes die between the operations of a violation. The verdict stays. */
+export function withHintAtPromises({ plan, target }: Test, verdicts: Verdicts, history: readonly Op[]): Verdicts {
+  const [name, verdict] = notValid(verdicts)[0] ?? [];
+  if (plan.env === DEFAULTS.env || target.file === undefined || target.services !== undefined) return verdicts;
+  if (verdict?.valid !== false || !isFinding(verdict.finding)) return verdicts;
+  const [nodes, times] = [nodeNames(plan), verdict.finding.operations.map(({ fromNs }) => fromNs)];
+  const classes = faultsIn(history)
+    .filter(({ decidedNs, toNs }) => toNs > Math.min(...times) && decidedNs < Math.max(...times))
+    .map(({ event: { f, decision = null } }) => ({ f, value: decision }))
+    .filter((op) => outageOf(op, nodes).out.length === nodes.length)
+    .map(classOf);
+  const [field, what] = classes.includes(RESTART)
+    ? (['survivesRestart', 'were killed'] as const)
+    : (['survivesPowerFailure', 'lost power'] as const);
+  if (!classes.some((one) => one === RESTART || one === POWER) || target.promises?.[field] !== undefined)
+    return verdicts;
+  const hint = `All nodes ${what} in between: if the system may lose data then, add promises: { ${field}: false } to the target.`;
+  return { ...verdicts, [String(name)]: withAdvice(verdict, hint) };
+}

@@ -1,0 +1,38 @@
+/** Tells which nodes a fault takes out of service, and whether it leaves the others alone. */
+import { fieldsIn, stepOf } from '../histories/faults.ts';
+import type { NodeId } from '../targets/runtime.ts';
+import { nodesByNodeOf, nodesOf } from './decision.ts';
+import { classOf, POWER, RESTART } from './fault-class.ts';
+import type { FaultOp, Link } from './faults.ts';
+import { linksOf } from './partition-shapes.ts';
+import { majorityOf } from './victims.ts';
+
+export interface Outage {
+  readonly out: readonly NodeId[];
+  /** The other nodes work, reach each other, and hear nothing of these. Not so with a bridge, a slow link or a slow disk. */
+  readonly isClean: boolean;
+}
+
+export function outageOf(op: FaultOp, nodes: readonly NodeId[]): Outage {
+  const [{ family }, fields = {}] = [stepOf(op.f), fieldsIn(op.value)];
+  if (family === 'partition' && fields.grudge !== undefined) {
+    const grudge = nodesByNodeOf(op, 'grudge');
+    const out = isolatedNodes(nodes, linksOf(grudge, { cut: true }));
+    const isCut = (from: NodeId, to: NodeId): boolean => grudge[to]?.includes(from) === true;
+    const seesOnlyRest = (node: NodeId): boolean =>
+      nodes.every((other) => [isCut(node, other), isCut(other, node)].every((cut) => cut === out.includes(other)));
+    return { out, isClean: !fields.withClients && nodes.every((node) => out.includes(node) || seesOnlyRest(node)) };
+  }
+  const stops = family === 'pause' || [RESTART, POWER].includes(classOf(op));
+  const out = stops && Array.isArray(fields.nodes) ? nodesOf(op) : [];
+  return { out, isClean: stops && out.length > 0 && out.every((node) => nodes.includes(node)) };
+}
+
+/** The nodes that are not connected to a majority, counting themselves. */
+export function isolatedNodes(nodes: readonly NodeId[], links: readonly Link[]): readonly NodeId[] {
+  const cut = new Set(links.filter((link) => link.cut === true).map(({ from, to }) => `${from} ${to}`));
+  return nodes.filter((node) => {
+    const reached = nodes.filter((other) => !cut.has(`${node} ${other}`) && !cut.has(`${other} ${node}`));
+    return reached.length < majorityOf(nodes.length);
+  });
+}

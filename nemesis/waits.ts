@@ -1,0 +1,76 @@
+/** The steps of a scenario that wait for the cluster, such as `wait for 50 writes within 10`. Each has a limit. */
+import { excerptOf, UserError } from '../harness/core/errors.ts';
+import { parseDecimal } from '../harness/core/input.ts';
+import type { NodeId } from '../targets/runtime.ts';
+
+const MAX_WAIT_SECONDS = 3_600;
+
+/** What the runner has seen of clients and nodes. Times are milliseconds of the run. */
+export interface Progress {
+  readonly nowMs: number;
+  /** The limit of a wait that names none. */
+  readonly limitMs: number;
+  /** Whether the keys in use have been read since the last fault. */
+  readonly isReadBack: boolean;
+  /** Whether any node has reported that it leads. */
+  readonly hasLeaders: boolean;
+  termOf(node: NodeId): number | undefined;
+  /** The successful writes that were sent since then, to other nodes than these. */
+  writesSince(ms: number, except: readonly NodeId[]): number;
+  hasLogged(text: string, sinceMs: number): boolean;
+}
+
+export interface Situation {
+  readonly progress: Progress;
+  /** The writes since the wait began, and the leaders. Both are without the nodes that the scenario has taken out. */
+  readonly writes: number;
+  readonly leaders: readonly NodeId[];
+  readonly formerLeader: NodeId | undefined;
+  /** When the latest fault began or ended. */
+  readonly faultMs: number;
+}
+
+export interface Wait {
+  /** Continues `wait for`. */
+  readonly text: string;
+  readonly limitMs: number | undefined;
+  readonly logText?: string;
+  isMet(situation: Situation): boolean;
+}
+
+export const [NEW_LEADER, SERVICE] = ['new leader', 'service'];
+
+/** Without a status, a write shows that somebody leads. */
+const CONDITIONS = new Map<string, Wait['isMet']>([
+  ['leader', ({ progress, leaders, writes }) => (progress.hasLeaders ? leaders.length > 0 : writes > 0)],
+  [
+    NEW_LEADER,
+    ({ progress, leaders, formerLeader, writes }) =>
+      progress.hasLeaders ? leaders.some((node) => node !== formerLeader) : writes > 0,
+  ],
+  [SERVICE, ({ progress, writes }) => writes > 0 && progress.isReadBack],
+]);
+
+/** Parses what follows `wait for`. Throws UserError. */
+export function parseWait(step: string): Wait {
+  const [, text = step, limit] = /^(.*\S)\s+within\s+([^\s"]+)$/s.exec(step) ?? [];
+  const wait = { text, limitMs: limit === undefined ? undefined : waitMsOf(limit, 'within') };
+  const [, logText] = /^log\s+"(.+)"$/.exec(text) ?? [];
+  if (logText !== undefined)
+    return { ...wait, logText, isMet: ({ progress, faultMs }) => progress.hasLogged(logText, faultMs) };
+  const [, wanted] = /^([1-9]\d{0,5})\s+writes?$/.exec(text) ?? [];
+  if (wanted !== undefined) return { ...wait, isMet: ({ writes }) => writes >= Number(wanted) };
+  const isMet = CONDITIONS.get(text.replaceAll(/\s+/g, ' '));
+  if (isMet !== undefined) return { ...wait, isMet };
+  throw new UserError(
+    `cannot wait for ${excerptOf(text)}: wait for ${[...CONDITIONS.keys()].join(', ')}, 50 writes or log "TEXT"`,
+  );
+}
+
+export function waitMsOf(text: string, word = 'wait'): number {
+  const seconds = parseDecimal(text) ?? Number.NaN;
+  if (seconds >= 0.001 && seconds <= MAX_WAIT_SECONDS) return seconds * 1_000;
+  throw new UserError(
+    `${word} takes seconds from 0.001 to ${MAX_WAIT_SECONDS}, as in ${word} 2.5, got ${excerptOf(text)}`,
+  );
+}
