@@ -27,7 +27,7 @@ import { isTargetFile } from '../definitions/target-files.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './entries.ts';
 import { amountsOf, DRAWS_VERSION, type Entry } from './entry.ts';
-import type { Cause, Outcome, RunRecord } from './record.ts';
+import { type Cause, type Outcome, type RunRecord, shareNames } from './record.ts';
 
 export const JOURNAL = 'journal.jsonl';
 /** The file beside the journal that contains the summary as JSON. */
@@ -43,7 +43,7 @@ export class Journal {
   readonly campaign: Campaign;
   readonly records: RunRecord[];
   readonly #file: AppendFile;
-  readonly #known: Map<string, RunRecord>;
+  readonly #known: Map<number, RunRecord>;
   /** The position up to which the file has been read. */
   #readBytes: number;
   /** What this process has written since then. */
@@ -97,8 +97,9 @@ export class Journal {
    */
   append(record: RunRecord): boolean {
     this.refresh();
-    if (!this.#add(record)) return false;
     const line = JSON.stringify(record);
+    // Parsed objects share their shape in V8, and their lists have no spare room, so this copy is much smaller.
+    if (!this.#add(shareNames(JSON.parse(line)))) return false;
     this.#file.write(line);
     this.#file.flush();
     this.#writtenBytes += Buffer.byteLength(line) + 1;
@@ -138,7 +139,7 @@ export class Journal {
 /** Writing a line takes much less time, even on network disks. */
 const PARTIAL_LINE_MS = 100;
 
-const keyOf = ({ lane, number }: RunNumber): string => `${lane}/${number}`;
+const keyOf = ({ lane, number }: RunNumber): number => 2 * number + (lane === 'real' ? 1 : 0);
 
 /** Two runs in real time with the same number may end differently. */
 const counts = (record: RunRecord, known: RunRecord | undefined): boolean =>
@@ -172,7 +173,7 @@ export function readJournal(directory: string): ReadJournal {
   const wholeBytes = bytes.lastIndexOf(10) + 1;
   const [first = '', ...lines] = bytes.toString('utf8', 0, wholeBytes).split('\n').slice(0, -1);
   const campaign = parseHead(first, path);
-  const records = new Map<string, RunRecord>();
+  const records = new Map<number, RunRecord>();
   for (const [i, line] of lines.entries()) {
     const record = parseRecord(line, `${path}:${i + 2}`, campaign);
     if (counts(record, records.get(keyOf(record)))) records.set(keyOf(record), record);
@@ -214,7 +215,7 @@ function parseHead(line: string, path: string): Campaign {
 
 function parseRecord(line: string, location: string, { entries }: Campaign): RunRecord {
   const record = parseObject(line);
-  if (isRecord(record) && entries[record.entry]?.target === record.target) return record;
+  if (isRecord(record) && entries[record.entry]?.target === record.target) return shareNames(record);
   throw new DamagedJournal(
     `${location}: expected a run, got ${excerpt(line)}: delete this line, and the campaign repeats the run`,
   );

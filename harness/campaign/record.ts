@@ -79,6 +79,25 @@ export interface Cause {
   readonly because: string;
 }
 
+/** Limited by the targets, situations and nemeses of a campaign, and not by the number of its runs. */
+const sharedNames = new Map<string, string>();
+
+function sharedName(name: string): string {
+  if (!sharedNames.has(name)) sharedNames.set(name, name);
+  return sharedNames.get(name) ?? name;
+}
+
+/** Replaces the names that most records repeat by one copy of each. It changes the record, because a spread would need more memory. */
+export function shareNames(record: RunRecord): RunRecord {
+  const { target, way, under, notReached } = record;
+  return Object.assign(
+    record,
+    { target: sharedName(target), under: under.map(sharedName) },
+    way && { way: sharedName(way) },
+    notReached && { notReached: notReached.map(sharedName) },
+  );
+}
+
 export interface FinishedRun extends RunNumber {
   readonly drawn: DrawnRun;
   readonly atMs: number;

@@ -270,7 +270,8 @@ function coverageOf({ entries }: Campaign, records: readonly RunRecord[]): Cover
       return { target, name, runs: own.filter(({ reached }) => reached.includes(index)).length };
     });
   });
-  const pairs = new Set(records.flatMap(({ target, under }) => under.map((pair) => `${target}/${pair}`)));
+  const pairs = new Set<string>();
+  for (const { target, under } of records) for (const pair of under) pairs.add(`${target}/${pair}`);
   return {
     reached: situations.filter(({ runs }) => runs > 0).length,
     all: situations.length,
