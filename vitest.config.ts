@@ -19,6 +19,33 @@ const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: tr
     return /\bvi\.(?:doM|m)ock\(/.test(text) || (file.includes('.slow.') && spiesOnExport);
   });
 
+/**
+ * Slow suites that share their workers, and so the loaded and compiled product. A suite that sets a secret or starts a
+ * service in the worker itself must not be here, because a process remembers its secrets and keeps its threads.
+ */
+const sharing = [
+  `${pure}/*/**/*`,
+  'bench/{checker,histories,transactions}/*',
+  'harness/campaign/{campaign,journal}',
+  'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,known-answers,other-tools}',
+  'harness/cli/{progress,regressions,same-verdict,series}',
+  'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
+  'harness/{explain/story,generators/laws,report/formats/formats}',
+  'harness/runner/{coverage,determinism,fail-fast,new-old-inversion,run-writer,script,survival}',
+  'harness/search/{claims,event-faults-protocols,hunt,nearby,shrink}',
+  'harness/workloads/{all-saboteurs,forms,locks,ready,saboteurs,transactions,maelstrom/definitions,maelstrom/runs}',
+  // These run the product only in other processes.
+  'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
+  'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
+  'harness/testing/releases/{examples,programs}',
+].map((name) => `${name}.slow.test.ts`);
+
+const withBuiltProduct = {
+  globalSetup: './scripts/test-built.mjs',
+  env: { HARNESS_IS_BUILT: '1' },
+  server: { deps: { external: [/\/dist\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
+};
+
 export default defineConfig({
   // Examples import the package by its name, which stands for the sources here.
   resolve: { alias: { 'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)) } },
@@ -46,12 +73,22 @@ export default defineConfig({
         extends: true,
         plugins: [builtProduct],
         test: {
+          ...withBuiltProduct,
           name: 'slow',
           include: [`{${pure},${others}}/${slow}`],
+          exclude: [...mocking, ...sharing],
+        },
+      },
+      {
+        extends: true,
+        plugins: [builtProduct],
+        test: {
+          ...withBuiltProduct,
+          name: 'slow-sharing',
+          include: sharing,
           exclude: mocking,
-          globalSetup: './scripts/test-built.mjs',
-          env: { HARNESS_IS_BUILT: '1' },
-          server: { deps: { external: [/\/dist\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
+          isolate: false,
+          setupFiles: [seed, './scripts/test-reset.mjs'],
         },
       },
       { extends: true, test: { name: 'slow-mocking', include: mocking.filter((file) => file.includes('.slow.')) } },

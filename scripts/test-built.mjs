@@ -1,5 +1,5 @@
 /**
- * Lets the slow suites import the product from dist. Each suite has a new worker, in which Node.js loads and runs the built
+ * Lets the slow suites import the product from dist. Most suites have a new worker, in which Node.js loads and runs the built
  * modules faster than Vitest does the sources. Tests and their helpers still come from the sources.
  */
 import { execFileSync } from 'node:child_process';
