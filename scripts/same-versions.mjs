@@ -22,7 +22,7 @@ const TESTS = [
   ['process/projects', '-t', 'the main'],
   ['cli/stopped-searches'],
 ];
-const SERVICES = ['express', 'hono-ws', 'ioredis'];
+const SERVICES = process.env.HARNESS_ROWS === 'few' ? ['hono-ws'] : ['express', 'hono-ws', 'ioredis'];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { seeds: { type: 'string', default: '10' } },

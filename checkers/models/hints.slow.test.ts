@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { type Random, randomOf } from '../../harness/core/random.ts';
+import { inGate } from '../../harness/testing/rows.ts';
 import { assertFits } from '../../histories/index.ts';
 import type { Op, Operation } from '../../histories/op.ts';
 import { allDrawnModels, type DrawnModel } from '../testing/linearizable/draws.ts';
@@ -147,7 +148,7 @@ describe.each(allDrawnModels)('$model.name', (drawn) => {
     expect(seen.illegal).toBeGreaterThan(5);
   });
 
-  test('uses its vocabulary, and describes every operation and state', () => {
+  test('uses its vocabulary, and describes every operation and state', inGate(10), () => {
     const functions = new Set<string>();
     for (const operations of walks) {
       for (const operation of operations) {

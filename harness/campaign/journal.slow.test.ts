@@ -10,6 +10,7 @@ import type { TestPlan } from '../plan/plan.ts';
 import { campaignSummary } from '../report/campaign/summary.ts';
 import { styleOf } from '../report/layout.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
+import { fewer } from '../testing/rows.ts';
 import type { Campaign } from './campaign.ts';
 import { driveCampaign } from './drive.ts';
 import { entriesOf } from './entries.ts';
@@ -124,7 +125,7 @@ test('continues from a journal that was cut off anywhere', async () => {
   const expected = totalsOf(campaign(), records);
   const text = readFileSync(join(folder, JOURNAL));
   const firstLine = text.indexOf(10) + 1;
-  for (let cut = firstLine; cut < text.length; cut += 997) {
+  for (let cut = firstLine; cut < text.length; cut += fewer(997, 3_989)) {
     writeFileSync(join(folder, JOURNAL), text.subarray(0, cut));
     const journal = Journal.open(folder);
     await drivenBy(journal, new FakePool());

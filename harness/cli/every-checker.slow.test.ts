@@ -15,7 +15,7 @@ const pairs = simulated.flatMap((target) => workloadNames(target).map((workload)
 /** These need the plan: the model, the level, the nemeses, or what the target promises about leaders. */
 const WITH_PLAN = ['linearizable', 'isolation', 'nemesis', 'one-leader'];
 
-test.each([...new Map(pairs.toReversed())])('workload %s of %s', inGate(4), async (workload, target) => {
+test.each([...new Map(pairs.toReversed())])('workload %s of %s', inGate(2), async (workload, target) => {
   const settings = workload === 'siblings' ? ' --versions vector' : '';
   const { result } = await sandbox.json(
     `test --target ${target} --workload ${workload} --time-limit 3 --seed 1${settings}`,

@@ -19,6 +19,7 @@ import { runTest } from '../runner/run.ts';
 import { rowOf } from '../serve/store-index.ts';
 import { regression, regressionNames } from '../testing/cli/regressions.ts';
 import { historyOf, RunStore } from '../testing/explain/inspect.ts';
+import { inGate } from '../testing/rows.ts';
 
 const canvas = { style: styleOf(false), width: 10_000 };
 const signal = new AbortController().signal;
@@ -28,7 +29,7 @@ const store = new RunStore();
 
 const planted = regressionNames().filter((name) => regression(name).bug !== null);
 
-test.each(planted)('%s has one headline', async (name) => {
+test.each(planted)('%s has one headline', inGate(33), async (name) => {
   const plan = regression(name);
   const result = await runTest(plan, { store: null });
   const { checker } = plan.reproduction.failure;

@@ -186,8 +186,12 @@ function harness(words: readonly string[], cwd: string) {
 const wordsOf = (line: string): string[] =>
   Array.from(line.matchAll(/"([^"]*)"|\S+/g), ([word, quoted]) => quoted ?? word);
 
-beforeAll(async () => {
-  await build();
+beforeAll(build);
+
+/** Set by the first example that reads stored runs. */
+let storing: Promise<void> | undefined;
+
+async function storeRuns(): Promise<void> {
   const run = async (line: string) => JSON.parse((await harness(wordsOf(`test ${line} --json`), stores)).stdout);
   expect(await run('--bug answered-before-replication --time-limit 5 --store failing')).toMatchObject({ valid: false });
   for (const [name, flags] of [
@@ -197,7 +201,8 @@ beforeAll(async () => {
     const stored = await run(`${SHORT} ${flags} --store valid`);
     cpSync(resolve(stores, stored.run), join(stores, `valid/raft-register/${name}`), { recursive: true });
   }
-});
+}
+
 afterAll(() => rmSync(stores, { recursive: true, force: true }));
 
 function createProject({ runs }: Setup): void {
@@ -222,7 +227,11 @@ for (const example of examples) {
   const isMissing = needs !== undefined && !canExecute(needs);
   const title = `harness ${example}${flags && ` (with ${flags})`}${isMissing ? `: skipped, ${needs} is not installed` : ''}`;
 
-  test.skipIf(isMissing)(title, inGate(1), async () => {
+  test.skipIf(isMissing)(title, inGate(/^harness (?:compare \(|check logs)/), async () => {
+    if (setup.runs) {
+      storing ??= storeRuns();
+      await storing;
+    }
     createProject(setup);
     if (after !== undefined) expect((await harness(wordsOf(after), sandbox.path())).exitCode).toBe(0);
     const added = wordsOf(flags.replace('PORT', String(await freePort())));

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
 import { Sandbox } from '../testing/cli.ts';
+import { inGate } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
 const sandbox = new Sandbox();
@@ -80,7 +81,7 @@ describe.each(all.map((command) => [command.name, command] as const))('harness %
     [60, 60],
     [80, 80],
     [200, 80],
-  ])('in a terminal of %i columns no line is longer than %i', async (columns, widest) => {
+  ])('in a terminal of %i columns no line is longer than %i', inGate(23), async (columns, widest) => {
     for (const typed of [`${name} --help`, '--help']) {
       const { out } = await sandbox.run(typed, { columns });
       const tooLong = out.split('\n').filter((line) => line.length > widest);

@@ -199,7 +199,7 @@ describe.runIf(process.platform === 'linux')('a full disk', () => {
   test('in the store does not hide a violation (simulated with a limit on the file size)', async () => {
     const typed =
       'test --bug log-not-synced --seed 1 --nemesis disk:lose-unsynced --nemesis-interval 1 --time-limit 30';
-    const { exitCode, stdout, stderr } = await shell(`ulimit -f 64; harness ${typed} --store here`);
+    const { exitCode, stdout, stderr } = await shell(`ulimit -f 64; harness ${typed} --store here --no-shrink`);
     expect(exitCode).toBe(1);
     expect(stdout).toMatch(/^INVALID /);
     expect(stderr).toMatch(/^cannot write \S+: the file is larger than [^\n]+; the run continues and is judged, but /);

@@ -6,6 +6,7 @@ import type { Op } from '../../histories/op.ts';
 import { arbitraryHistory, type Call, lockCall } from '../../histories/testing/arbitrary.ts';
 import { forms } from '../../histories/testing/forms.ts';
 import { judgeHistory } from '../runner/judge.ts';
+import { inGate } from '../testing/rows.ts';
 
 /** Only two values, so that many random histories are valid. */
 const few = fc.nat({ max: 1 });
@@ -22,7 +23,7 @@ test.each<[string, fc.Arbitrary<Call>]>([
   ['counter', fc.oneof(change('add', 'delta'), look('read', 'value'))],
   ['unordered-queue', fc.oneof(change('enqueue', 'value'), look('dequeue', 'value'))],
   ['mutex', lockCall],
-])('%s', async (model, call) => {
+])('%s', inGate(2), async (model, call) => {
   const verdicts = new Set<unknown>();
   const property = fc.asyncProperty(arbitraryHistory(call).map(inOrder), async (history) => {
     fc.pre(history.some(({ process, type }) => process !== 'nemesis' && type === 'ok'));

@@ -10,7 +10,7 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listRuns, openRun } from '../../histories/store.ts';
 import { readJournal } from '../campaign/journal.ts';
 import { build, root } from '../testing/built.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { fewer, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const bin = join(root, 'bin', 'harness.js');
 
@@ -65,7 +65,7 @@ test('two tests and a series run at the same time', async () => {
 test('two processes that resume the same campaign count every run once', async () => {
   const directory = join(store, 'campaigns', 'night');
   const begun = await harness(
-    'campaign --runs 2 --seed 5 --target raft --time-limit 5 --nemesis none --name night --jobs 1',
+    `campaign --runs 2 --seed 5 --target raft --time-limit ${fewer(5, 1)} --nemesis none --name night --jobs 1`,
   );
   expect(begun.stderr).toBe('');
   // Changes the journal to look like a killed campaign: 2 of 20 runs are done.

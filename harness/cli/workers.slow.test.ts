@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 import type { Totals } from '../campaign/totals.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import type { Series } from './ci-outputs.ts';
 
 const sandbox = new Sandbox();
@@ -62,7 +62,7 @@ const series = (more: string) => harness<Series>(`test ${TINY} --no-shrink ${mor
 test.each(['', ' --fail-fast'])('a series%s has the same result with any number of jobs', inGate(1), async (flag) => {
   targetWith('factor = 2;');
   const resultWith = async (jobs: number) => {
-    const { wallMs: _, failures, ...rest } = await series(`--test-count 40 --jobs ${jobs}${flag}`);
+    const { wallMs: _, failures, ...rest } = await series(`--test-count ${fewer(40, 20)} --jobs ${jobs}${flag}`);
     return { ...rest, failures: failures.map((failure) => ({ ...failure, run: failure.run !== null })) };
   };
   const alone = await resultWith(1);

@@ -35,7 +35,7 @@ for (const environment of Object.values(environments)) {
     () => {
       if (environment.name !== 'sim') beforeAll(build, 300_000);
       for (const { name, needs, effect, run } of cases) {
-        it.skipIf(!needs.every((kind) => environment.offers.has(kind)))(name, inGate(7), (context) =>
+        it.skipIf(!needs.every((kind) => environment.offers.has(kind)))(name, inGate(4), (context) =>
           withCluster(environment, (exercised) => {
             const { effects } = exercised.cluster;
             context.skip(

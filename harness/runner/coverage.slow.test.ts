@@ -8,7 +8,7 @@ import { isService, type Target } from '../../targets/target.ts';
 import { targets } from '../definitions/names.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
-import { inGate } from '../testing/rows.ts';
+import { fewer, inGate } from '../testing/rows.ts';
 import { Coverage } from './coverage.ts';
 import { runTest } from './run.ts';
 
@@ -45,7 +45,7 @@ test('counts situations with the active faults, and each fault once', () => {
 const simulated = Object.values<Target>(targets).filter((target) => !isService(target));
 
 /** As many as the setting with the most values has. */
-const RUNS_PER_VARIANT = 4;
+const RUNS_PER_VARIANT = fewer(4, 1);
 
 /** A situation with an undeclared name would be missing from the totals. */
 test.each(simulated.map(({ name }) => name))(

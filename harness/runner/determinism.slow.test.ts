@@ -47,7 +47,7 @@ describe.each(programs)('%s', (name) => {
     ...target.bugs.slice(0, 1).map((bug): [string, TestPlan] => [`with ${bug.name}`, planOfSeed(SEED + 2, [bug.name])]),
   ])(
     '%s: repeating a plan gives the same files, and another seed gives others',
-    inGate(/^(raft|locks|quorum) .*without/),
+    inGate(/^(raft|quorum) .*without/),
     async (_what, plan) => {
       const first = await tracesOf(plan);
       // Another run in the same process must not change the result.

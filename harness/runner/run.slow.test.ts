@@ -14,6 +14,7 @@ import { targets } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { huntPlan } from '../search/hunt.ts';
+import { fewer } from '../testing/rows.ts';
 import { clientOf, planWith, repeatable, withStore } from '../testing/runner.ts';
 import { workloads } from '../workloads/index.ts';
 import { runTest } from './run.ts';
@@ -171,7 +172,11 @@ describe('ending early:', () => {
   test('fail-fast ends a run soon after a violation that only the history shows', async () => {
     const bug = targets.raft.bugs.find(({ name }) => name === 'answered-before-replication');
     if (bug === undefined) throw new Error('the target no longer has this bug');
-    const plan = { ...huntPlan({ target: 'raft', bug }, { seed: 1 }), timeLimitSeconds: 120, failFast: false };
+    const plan = {
+      ...huntPlan({ target: 'raft', bug }, { seed: 1 }),
+      timeLimitSeconds: fewer(120, 30),
+      failFast: false,
+    };
     const whole = await runTest(plan, { store: null });
     const fast = await runTest({ ...plan, failFast: true }, { store: null });
     expect([whole.valid, fast.valid]).toEqual([false, false]);

@@ -27,14 +27,18 @@ const USED = {
   disk: ['disk:slow-sync', 'slow'],
 };
 
-test.each(MEANS.filter((means) => means !== 'client-links'))('adversary:%s uses nothing else', async (means) => {
-  const name = `adversary:${means}`;
-  const { history, result } = await tinyRun('raft', { nemesis: `${name}@0.5`, nodes: 3, timeLimitSeconds: 4 });
-  expect([...new Set(decisionsIn(history).map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
-  expect(Boolean(result.counts.messagesDuplicated)).toBe(means === 'twice');
-  expect(Boolean(result.nemesis[name]?.bites)).toBe(means === 'twice' || means === 'once');
-  expect(result.checkers.nemesis?.valid).toBe(true);
-});
+test.each(MEANS.filter((means) => means !== 'client-links'))(
+  'adversary:%s uses nothing else',
+  inGate(6),
+  async (means) => {
+    const name = `adversary:${means}`;
+    const { history, result } = await tinyRun('raft', { nemesis: `${name}@0.5`, nodes: 3, timeLimitSeconds: 4 });
+    expect([...new Set(decisionsIn(history).map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
+    expect(Boolean(result.counts.messagesDuplicated)).toBe(means === 'twice');
+    expect(Boolean(result.nemesis[name]?.bites)).toBe(means === 'twice' || means === 'once');
+    expect(result.checkers.nemesis?.valid).toBe(true);
+  },
+);
 
 test('it keeps to what the target promises', async () => {
   expect((await tinyRun('raft', { nemesis: 'adversary', workload: 'leadership' })).plan.nemesis).toBe('adversary:kill');

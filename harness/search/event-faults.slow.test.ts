@@ -1,7 +1,7 @@
 /** The nemeses `crash`, `slow` and `late` with a Node.js service. */
 import { expect, test } from 'vitest';
 import { toldFaults } from '../explain/faults.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { firstFailure, follow, tinyRun } from '../testing/search/event-faults.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 import { shrink } from './shrink.ts';
@@ -20,8 +20,8 @@ test.each([
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', 'packet:duplicate@0.3'],
 ])('the mistake %s is found by %s, and not by %s', inGate(1), async (mode, nemesis, milder) => {
   expect(await firstFailure(front, optionsOf(mode, nemesis), 10)).toBeDefined();
-  expect(await firstFailure(front, optionsOf(mode, milder), 2)).toBeUndefined();
-  expect(await firstFailure(front, optionsOf('correct', nemesis), 2)).toBeUndefined();
+  expect(await firstFailure(front, optionsOf(mode, milder), fewer(2, 1))).toBeUndefined();
+  expect(await firstFailure(front, optionsOf('correct', nemesis), fewer(2, 1))).toBeUndefined();
 });
 
 test('TCP repeats nothing, and crashes name requests, answers and files', async () => {

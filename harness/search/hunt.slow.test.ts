@@ -21,27 +21,23 @@ const planted = Object.values(targets).flatMap(({ name, bugs }) =>
 );
 
 describe.each(planted)('%s with %s', (target, name, bug) => {
-  test(
-    `is found, as a ${bug.kind} bug`,
-    inGate(/old-round-confirms|ungranted-vote|locks with expiry-ignores/),
-    async () => {
-      const found = await huntBug(target, bug, { seed: SEED, maxRuns: MAX_RUNS });
-      expect(found).toMatchObject({ name, target, rule: bug.rule, found: true });
-      expect([bug.kind, found.checker]).toEqual([
-        bug.kind,
-        bug.kind === 'liveness' ? LIVENESS : expect.not.stringMatching(LIVENESS),
-      ]);
-      // Some bugs name the checker that must find them.
-      if ('seenBy' in bug) expect(found.checker).toBe(bug.seenBy);
-      expect(found.replay).toContain(`--seed ${found.seed} `);
-      expect(found.replay).toContain(`--bug ${name}`);
-      // The plan repeats the failure, and the failure disappears without the bug.
-      const plan = huntPlan({ target, bug }, { seed: found.seed ?? -1 });
-      expect((await runTest(plan, { store: null })).valid).toBe(false);
-      const withoutBug = await runTest({ ...plan, bug: null }, { store: null });
-      expect(Object.entries(withoutBug.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
-    },
-  );
+  test(`is found, as a ${bug.kind} bug`, inGate(/ungranted-vote|locks with expiry-ignores/), async () => {
+    const found = await huntBug(target, bug, { seed: SEED, maxRuns: MAX_RUNS });
+    expect(found).toMatchObject({ name, target, rule: bug.rule, found: true });
+    expect([bug.kind, found.checker]).toEqual([
+      bug.kind,
+      bug.kind === 'liveness' ? LIVENESS : expect.not.stringMatching(LIVENESS),
+    ]);
+    // Some bugs name the checker that must find them.
+    if ('seenBy' in bug) expect(found.checker).toBe(bug.seenBy);
+    expect(found.replay).toContain(`--seed ${found.seed} `);
+    expect(found.replay).toContain(`--bug ${name}`);
+    // The plan repeats the failure, and the failure disappears without the bug.
+    const plan = huntPlan({ target, bug }, { seed: found.seed ?? -1 });
+    expect((await runTest(plan, { store: null })).valid).toBe(false);
+    const withoutBug = await runTest({ ...plan, bug: null }, { store: null });
+    expect(Object.entries(withoutBug.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
+  });
 });
 
 describe('a hunt', () => {

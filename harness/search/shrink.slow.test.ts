@@ -14,7 +14,7 @@ import type { TestPlan } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { planWith, withStore } from '../testing/runner.ts';
 import { huntPlan } from './hunt.ts';
 import { checkingOnly } from './search.ts';
@@ -37,7 +37,7 @@ function hunted(target: string, name: string, seed: number): TestPlan {
 test.each([
   ['raft', 'answered-before-replication', { operations: 1, faults: 0 }],
   ['locks', 'held-lock-granted-again', { operations: 2, faults: 0 }],
-])('shrinks %s with %s', async (target, name, most) => {
+])('shrinks %s with %s', inGate(1), async (target, name, most) => {
   const plan = hunted(target, name, 1);
   const result = await shrunk(plan);
   expect(result).toMatchObject({ cutShort: false, passesWithoutBug: true });

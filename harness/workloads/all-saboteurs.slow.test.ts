@@ -3,4 +3,4 @@
 import { inGate } from '../testing/rows.ts';
 import { builtInRows, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
 
-testRows([...transactionRows.rest, ...builtInRows], inGate(50));
+testRows([...transactionRows.rest, ...builtInRows], inGate(25));

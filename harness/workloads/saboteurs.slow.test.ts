@@ -7,7 +7,7 @@ import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 import { workloads } from './index.ts';
 import * as ready from './ready.ts';
 
-testRows([...readyRows, ...transactionRows.short], inGate(110));
+testRows([...readyRows, ...transactionRows.short], inGate(55));
 
 test('the adversary hides no saboteur, and is none itself', async () => {
   const target = targetNamed('raft');

@@ -2,6 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
+import { inGate } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const BUG =
@@ -99,7 +100,7 @@ describe('harness export', () => {
       '--out nowhere/run.edn',
       /cannot write .+nowhere\/run\.edn: its directory does not exist; name another file with --out/,
     ],
-  ])('refuses %s', async (flags, sentence) => {
+  ])('refuses %s', inGate(4), async (flags, sentence) => {
     await sandbox.run('test --time-limit 1 --seed 1');
     expectRefusal(await sandbox.run(`export ${flags} --store ${sandbox.path('store')}`), sentence);
   });

@@ -14,9 +14,13 @@ interface ElusiveBug {
   readonly typed: string;
 }
 
+/** Tried first, because each bug that does not fit costs up to ten runs in each test file. */
+const LIKELY = 'retry-applied-twice';
+
 export async function elusiveBug(): Promise<ElusiveBug> {
-  // Starts at the end of the list, because the first bugs are found by invariants and not by linearizability.
-  for (const bug of targets.raft.bugs.toReversed()) {
+  // Goes on from the end of the list, because the first bugs are found by invariants and not by linearizability.
+  const { bugs } = targets.raft;
+  for (const bug of [...bugs.filter(({ name }) => name === LIKELY), ...bugs.toReversed()]) {
     const { name, checker, seed, replay }: HuntedBug = await huntBug('raft', bug, { seed: 1, maxRuns: 10 });
     if (checker !== 'linearizable' || seed === null || seed === 1 || replay === null) continue;
     return { name, seed, typed: replay.replace('npx harness ', '') };

@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
 import { programFor } from '../optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { exercises, IDS, pathOf } from './exercises.ts';
 
 const sandbox = new Sandbox();
@@ -20,7 +20,7 @@ async function problemsOf(bin: string, words: string): Promise<readonly string[]
 
 test.each(exercises)('exercise $name is valid', inGate(1), async ({ bin, flags, seconds, rate }) => {
   // The goals for latencies would measure this machine.
-  const words = `${flags.replace(/ --at-most \S+/, '')} --time-limit ${seconds} --rate ${rate}`;
+  const words = `${flags.replace(/ --at-most \S+/, '')} --time-limit ${fewer(seconds, 2)} --rate ${rate}`;
   expect(await problemsOf(bin, words)).toEqual([]);
 });
 

@@ -21,18 +21,22 @@ describe.each(exercises)('exercise $name', ({ name, bin, flags, seconds, rate, f
       `maelstrom test --bin ${bin} ${flags} ${load} --seed 1 --no-shrink --store ${sandbox.path('store')} ${fault}`,
     );
 
-  test('the correct node is valid', inGate(7), async () => {
+  test('the correct node is valid', inGate(3), async () => {
     const { code, result } = await run('');
     expect(Object.entries(result.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
     expect({ code, env: result.plan.env }).toEqual({ code: 0, env: 'sim' });
   });
 
-  test.each(Object.entries(faults))('the fault %s is found as %s', inGate(9), async (fault, kind) => {
-    const { code, result } = await run(fault);
-    const kinds = Object.values(result.checkers).map((verdict) => verdict.valid === false && verdict.finding?.kind);
-    expect(kinds).toContain(kind);
-    expect(code).toBe(1);
-  });
+  test.each(Object.entries(faults))(
+    'the fault %s is found as %s',
+    inGate(/lower-case|central|no-relay|off-by-one|no-owner/),
+    async (fault, kind) => {
+      const { code, result } = await run(fault);
+      const kinds = Object.values(result.checkers).map((verdict) => verdict.valid === false && verdict.finding?.kind);
+      expect(kinds).toContain(kind);
+      expect(code).toBe(1);
+    },
+  );
 });
 
 test('a lost broadcast shrinks to two operations, which the correct node passes', ONLY_IN_FULL_RUN, async () => {

@@ -35,7 +35,7 @@ afterAll(() => {
 describe.each(Object.entries(ENVIRONMENTS))('%s', (env, { stretch }) => {
   test.for(all.map((pair) => [pair.mistake, pair] as const))(
     '%s',
-    inGate(/^sim .*(awaits a timer|file in place|idempotency key)/),
+    inGate(/^sim .*awaits a timer/),
     async ([mistake, pair], { skip }) => {
       skip(env === 'local' && noDisks !== undefined && String(pair.options.nemesis).includes('disk'), noDisks);
       const options = { env, seed, store, timeLimitSeconds: stretch * (pair.options.timeLimitSeconds ?? 1) };

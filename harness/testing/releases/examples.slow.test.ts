@@ -17,10 +17,10 @@ const sandbox = new Sandbox();
 /** The gate runs some of what was new in each release. */
 const IN_GATE = new RegExp(
   [
-    '85fa564.*(primary\\.ts|my-store.*--nodes 2)',
-    '094d887.*(counter|my-service.*--nodes 2)',
-    'b3cee7bd.*(echo\\.mjs|workloads-api|payments/target)',
-    '9e83dc99.*(two-generals|charges.*first)',
+    '85fa564.*primary\\.ts',
+    '094d887.*my-service.*--nodes 2',
+    'b3cee7bd.*(echo\\.mjs|payments/target)',
+    '9e83dc99.*two-generals',
   ].join('|'),
 );
 

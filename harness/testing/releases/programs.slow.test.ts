@@ -16,7 +16,7 @@ beforeAll(buildWithDeclarations);
 describe.each(RELEASES)('written for %s', (release) => {
   beforeEach(() => copyProject(release, sandbox.path()));
 
-  test('a program compiles, and its assertions hold', async () => {
+  test('a program compiles, and its assertions hold', inGate(/85fa564|9e83dc99/), async () => {
     sandbox.write('package.json', '{"type":"module"}');
     mkdirSync(sandbox.path('node_modules'));
     for (const name of ['harness', 'consistency-harness']) symlinkSync(root, sandbox.path('node_modules', name));
@@ -34,7 +34,7 @@ describe.each(RELEASES)('written for %s', (release) => {
     expect(await harness(`${line} --nodes 2`)).toMatchObject({ checkers: { linearizable: { valid: false } } });
   });
 
-  test('a configuration gives the same plan', async () => {
+  test('a configuration gives the same plan', inGate(1), async () => {
     const plan = { nodes: 3, rate: 20, timeLimitSeconds: 1, seed: 4 };
     expect(await harness('test --config options.yaml')).toMatchObject({ plan });
   });

@@ -83,7 +83,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
     if (!isSimulated) return;
     const obstacle = stored.plan.episodes === undefined ? undefined : reasonWithout('redis-server');
 
-    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', inGate(7), async () => {
+    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', inGate(4), async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
       expect(again).toMatchObject({ valid, plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
@@ -95,7 +95,7 @@ describe.each(RELEASES)('stored by %s', (release) => {
 
     if (valid) return;
 
-    test.skipIf(obstacle)('its reproduction still fails in the same way', async () => {
+    test.skipIf(obstacle)('its reproduction still fails in the same way', inGate(4), async () => {
       const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')}`);
       expect(again).toMatchObject({ code: 1, reproduction: { failed: true, misfits: [] } });
     });

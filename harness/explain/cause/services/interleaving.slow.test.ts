@@ -38,7 +38,10 @@ function checked(cause: Cause | undefined) {
   return { cause, actions, calls, codeOf: (at: number) => calls.map(({ source }) => source[at]?.code) };
 }
 
-test('booking: both requests read the seat before one of them writes it', { timeout: TIMEOUT_MS }, async () => {
+test('booking: both requests read the seat before one of them writes it', {
+  ...ONLY_IN_FULL_RUN,
+  timeout: TIMEOUT_MS,
+}, async () => {
   const options = { keyCount: 1, timeLimitSeconds: 1, store };
   const { message, cause, calls } = await explained(run(fileOf('../../../../examples/booking/target.yaml'), options));
   const race = calls.slice(-4);
