@@ -24,7 +24,7 @@ import { settingsOf } from '../definitions/settings.ts';
 import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
-import { DEFAULTS, defaultEnvironment } from '../plan/plan.ts';
+import { DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
 import { bugIn, fabricOf, refuseUnknownNodes } from '../plan/plan-of.ts';
 import {
   AMOUNTS,
@@ -119,9 +119,10 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
     inField(row.flag, () => checkOption(row, value));
     return value;
   });
-  const sizes = target.services
-    ? { choices: [target.maximumNodes] }
-    : capAmount(defaults.nodes, target.defaultNodes ?? target.maximumNodes);
+  const sizes =
+    target.services || target.minimumNodes > DEFAULTS.nodes
+      ? { choices: [defaultsFor(target).nodes] }
+      : capAmount(defaults.nodes, target.defaultNodes ?? target.maximumNodes);
   const nodes = request.nodes === undefined ? sizes : amounts.nodes;
   const maxNodes = 'choices' in nodes ? Math.max(...nodes.choices) : nodes.high;
   inField('nodes', () => {

@@ -83,17 +83,24 @@ interface ShortOptions {
 export const DEFAULTS = valuesOf<Defaults>(ROWS, ({ fallback }) => fallback);
 
 /**
- * The defaults for a target. A target that supports fewer than five nodes, such as a single server, gets its maximum.
- * Addresses, and zones such as `3-2-2`, determine the number of nodes.
+ * The defaults for a target. A target that supports fewer than five nodes, such as a single server, gets its maximum,
+ * and one that needs more gets its minimum. Addresses, and zones such as `3-2-2`, determine the number of nodes.
  */
 export const defaultsFor = (
-  { maximumNodes, defaultNodes = maximumNodes, services }: Pick<Target, 'maximumNodes' | 'defaultNodes' | 'services'>,
+  {
+    minimumNodes,
+    maximumNodes,
+    defaultNodes = maximumNodes,
+    services,
+  }: Pick<Target, 'minimumNodes' | 'maximumNodes' | 'defaultNodes' | 'services'>,
   options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
   nodes: services
     ? maximumNodes
-    : (listedNodes(options) ?? nodesInZones(options.zones) ?? Math.min(DEFAULTS.nodes, defaultNodes)),
+    : (listedNodes(options) ??
+      nodesInZones(options.zones) ??
+      Math.max(minimumNodes, Math.min(DEFAULTS.nodes, defaultNodes))),
 });
 
 /**
