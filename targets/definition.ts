@@ -63,7 +63,7 @@ export interface AnyDefinition extends Deployment, Api {
   readonly nodes?: number | readonly [fewest: number, most: number] | undefined;
   /**
    * The workloads that the client supports, the default first. Built-in workloads are given by name, your own as
-   * objects. With `operations` or `requests` it can be left out.
+   * objects. In YAML, `{ use: queue, redelivers: true }` gives options. With `operations` or `requests` it can be left out.
    */
   readonly workloads?: readonly WorkloadRef[] | undefined;
   /** The target's settings. Each one becomes a command-line flag of the same name. */
@@ -121,6 +121,8 @@ export interface AnyDefinition extends Deployment, Api {
   openService?(endpoints: Endpoints, node: NodeId, options: ClientOptions): unknown;
   /** A client without code, in place of `open`: the HTTP request that each operation sends. */
   readonly operations?: Operations | undefined;
+  /** A client without code for any workload: one HTTP request carries each operation to a server that you write. */
+  readonly wrapper?: Wrapper | undefined;
 
   /**
    * The isolation level that transactions have, such as `serializable`, or this level for each value of the setting
@@ -311,6 +313,8 @@ export interface OperatorDefinition {
 
 /** What `changeMembers` gets. */
 export interface OperatorContext extends NemesisContext {
+  /** @internal The nodes whose request to leave had an unknown outcome. */
+  readonly leaving?: readonly NodeId[] | undefined;
   /**
    * For real systems: calls `request`, which makes the node leave the cluster, then stops the node and deletes its
    * data. If `request` throws, the node keeps running. Without `request`, the node has left already.
@@ -582,6 +586,14 @@ export interface Operations {
   readonly remove?: HttpRequest | undefined;
   /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. The workload `register` needs it. */
   readonly cas?: CasRequest | undefined;
+}
+
+/** The field `wrapper`. The body of its request is `{ workload, f, value }`, and the answer is the output as JSON. */
+export interface Wrapper extends Omit<HttpRequest, 'body'> {
+  /** The method and the path: `POST /invoke`. Path and headers may contain `{{workload}}`, `{{f}}` and `{{node}}`. */
+  readonly request: string;
+  /** The actions of the nemesis `operator` that this request carries, too: `transfer`, `snapshot`, `changeMembers`. */
+  readonly operator?: readonly ('transfer' | 'snapshot' | 'changeMembers')[] | undefined;
 }
 
 /** The field `operations.read`. */

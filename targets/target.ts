@@ -248,6 +248,8 @@ export interface TargetFile {
  * `endpoints`.
  */
 export interface Opening extends ClientOptions {
+  /** @internal The name of the workload, for a target with `hasWrapper`. */
+  readonly workload?: string | undefined;
   readonly node: NodeId;
   readonly runtime?: Runtime | undefined;
   readonly endpoints?: Endpoints | undefined;
@@ -291,6 +293,8 @@ export interface Target {
   readonly defaultNodes?: number | undefined;
   /** Set if nothing in a user's definition tells a node or a client about other nodes. */
   readonly areNodesApart?: true;
+  /** @internal Its client has to know the workload of the run. */
+  readonly hasWrapper?: true;
   /** Set if the local processes of two runs at once could write to the same file. */
   readonly mayShareFiles?: true;
   /** @internal Nothing shows which release its file was written for, so runs name the changed meanings that they use. */
@@ -356,6 +360,8 @@ export interface RefusedPlan {
 
 /** The settings and the planted bug with which a target runs. */
 export interface RunOptions {
+  /** @internal The name of the workload, for a target with `hasWrapper`. */
+  readonly workload?: string | undefined;
   readonly bug?: string | undefined;
   readonly settings: Settings;
   /** The zones of the nodes. Undefined if the run has none. */

@@ -19,6 +19,7 @@ import {
 } from '../placeholders/placeholders.ts';
 import { bodyTexts } from '../workloads/api/shapes.ts';
 import { apiProblems } from './api-checks.ts';
+import { nameOfEntry } from './chosen-workloads.ts';
 import { NEEDED_OPERATIONS } from './http-client.ts';
 import { outsideProblems } from './outside-checks.ts';
 import type { FieldPath, Problem } from './problems.ts';
@@ -27,6 +28,8 @@ import { scenarioProblems } from './scenarios.ts';
 import { commandsOf, joined } from './service.ts';
 import { namedServiceProblems } from './service-checks.ts';
 import { partsOf, pathInFile } from './services.ts';
+import { wrapperProblems } from './wrapper/checks.ts';
+import { WRAPPER_NAMES } from './wrapper/client.ts';
 
 /** The first problem of a definition, or undefined if it is correct. */
 export function firstProblem(definition: AnyDefinition): Problem | undefined {
@@ -38,7 +41,7 @@ export function firstProblem(definition: AnyDefinition): Problem | undefined {
 const RESERVED_NAMES = ['raft', 'locks', 'quorum', 'etcd', 'redis'];
 
 function* problems(definition: AnyDefinition): Generator<Problem> {
-  const { name, start, operations, open, requests } = definition;
+  const { name, start, operations, open, requests, wrapper } = definition;
   if (RESERVED_NAMES.includes(name)) {
     yield { path: ['name'], text: `${name} is the name of a built-in target: choose another name` };
   }
@@ -49,6 +52,10 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     if (/^n[1-9]\d*$/.test(node)) continue;
     yield { path: ['contacts', i], text: `expected a node such as n2, got ${excerptOf(node)}` };
   }
+  if (wrapper !== undefined) {
+    yield* wrapperProblems(definition, wrapper);
+    yield* requestProblems(definition, ['wrapper'], wrapper, WRAPPER_NAMES);
+  }
   yield* outsideProblems(definition);
   yield* apiProblems(definition);
   for (const [request, fields] of Object.entries(requests ?? {})) {
@@ -56,9 +63,9 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     yield* ambiguousStatuses(['requests', request], fields);
   }
   // `harness init` writes services without a client. They load, and `workloadOf` refuses to run them.
-  if ((operations ?? open ?? requests ?? definition.services) === undefined) {
+  if ((operations ?? wrapper ?? open ?? requests ?? definition.services) === undefined) {
     const text =
-      'there is no client: add operations (HTTP requests) or the function open, or for your own API requests';
+      'there is no client: add operations or wrapper (HTTP requests) or the function open, or for your own API requests';
     yield { path: [], text };
   }
   if (operations !== undefined && open !== undefined) {
@@ -102,6 +109,7 @@ const SERVICE_FIELDS = [
   'setup',
   'status',
   'operations',
+  'wrapper',
   'requests',
   'upgrade',
 ] as const;
@@ -128,11 +136,14 @@ function* workloadProblems({ workloads, operations, open }: AnyDefinition): Gene
     yield { path: [], text: "add the workloads that your client supports, such as workloads: ['register']" };
   }
   for (const [i, workload] of (operations === undefined ? [] : (workloads ?? [])).entries()) {
-    const name = typeof workload === 'string' ? workload : workload.name;
-    const needed = typeof workload === 'string' ? NEEDED_OPERATIONS[workload] : undefined;
+    const name = nameOfEntry(workload);
+    const needed = typeof workload === 'string' || 'use' in workload ? NEEDED_OPERATIONS[name] : undefined;
     const path = ['workloads', i];
     if (needed === undefined)
-      yield { path, text: `workload ${name} needs a client in TypeScript: write a .ts file with the function open` };
+      yield {
+        path,
+        text: `workload ${name} needs another client: replace operations by wrapper, or by the function open`,
+      };
     const missing = needed?.find((operation) => operations?.[operation] === undefined);
     if (missing !== undefined)
       yield { path, text: `workload ${name} needs operations.${missing}: add it, or remove the workload` };
@@ -244,18 +255,26 @@ function commandTexts(path: FieldPath, commands: Commands | undefined): readonly
 
 function* operationProblems(definition: AnyDefinition, operations: Operations): Generator<Problem> {
   for (const [name, operation] of Object.entries(operations) as [keyof Operations, HttpRequest | undefined][]) {
-    if (operation === undefined) continue;
-    const path = ['operations', name];
-    const { request, headers = {}, body, port } = operation;
-    const texts: readonly Text[] = [
-      [[...path, 'request'], request],
-      ...Object.entries(headers).map(([header, text]): Text => [[...path, 'headers', header], text]),
-      ...bodyTexts([...path, 'body'], body),
-    ];
-    for (const [where, text] of texts) yield* unknownPlaceholders(where, text, OPERATION_NAMES[name]);
-    yield* unknownPort([...path, 'port'], port, definition);
-    yield* ambiguousStatuses(path, operation);
+    if (operation !== undefined)
+      yield* requestProblems(definition, ['operations', name], operation, OPERATION_NAMES[name]);
   }
+}
+
+function* requestProblems(
+  definition: AnyDefinition,
+  path: readonly string[],
+  operation: HttpRequest,
+  placeholders: readonly string[],
+): Generator<Problem> {
+  const { request, headers = {}, body, port } = operation;
+  const texts: readonly Text[] = [
+    [[...path, 'request'], request],
+    ...Object.entries(headers).map(([header, text]): Text => [[...path, 'headers', header], text]),
+    ...bodyTexts([...path, 'body'], body),
+  ];
+  for (const [where, text] of texts) yield* unknownPlaceholders(where, text, placeholders);
+  yield* unknownPort([...path, 'port'], port, definition);
+  yield* ambiguousStatuses(path, operation);
 }
 
 /** Statuses that are listed under two meanings, such as `ok` and `fail`. */

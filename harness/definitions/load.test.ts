@@ -196,14 +196,14 @@ describe('a YAML file is refused if it has', () => {
       ':27: workloads.1: workload register needs operations.cas: add it, or remove the workload',
     ],
     [
-      'a workload that needs a client in TypeScript',
+      'a workload that needs another client',
       `${CORRECT}workloads: [lock]\n`,
-      ':31: workloads.0: workload lock needs a client in TypeScript: write a .ts file with the function open',
+      ':31: workloads.0: workload lock needs another client: replace operations by wrapper, or by the function open',
     ],
     [
       'no client',
       changed(/operations:\n(?: .*\n)+/, ''),
-      ': there is no client: add operations \\(HTTP requests\\) or the function open, or for your own API requests',
+      ': there is no client: add operations or wrapper \\(HTTP requests\\) or the function open, or for your own API requests',
     ],
     [
       'an unknown port',
@@ -386,6 +386,8 @@ operations: { read: { request: "GET /{{key}}" }, write: { request: "PUT /{{key}}
     ['nodes: 1\nfiles: { a.conf: "{{first}}" }', 5],
     ['nodes: [1, 3]', 3],
     ['nodes: 2', 5],
+    ['nodes: 7', 7],
+    ['nodes: [6, 9]', 6],
     ['', 5],
   ])('with %j is %i by default', async (lines, nodes) => {
     expect(defaultsFor(await load('my.yaml', `${SERVER}${lines}`)).nodes).toBe(nodes);

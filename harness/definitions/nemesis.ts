@@ -25,6 +25,7 @@ import type { Random } from '../core/random.ts';
 import { sessionOf } from '../environments/launch/contexts.ts';
 import { wordsOf } from '../placeholders/placeholders.ts';
 import { textOf, type UserCode } from './user-code.ts';
+import { operatorIn } from './wrapper/operator.ts';
 
 /** The timeout of each request that a nemesis sends. */
 const TIMEOUT_MS = 5_000;
@@ -36,10 +37,11 @@ export function nemesesOf(
   const defined = Object.entries(definition.nemeses ?? {}).map(([name, nemesis]) => {
     return [name, familyOf(name, { nemesis, definition, code })] as const;
   });
+  const operator = operatorIn(definition);
   return {
     ...Object.fromEntries(defined),
     ...(definition.upgrade ? { upgrade } : definition.local?.requires && { upgrade: upgradeTo }),
-    ...(definition.operator && { operator: operatorOf(definition.operator, definition, code) }),
+    ...(operator && { operator: operatorOf(operator, definition, code) }),
     ...(definition.start && { traitor: traitorOf(definition.traitor, definition, code) }),
   };
 }
@@ -86,6 +88,7 @@ function operatorOf(
 
 function operatorContext(context: NemesisContext, { membership }: AccessFaults): OperatorContext {
   return Object.assign(context, {
+    leaving: membership?.leaving,
     async leave(node: NodeId, request: () => unknown = () => undefined) {
       if (membership === undefined) throw new Error('this environment cannot start a node again without its data');
       await membership.leave(node, request);

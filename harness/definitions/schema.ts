@@ -13,14 +13,12 @@ import type {
 } from '../../targets/definition.ts';
 import type { Binary } from '../../targets/target.ts';
 import { excerptOf } from '../core/errors.ts';
-import { didYouMean } from '../core/input.ts';
 import { rowsIn, valuesOf } from '../core/options.ts';
 import { strictFields } from '../core/strict-fields.ts';
-import { workloads } from '../workloads/index.ts';
-import type { AnyWorkload } from '../workloads/workload.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
+import { workloadEntry } from './workload-schema.ts';
 
 const text = z.string('expected text');
 const nonEmptyText = text.min(1, 'expected text that is not empty');
@@ -199,17 +197,17 @@ const operationsSchema = strictFields({
   cas: strictFields({ ...request, refused: answers.optional(), applied: inBody.optional() }).optional(),
 });
 
-const KNOWN = Object.keys(workloads);
+const { body: _body, ...withoutBody } = request;
+const ACTIONS = 'expected a list of transfer, snapshot or changeMembers';
 
-const isWorkload = (value: unknown): value is AnyWorkload =>
-  typeof value === 'object' && value !== null && 'generator' in value && 'checkers' in value && 'name' in value;
-
-const workload = z
-  .custom<string | AnyWorkload>((value) => isWorkload(value) || KNOWN.includes(String(value)), {
-    error: ({ input }) =>
-      `expected one of ${KNOWN.join(', ')}${typeof input === 'string' ? didYouMean(input, KNOWN) : ', or a workload object'}`,
-  })
-  .meta({ type: 'string', enum: KNOWN });
+const wrapper = strictFields({
+  ...withoutBody,
+  request: text.regex(/^(?:POST|PUT) \/\S*$/, 'expected POST or PUT and a path, such as POST /invoke'),
+  operator: z
+    .array(z.enum(['transfer', 'snapshot', 'changeMembers'], ACTIONS), ACTIONS)
+    .min(1, ACTIONS)
+    .optional(),
+});
 
 const setting = z.union(
   [
@@ -461,7 +459,7 @@ const traitor = strictFields({
 export const definitionSchema = strictFields({
   name,
   summary: nonEmptyText.optional(),
-  workloads: z.array(workload, 'expected a list of workloads').min(1, 'expected at least one workload').optional(),
+  workloads: z.array(workloadEntry, 'expected a list of workloads').min(1, 'expected at least one workload').optional(),
   nodes: z
     .union([whole(1, 64), z.tuple([whole(1, 64), whole(1, 64)]).refine(([lowest, highest]) => lowest <= highest)], {
       error: 'expected the minimum number of nodes, or the minimum and the maximum such as [1, 3]',
@@ -495,6 +493,7 @@ export const definitionSchema = strictFields({
     environment: environment.optional(),
   }).optional(),
   operations: operationsSchema.optional(),
+  wrapper: wrapper.optional(),
   ...apiFields(request),
   open: code<Code<'open'>>().optional(),
   openService: code<Code<'openService'>>().optional(),

@@ -194,6 +194,7 @@ const OF_TARGETS = [
   'rules',
   'ignore',
   'operations',
+  'wrapper',
   'open',
   'contacts',
   'environment',

@@ -46,6 +46,7 @@ import {
 import { HttpClient } from './http-client.ts';
 import { connectionProblem, httpAnswer, httpProblem, tcpAnswer, valueAt } from './questions.ts';
 import { textOf, type UserCode } from './user-code.ts';
+import { WrapperClient } from './wrapper/client.ts';
 
 /** The directory of a node in its container, unless the definition has another. */
 const DEFAULT_DIRECTORY = '/data';
@@ -58,10 +59,11 @@ export interface ServiceOptions {
   readonly settings: Settings;
   /** The planted bug, for the placeholder `{{bug}}`. */
   readonly bug?: string | undefined;
+  readonly workload?: string | undefined;
 }
 
 export function serviceOf(definition: AnyDefinition, options: ServiceOptions): Service {
-  const { docker, status, setup, upgrade, logs, operator, operations } = definition;
+  const { docker, status, setup, upgrade, logs, operator, operations, wrapper } = definition;
   const other = upgrade && upgraded(definition, upgrade);
   const joining = operator?.joining && joined(definition, operator.joining);
   return {
@@ -81,6 +83,10 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     ...(operations && {
       httpClient: ({ node, route, nodes = [node], ...rest }) =>
         new HttpClient({ route, nodes }, node, { ...rest, definition, operations }),
+    }),
+    ...(wrapper && {
+      httpClient: ({ node, route, nodes = [node], ...rest }) =>
+        new WrapperClient({ route, nodes }, node, { ...rest, definition, wrapper, workload: options.workload }),
     }),
     ...readiness(definition, options),
     ...(setup && { setup: (inquiry) => setUp(definition, options, inquiry) }),

@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { namingServices } from '../../nemesis/named-families.ts';
 import type { AnyDefinition, Session, SettingDefinition } from '../../targets/definition.ts';
+import { lockSettings } from '../../targets/locks/settings.ts';
 import type { Endpoints, NodeId } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { AnyClient, Opening, Program, RefusedPlan, RunOptions, Target } from '../../targets/target.ts';
@@ -20,6 +21,7 @@ import { foreignDatabase } from './api-checks.ts';
 import { ApiClient } from './api-client.ts';
 import { blindSpotsOf } from './blind-spots.ts';
 import { promisedVariants, promisesOf } from './cluster-promises.ts';
+import { chosenWorkload } from './chosen-workloads.ts';
 import { commandFiles, commandHashes } from './code-hash.ts';
 import { HttpClient, workloadsFor } from './http-client.ts';
 import { nemesesOf } from './nemesis.ts';
@@ -30,6 +32,8 @@ import { localCommands, missingProgram, simulationObstacle, writtenLaunch } from
 import { MAX_NODES, partsOf, pathInFile, systemOf, withSchemaPaths } from './services.ts';
 import { UserClient } from './user-client.ts';
 import type { UserCode } from './user-code.ts';
+import { rulesOf } from './wrapper/answers.ts';
+import { WrapperClient } from './wrapper/client.ts';
 import { releaseOf } from './written-for.ts';
 
 /** The origin of a user's definition. Built-in targets have none. */
@@ -45,7 +49,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
   const { name, operations, requests } = definition;
   const code = origin?.code;
   const ofApi = requests === undefined ? [] : [workloadOfApi(definition, requests, origin)];
-  const workloads = definition.workloads ?? (operations === undefined ? ofApi : workloadsFor(operations));
+  const workloads =
+    definition.workloads?.map(chosenWorkload) ?? (operations === undefined ? ofApi : workloadsFor(operations));
   // The runner calls the functions of rules, so other threads do not need them.
   const { rules: _rules, ...portable } = definition;
   const settings = settingsOf(definition, workloads);
@@ -67,6 +72,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     contacts: contactsIn(definition),
     ...(services && { services }),
     ...(definition.outside && { hasStandIns: true }),
+    ...(definition.wrapper && { hasWrapper: true }),
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
     ...(origin && areNodesApart(definition) && { areNodesApart: true, ...(isSingle && { defaultNodes: 1 }) }),
     ...(origin && release === undefined && { isOfAnyRelease: true }),
@@ -101,7 +107,13 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     },
     run: (options) => ({
       ...(definition.start === undefined
-        ? systemOf(definition, { folder, code, settings: options.settings, bug: options.bug })
+        ? systemOf(definition, {
+            folder,
+            code,
+            settings: options.settings,
+            bug: options.bug,
+            workload: options.workload,
+          })
         : programOf(definition, options)),
       ...accessOfApi(definition, options.settings),
       ...(definition.toleratesDuplicates && { toleratesDuplicates: true }),
@@ -134,7 +146,16 @@ function sizesOf(nodes: AnyDefinition['nodes'] = 1): Pick<Target, 'maximumNodes'
 
 /** Programs and named services always know each other. In doubt, code that mentions the nodes connects them. */
 function areNodesApart(definition: AnyDefinition): boolean {
-  const { start, services, lists, operator, contacts, sharesAddresses, local } = definition;
+  const {
+    start,
+    services,
+    lists,
+    wrapper,
+    operator = wrapper?.operator,
+    contacts,
+    sharesAddresses,
+    local,
+  } = definition;
   if ([start, services, lists, operator, contacts, sharesAddresses, local?.nodes].some(Boolean)) return false;
   const connects = (value: unknown): boolean => {
     if (typeof value === 'string') return placeholdersIn(value).some(isAboutOthers);
@@ -160,12 +181,17 @@ function mayShareFiles(part: AnyDefinition): boolean {
 }
 
 function settingsOf(
-  { settings = {} }: AnyDefinition,
+  { settings = {}, wrapper }: AnyDefinition,
   workloads: Target['workloads'],
 ): { readonly [name: string]: Setting } {
   const needed = Object.entries(builtInWorkloads).filter(([workload]) => workloads.includes(workload));
   const own = Object.entries(settings).map(([name, setting]) => [name, settingOf(name, setting)]);
-  return { ...Object.assign({}, ...needed.map(([, workload]) => workload.settings)), ...Object.fromEntries(own) };
+  const expires = wrapper !== undefined && workloads.some((workload) => rulesOf(workload)?.expires);
+  return {
+    ...(expires && { 'ttl-ms': lockSettings['ttl-ms'] }),
+    ...Object.assign({}, ...needed.map(([, workload]) => workload.settings)),
+    ...Object.fromEntries(own),
+  };
 }
 
 function settingOf(name: string, setting: SettingDefinition): Setting {
@@ -189,8 +215,12 @@ function programOf(definition: AnyDefinition, options: RunOptions): Program {
 }
 
 function clientOf(definition: AnyDefinition, opening: Opening, origin: Origin | undefined): AnyClient {
-  const { operations, requests } = definition;
-  const { endpoints, node, timeoutMs } = opening;
+  const { operations, requests, wrapper } = definition;
+  const { endpoints, node, timeoutMs, workload } = opening;
+  if (wrapper !== undefined) {
+    if (endpoints === undefined) throw new Error(`${definition.name} has no addresses`);
+    return new WrapperClient(endpoints, node, { definition, wrapper, workload, timeoutMs });
+  }
   if (requests !== undefined) {
     if (endpoints === undefined) throw new Error(`${definition.name} has no addresses`);
     return new ApiClient(endpoints, node, { definition, requests, timeoutMs });

@@ -12,6 +12,7 @@ import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from '../definitions/names.ts';
 import { promiseIn } from '../definitions/promise.ts';
 import { targetOfStoredRun } from '../definitions/target-files.ts';
+import { bound } from '../definitions/wrapper/binding.ts';
 import type { Environment } from '../environments/environment.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import type { TestPlan } from './plan.ts';
@@ -37,8 +38,7 @@ export function resolve(plan: TestPlan, target: Target = targetIn(plan)): Test {
   const ofServices = plan.faultsVersion === undefined ? {} : { disk: diskOfServices, ...target.nemeses };
   return {
     plan,
-    target,
-    workload: workloadOf(target, plan.workload),
+    ...bound(target, workloadOf(target, plan.workload)),
     nemeses: parseNemeses(plan.nemesis, { ...nemesesOf(target), ...ofServices }),
     environment: environmentOf(target, plan.env),
   };

@@ -34,6 +34,20 @@ createServer(async (request, response) => {
   response.end(request.method === 'GET' ? values.get(request.url) : '');
 }).listen(Number(PORT), HOST);
 `,
+  'wrapper.mjs': `import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
+const { FLAW, HOST, PORT } = process.env;
+const values = [];
+let count = 0;
+createServer(async (request, response) => {
+  const { workload, f, value } = await json(request);
+  if (workload !== 'queue') response.statusCode = 404;
+  if (f === 'dequeue') return response.end(JSON.stringify({ value: (++count % 5 > 0 ? values.shift() : values[0]) ?? null }));
+  values.push(value.value);
+  if (value.value % 7 === 0) response.statusCode = FLAW === 'refuses' ? 503 : 500;
+  response.end('{}');
+}).listen(Number(PORT), HOST);
+`,
   'api.mjs': `import { createServer } from 'node:http';
 import pg from 'pg';
 const db = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
@@ -125,6 +139,17 @@ const registers = (flaw: string) => ({
       read: { request: 'GET /{{key}}', absent: 404 },
       write: { request: 'PUT /{{key}}', body: '{{value}}' },
     },
+  },
+});
+
+/** A queue that delivers some values twice, and answers some enqueues with an error after it has stored them. */
+const wrapped = (flaw: string, redelivers: boolean) => ({
+  seconds: 1,
+  data: {
+    ...server(flaw),
+    local: { command: 'node {{folder}}/wrapper.mjs' },
+    workloads: [{ use: 'queue', redelivers }],
+    wrapper: { request: 'POST /invoke', fail: 503 },
   },
 });
 
@@ -295,6 +320,9 @@ function sql(workload: string, asked: string, isolation: string) {
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
   { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
+  { name: 'wrapper', ...wrapped('none', true) },
+  { name: 'wrapper-that-must-not-repeat', fails: 'total-queue', ...wrapped('none', false) },
+  { name: 'wrapper-that-keeps-refused-values', fails: 'total-queue', ...wrapped('refuses', true) },
   { name: 'protocol', ...notebook('held', 'writes') },
   { name: 'protocol-that-forgets', fails: 'linearizable', ...notebook("f === 'read' ? null : held", 'writes') },
   { name: 'protocol-whose-count-falls', fails: 'invariants', ...notebook('held', 'writes % 8') },

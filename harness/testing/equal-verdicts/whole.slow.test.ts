@@ -3,6 +3,7 @@ import { testCells } from './table.ts';
 
 testCells([
   ['register', 'YAML'],
+  ['wrapper', 'YAML'],
   ['protocol', 'adversary'],
   ['protocol-whose-count-falls', 'check'],
   ['node-that-dies', 'check'],

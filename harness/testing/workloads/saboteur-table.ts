@@ -8,7 +8,7 @@ import { implies, type LevelName, levelNames } from '../../../checkers/isolation
 import { nemesisValue } from '../../../histories/faults.ts';
 import type { Invocation, Op, Vocabulary } from '../../../histories/op.ts';
 import type { AnyClient } from '../../../targets/client.ts';
-import type { Target } from '../../../targets/target.ts';
+import type { Opening, Target } from '../../../targets/target.ts';
 import { targetNamed, workloadOf } from '../../definitions/names.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
@@ -32,6 +32,8 @@ export interface Row {
   readonly observes: readonly string[];
   /** A saboteur that finds no occasion: the clients of a barrier all ask before the first one is answered. */
   readonly without?: keyof typeof saboteurs;
+  /** Another way in which operations reach the saboteur. In a recipe, the saboteur then gets those of the store. */
+  readonly through?: (client: AnyClient, opening: Opening) => AnyClient;
 }
 
 const words = (text: string): readonly string[] => text.split(' ').filter((word) => word !== '');
@@ -173,9 +175,10 @@ export async function runCell(row: Row, saboteur: Saboteur, nemesis = 'pause:n1@
   });
   const workload = workloadOf(row.target, row.workload);
   const { recipe } = workload;
+  const { through = (client) => client } = row;
   const target: Target =
-    recipe === undefined
-      ? { ...row.target, open: (options) => behind(layer, row.target.open(options)) }
+    recipe === undefined || row.through !== undefined
+      ? { ...row.target, open: (options) => through(behind(layer, row.target.open(options)), options) }
       : {
           ...row.target,
           workloads: [{ ...workload, recipe: { ...recipe, open: (...given) => behind(layer, recipe.open(...given)) } }],
