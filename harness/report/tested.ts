@@ -5,7 +5,7 @@ import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, wordsOf } from '../core/wording.ts';
 import { episodeLines } from '../episodes/verdict.ts';
-import { hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
+import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
 import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
 
@@ -17,7 +17,7 @@ export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[
 /** `mark` highlights what tested nothing. */
 export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
   const { faults, leaderChanges, served, notTried, notReached, unseen = [], answers = {} } = tested;
-  const did = Object.entries(faults).map(([name, one]) => faultText(name, one, mark));
+  const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) => faultText(name, one, mark));
   const leaders =
     leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
   const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];

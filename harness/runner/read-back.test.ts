@@ -24,3 +24,19 @@ test.each([1, 2, 3])('a key that cannot be read does not stop the load on other 
   const late = new Set(events.slice(100).map(({ op }) => `${op.f} ${keyOf(op)}`));
   expect(late).toEqual(new Set(['read 0', 'write 1', 'write 2']));
 });
+
+test('while reads fail, the load writes new keys, and the old one stays due', () => {
+  const readsOf = (op: Invocation) => [{ f: 'read', value: { key: keyOf(op) } }];
+  const readBack = new ReadBack({ keyCount: 1, readsOf, primaries: () => [], skipsDueKeys: true });
+  const record = (type: string, op: object, process: unknown = 0) => readBack.record({ time: 0, process, type, ...op } as Op);
+  const restart = () => record('info', { f: 'stop-kill', value: { nemesis: 'kill' } }, 'nemesis');
+  record('invoke', writeOf(0));
+  restart();
+  for (const type of ['invoke', 'fail']) record(type, { f: 'read', value: { key: 0 } });
+  const load = rotatingKeys({ keyCount: 1, opsPerKey: 10, generatorOf: (key) => repeat(writeOf(key)), keyOf });
+  const events = simulate({ generator: readBack.guard(load), concurrency: 1, random: randomOf(1), maxOps: 100 });
+  expect(events.filter(({ op }) => keyOf(op) === 0)).toEqual([]);
+  for (const { op } of events) record('invoke', op);
+  restart();
+  expect(readBack.due.map(keyOf)).toContain(0);
+});

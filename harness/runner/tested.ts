@@ -122,7 +122,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(episodes && { episodes }),
     ...trialsAndWarningsIn([observed]),
     ...(trials && { trials }),
-    ...warningOf(served),
+    ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
   };
 }
@@ -159,10 +159,12 @@ const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
   plan.env === 'sim' || plan.env === 'local' ? (target.blindSpots?.(plan.settings) ?? []) : [];
 
 const LOW_SUCCESS_SHARE = 0.1;
+const FEW_TRIALS = 3;
 
-function warningOf(served: Served | undefined): Pick<Tested, 'warning'> {
+/** Trials that complete spend much of their time in elections. */
+function warningOf(served: Served | undefined, trials: TrialCounts | undefined): Pick<Tested, 'warning'> {
   if (served === undefined) return {};
-  if (served.outageMs > served.loadMs / 2) return { warning: 'mostly-outage' };
+  if (served.outageMs > served.loadMs / 2 && (trials?.begun ?? 0) < FEW_TRIALS) return { warning: 'mostly-outage' };
   return served.succeeded < served.invoked * LOW_SUCCESS_SHARE ? { warning: 'few-successes' } : {};
 }
 
@@ -239,10 +241,13 @@ export function addTested(a: Tested, b: Tested): Tested {
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),
     ...((a.calls ?? b.calls) && { calls: merged([a.calls ?? {}, b.calls ?? {}], addCounts) }),
-    ...warningOf(served),
+    ...warningOf(served, a.trials),
     ...(a.gentleFaults && { gentleFaults: a.gentleFaults }),
   };
 }
+
+export const byFamily = (faults: Tested['faults']): Tested['faults'] =>
+  merged(Object.entries(faults).map(([name, one]) => ({ [familyOf(name)]: one })), addFaults);
 
 const addFaults = (a: InjectedFaults, b: InjectedFaults): InjectedFaults => ({
   times: a.times + b.times,

@@ -10,6 +10,7 @@ import { Session } from './session.ts';
 
 export const postgres = defineTarget({
   name: 'postgres',
+  promises: { majorityServes: false },
   summary: 'A real PostgreSQL server, or a primary with streaming replicas and failover',
   workloads: ['register', 'rw-register', 'bank', 'list-append', 'txn-register', 'write-skew', 'long-fork', 'predicate'],
   ...postgresDeployment,

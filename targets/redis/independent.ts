@@ -38,6 +38,7 @@ const COMMAND =
 
 export const redlockRedis = defineTarget({
   name: 'redlock-redis',
+  promises: { majorityServes: false },
   summary: 'Redlock on real Redis servers that do not know each other',
   workloads: ['exclusive-lock'],
   nodes: 3,

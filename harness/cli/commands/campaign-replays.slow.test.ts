@@ -198,6 +198,26 @@ test('an acceptance covers neither other settings, nor runs that fail while its 
     expect(await night('--seed 5 --rate 20 --mode weak')).toMatchObject({ code: 1, states: [state] });
 });
 
+test('an accepted bug that fails in the run of a committed one does not make the night green', async () => {
+  const { findings } = await failOnce();
+  await sandbox.run(`accept ${findings[0]?.regression} --reason later`);
+  const file = `regressions/${findings[0]?.name}.json`;
+  sandbox.write(file, read(file).replace('"later"', 'null'));
+  failIf('true', 'two-holders');
+  const second = await night('--seed 2 --rate 20');
+  await sandbox.run(`accept ${second.findings[0]?.regression} --reason later`);
+  expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 2 });
+});
+
+test('a finished campaign is not valid for the code with which it is resumed', async () => {
+  sandbox.write('target.mjs', TARGET);
+  failIf('false');
+  const at = (commit: string, words: string) =>
+    sandbox.run(`campaign ${words} --json`, { env: { HARNESS_COMMIT: commit.repeat(40) } });
+  const { code, out } = await at('1', `--target target.mjs ${SMALL} --seed 1`);
+  expect([code, (await at('2', `--resume ${JSON.parse(out).directory}`)).code]).toEqual([0, 2]);
+});
+
 test('shards of two commits do not merge to a valid night', async () => {
   sandbox.write('target.mjs', TARGET);
   failIf('false');

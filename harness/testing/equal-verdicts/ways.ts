@@ -159,6 +159,11 @@ export const WAYS: readonly Way[] = [
     setting: { fields: { scenarios: { hiccup: ['pause:n1', 'wait 0.1', 'heal all'] } } },
     run: (project) => test(project, '--nemesis', 'hiccup@0.1'),
   }),
+  way('scenario that waits', {
+    fits: isServer,
+    setting: { fields: { scenarios: { hiccup: ['pause:n1', 'wait 0.1', 'heal all', 'wait for 1 write'] } } },
+    run: (project) => test(project, '--nemesis', 'hiccup@0.1'),
+  }),
   way('check', { run: checkElsewhere(test) }),
   way('check without the target file', { run: checkElsewhere(test, removeTarget), fits: (one) => !one.hasOwnCheckers }),
   way('check of an old plan', { run: checkElsewhere(test, makeOld) }),

@@ -1,0 +1,104 @@
+/** Trials, and scenarios that wait, in whole runs of a Raft that a user might have written. */
+import { expect, test } from 'vitest';
+import { decisionsIn } from '../../histories/faults.ts';
+import { trialsIn } from '../../histories/trials.ts';
+import { raft } from '../../targets/raft/index.ts';
+import { drawRun } from '../campaign/campaign.ts';
+import { entriesOf } from '../campaign/entries.ts';
+import { follow, tinyRun } from '../testing/search/event-faults.ts';
+import { toReproductionPlan } from './shrink.ts';
+
+const { claims, variants, monitor, ...plain } = raft;
+const bugs = [{ name: 'leader-not-counted', rule: 'A leader counts its own copy.' }];
+const run = (fields: object, nemesis: string, options = {}) =>
+  tinyRun({ ...plain, name: 'own', bugs, ...fields }, { nodes: 3, nemesis, timeLimitSeconds: 60, recoverySeconds: 6, ...options });
+const play = (...steps: string[]) => run({ scenarios: { own: steps } }, 'own@0.5', { timeLimitSeconds: 4 });
+const CONSENSUS = { promises: 'consensus' };
+
+test('a correct Raft completes every trial, and keeps its promises', async () => {
+  const { result, history, target } = await run(CONSENSUS, 'trials:rounds=17', { timeLimitSeconds: 200 });
+  const valid = { valid: true };
+  expect(result).toMatchObject({ ...valid, checkers: { terms: valid, 'term-leaders': valid, majority: valid } });
+  expect(result.tested?.warnings).toBeUndefined();
+  expect(result.tested?.trials?.names).toEqual(target.trials?.().trials.map(({ name }) => name));
+  expect(trialsIn(history).map(({ waits }) => waits.at(-1))).toMatchObject(Array(17).fill({ for: 'service', isMet: true }));
+});
+
+test.each([
+  [CONSENSUS, false, []],
+  [{}, 'unknown', ['standstill']],
+  [{ promises: { majorityServes: false } }, 'unknown', []],
+])('a leader that needs all followers, with %j', async (fields, valid, warnings) => {
+  const { result } = await run(fields, 'trials:kill-leader+rounds=1', { bug: ['leader-not-counted'] });
+  expect([result.valid, Object.keys(result.tested?.warnings ?? {})]).toEqual([valid, warnings]);
+});
+
+test('a node that hears no peer after its restart is named', async () => {
+  const started = new Set();
+  const start = (runtime, options) => {
+    const isRestart = started.has(runtime.id);
+    started.add(runtime.id);
+    return isRestart ? { status: () => ({ role: 'follower', primary: false }) } : raft.start?.(runtime, options);
+  };
+  const { result, history } = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', { opTimeoutSeconds: 1 });
+  const { nodes } = Object(decisionsIn(history)[0]?.decision);
+  expect(result.checkers.majority).toMatchObject({ finding: { kind: 'replica-left-behind', nodes } });
+  expect(result.tested?.trials?.failedIn).toBe('kill-leader');
+});
+
+test.each([['kill:majority'], ['partition:n1-n2+n1-n3+n2-n3'], ['pause:n1', 'disk:full+n2']])('no standstill is blamed after %s', async (...faults) => {
+  const scenarios = { own: [...faults, 'wait for 5 writes'] };
+  const { result } = await run({ ...CONSENSUS, scenarios }, 'own@1', { timeLimitSeconds: 8 });
+  expect(result.checkers.majority).toBeUndefined();
+  expect(result.checkers.nemesis).toMatchObject({ because: expect.stringContaining('wait for 5 writes: not within 6') });
+});
+
+test('roles follow the failover, and the reproduction has the same faults', async () => {
+  const steps = ['pause:leader', 'wait for new leader', 'heal all', 'kill:former-leader', 'heal all', 'kill:follower', 'heal all'];
+  const played = await play('wait for leader', ...steps, 'operator:snapshot+leader', 'wait for service');
+  expect(played.result.valid).toBe(true);
+  const victimsIn = ({ history }) => decisionsIn(history).flatMap(({ phase, decision }) => (phase === 'stop' ? [] : Object(decision).nodes));
+  const [first, former, follower, successor] = victimsIn(played);
+  expect([former, new Set([first, follower, successor]).size]).toEqual([first, 3]);
+  const plan = toReproductionPlan(played, played.history, { checker: 'linearizable', shape: '', because: '' });
+  expect(victimsIn(await follow(plan, played.target))).toEqual(victimsIn(played));
+});
+
+test.each([
+  ['(up)', true],
+  ['u.', 'unknown'],
+])('a wait for the text %s in a log gives %s', async (text, valid) => {
+  const start = (runtime, options) => {
+    runtime.log('node is (up)');
+    return raft.start?.(runtime, options);
+  };
+  const scenarios = { own: ['kill:follower', 'heal all', `wait for log "${text}" within 0.5`] };
+  expect((await run({ start, scenarios }, 'own@1', { timeLimitSeconds: 3 })).result.valid).toBe(valid);
+});
+
+test.each([
+  ['wait for lunch', 'cannot wait for "lunch"'],
+  ['wait for 0 writes', 'cannot wait for'],
+  ['wait for leader within soon', 'within takes seconds'],
+  ['partition:leader-bystanders', 'unknown nemesis'],
+  ['operator:add+leader', 'unknown nemesis'],
+])('refuses the step %s', async (step, message) => {
+  await expect(play('kill:n1', step)).rejects.toThrow(message);
+});
+
+async function drawn(fields: object, request: object) {
+  const { target } = await run(fields, 'none', { timeLimitSeconds: 0.1 });
+  const campaign = { seed: 1, entries: entriesOf({ env: ['local'], runs: 30, ...request }, () => '', target) };
+  return Array.from({ length: 30 }, (_, number) => drawRun(campaign, { lane: 'real', number }, target).plan.nemesis);
+}
+
+test('a campaign on real nodes begins with the isolated leader, and keeps runs by the clock', async () => {
+  const [first, ...later] = await drawn({}, {});
+  expect(first).toMatch(/^trials:isolate-leader\+.*power-failure.*transfer/);
+  expect(new Set(later.map((nemesis) => nemesis.startsWith('trials')))).toEqual(new Set([true, false]));
+});
+
+test('it has only the faults that the user names, and that the target survives', async () => {
+  expect((await drawn({}, { nemesis: ['kill'] }))[0]).toMatch(/^trials:kill-leader\+kill-all\+.*no-probe$/);
+  expect((await drawn({ promises: { survivesRestart: false } }, {})).join()).not.toMatch(/kill|disk|power|torn/);
+});
