@@ -3,7 +3,7 @@
  * after it has sent an acknowledgement, before its sync ends. A fault that comes by the clock hardly ever hits this moment.
  *
  * Each decision picks one of the kinds of event that the run has shown, so a rare kind is picked as often as a common
- * one. It then waits for that event, while later decisions wait for others.
+ * one. It then waits for that event, while later decisions wait for others. Real processes show only their writes and syncs.
  */
 import type { Random } from '../harness/core/random.ts';
 import { cueOf, cueText, eventFilterOf, lagMsOf } from './cue.ts';
@@ -33,7 +33,7 @@ const MAX_SKIPPED_NEW_KINDS = 7;
 const SKIPPED_EVENTS = [0, 0, 0, 1, 1, 2, 3];
 
 export const crash: BuiltInFamily<Needs> = {
-  summary: 'crashes or pauses a node right after a message, a write or a sync, and restarts it soon (simulation)',
+  summary: 'crashes or pauses a node right after a message, a write or a sync, and restarts it soon',
   needs: NEEDS,
   mustBeNamed: true,
   shapes: {
@@ -41,9 +41,9 @@ export const crash: BuiltInFamily<Needs> = {
     torn: 'power failures in the middle of a write',
     kill: 'kills',
     pause: 'pauses of 1 ms to 2 s',
-    send: 'right after a node has sent a message',
-    receive: 'right after a node has received a message',
-    write: 'right after a write to a file',
+    send: 'right after a node has sent a message (simulation)',
+    receive: 'right after a node has received a message (simulation)',
+    write: 'right after a write to a file, or a change of a directory such as a rename',
     sync: 'right after a sync, before the node learns of it',
     one: 'only the node of the event',
     all: 'all nodes; without one or all, one time in five',
@@ -87,7 +87,7 @@ function crashNemesis(name: string, shape: CrashShape): Nemesis<Needs> {
     needs: NEEDS,
     bites: 'nodes hit',
     startsAtOnce: true,
-    trigger,
+    trigger: { ...trigger, worksOnDisks: !shape.words.some((word) => word === 'send' || word === 'receive') },
     next(view, _previous, random) {
       const fault = random.pick(namedOrAll(shape.words, WEIGHTED_FAULTS));
       const [extent, other] = namedOrAll(shape.words, ['one', 'all']);
@@ -128,7 +128,8 @@ const trigger: Trigger = {
     const { node, nodes } = fieldsOf(op);
     if (!(numberOf(op, 'downMs') >= 0)) throw new Error(`"downMs" of ${op.f} must not be negative`);
     const isVictim = node === undefined || nodes === undefined || nodesOf(op).includes(textOf(op, 'node'));
-    return eventFilterOf(op, isVictim && faultOf(op) !== 'pause');
+    const fault = faultOf(op);
+    return { cutsPower: fault === 'power' || fault === 'torn', ...eventFilterOf(op, isVictim && fault !== 'pause') };
   },
   decide(op, event, { up, paused, realDisks = [] }) {
     const [drawn, lagMs, { aimedBy }] = [faultOf(op), lagMsOf(op), fieldsOf(op)];

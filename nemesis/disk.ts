@@ -110,6 +110,14 @@ const FAULTS = {
     begins: ['has a full disk', 'have full disks'],
     ends: WORKS_AGAIN,
   },
+  hang: {
+    summary: 'no sync ends until the fault is healed; not part of plain `disk`',
+    draw: () => ({}),
+    begin: (faults, op) => hang(faults, nodesOf(op), true),
+    end: (faults, op) => hang(faults, nodesOf(op), false),
+    begins: ['has a disk that hangs', 'have disks that hang'],
+    ends: WORKS_AGAIN,
+  },
 } as const satisfies Record<string, DiskFault>;
 const KINDS = Object.keys(FAULTS) as readonly (keyof typeof FAULTS)[];
 /** The faults of plain `disk` and of `all` for programs. More entries would change the history of every seed. */
@@ -143,7 +151,7 @@ function diskFamily(plainKinds: typeof KINDS): BuiltInFamily<'disk' | 'file' | '
     stopsNodes: true,
     isCostly: true,
     // A node that stops when its sync fails is correct, but would count as crashed.
-    undrawnShapes: ['fail-sync', 'corrupt', ...SHAPES_OF_SERVICES],
+    undrawnShapes: ['fail-sync', 'hang', 'corrupt', ...SHAPES_OF_SERVICES],
     powerShape: 'lose-unsynced',
     classics: ({ hasRealDisks }) =>
       hasRealDisks ? [] : [{ name: 'power failure of all', nemesis: 'disk:lose-unsynced+all', length: 'brief' }],
@@ -169,7 +177,8 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
   const draw = (view: ClusterView, random: Random) => {
     const fault = random.pick(kinds);
     // Only running nodes: a power failure of a stopped node would be counted but have no effect.
-    const possible = view.up.filter((node) => fault === 'slow-sync' || !view.realDisks?.includes(node));
+    const onlyDelays = fault === 'slow-sync' || fault === 'hang';
+    const possible = view.up.filter((node) => onlyDelays || !view.realDisks?.includes(node));
     const nodes = drawVictims(fault.endsWith('+all') ? 'all' : spec, view, possible, random);
     return { fault, nodes, ...FAULTS[fault].draw(random) };
   };
@@ -183,6 +192,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
     next: inTurns(name, draw, ['fault', 'nodes']),
     invoke: (faults, op) => (isStop(op) ? faultOf(op).end(faults, op) : faultOf(op).begin(faults, op)),
     async heal(faults, nodes) {
+      if (kinds.includes('hang')) return hang(faults, nodes, false);
       if (kinds.includes('lost-fsync')) return healLostFsync(faults, nodes);
       const slowed = await actOnAll(nodes, (node) => faults.disk.slowSync(node, 0));
       const failed = await actOnAll(nodes, (node) => faults.disk.failSync(node, 0));
@@ -241,6 +251,14 @@ async function restartEnded({ process }: DiskNeeds, op: FaultOp, outcome: FaultO
 
 async function slowSync({ disk }: DiskNeeds, op: FaultOp, delayMs: number): Promise<FaultOutcome> {
   return { bites: sum(await actOnAll(nodesOf(op), (node) => disk.slowSync(node, delayMs))) };
+}
+
+async function hang({ disk }: DiskNeeds, nodes: readonly NodeId[], isHung: boolean): Promise<FaultOutcome> {
+  const held = await actOnAll(nodes, async (node) => {
+    if (disk.hang === undefined) throw new Error('these disks cannot hang');
+    return disk.hang(node, isHung);
+  });
+  return { bites: sum(held) };
 }
 
 async function failSync({ disk }: DiskNeeds, op: FaultOp, probability: number): Promise<FaultOutcome> {

@@ -21,6 +21,7 @@ const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
     'packet',
     'crash:pause',
     'disk:slow-sync',
+    'disk:hang',
     'operator:snapshot',
     'operator:transfer',
   ],

@@ -21,7 +21,10 @@ export interface Faults {
   readonly version: VersionFaults;
   readonly access: AccessFaults;
   readonly twins: TwinFaults;
-  /** Only the simulation has these two. They are optional, so that a `Faults` of an earlier release is still one. */
+  /**
+   * The simulation has these two, and real services have the events of their disks. They are optional, so that a `Faults`
+   * of an earlier release is still one.
+   */
   readonly event?: EventFaults;
   readonly timing?: TimingFaults;
   /** Only a run with stand-ins for outside hosts has them. */
@@ -96,6 +99,11 @@ export interface ProcessFaults {
    * un-synced writes, and may lose them. Resolves false if the node was already down.
    */
   kill(node: NodeId): Promise<boolean>;
+  /**
+   * Sends SIGTERM, and kills what still runs after `limitMs`. Resolves when the node is down, and with undefined if it
+   * was down already. A program has no handler for signals, so it ends at once. Every built-in environment with kills has it.
+   */
+  terminate?(node: NodeId, limitMs: number): Promise<'ended' | 'killed' | undefined>;
   /** Resolves false if the node was already up. */
   start(node: NodeId): Promise<boolean>;
 }
@@ -161,6 +169,11 @@ export interface DiskFaults {
   tearUnsynced(node: NodeId): Promise<number>;
   /** Adds `delayMs` to every sync; 0 heals. Resolves with the number of syncs delayed since the last call. */
   slowSync(node: NodeId, delayMs: number): Promise<number>;
+  /**
+   * While the disk hangs, no sync ends. Resolves with the number of syncs held since the last call. Every built-in
+   * environment with disks has it.
+   */
+  hang?(node: NodeId, isHung: boolean): Promise<number>;
   /**
    * Makes syncs fail with this probability; 0 heals. Resolves with the number of syncs that failed since the last call.
    */

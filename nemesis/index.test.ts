@@ -30,6 +30,8 @@ test.each([
   ['disk:corrupt+n1+fliped-bit', '(did you mean flipped-bit?)'],
   ['disk:corupt+n1', '(did you mean corrupt?)'],
   ['disk:corrupt+n1+file=*.wal', '(did you mean files=?)'],
+  ['kill:graceful+n1+limit=0', 'limit must be milliseconds from 1 to 600000'],
+  ['kill:graceful+nobody', 'unknown nemesis "kill:graceful+nobody"'],
   ['kill:', 'unknown nemesis "kill:"; use kill alone or with one of these shapes: none, one,'],
   ['kill:one:two', 'unknown nemesis "kill:one:two"'],
   ['partition:toString', 'unknown nemesis "partition:toString"'],

@@ -54,6 +54,8 @@ export interface ClusterView {
 
 /** For a nemesis whose decisions wait for an event of a node. Each of its faults ends by itself. */
 export interface Trigger {
+  /** @internal Writes and syncs are enough for it, and it needs to see no messages. */
+  readonly worksOnDisks?: boolean;
   filterOf(op: FaultOp): EventFilter;
   /** The decision that is recorded and carried out at the event. It is also one that waits for the same event again. */
   decide(op: FaultOp, event: NodeEvent, view: ClusterView): FaultOp;

@@ -1,5 +1,6 @@
 /** The events of nodes for which faults can wait. */
 import type { NodeId } from '../targets/runtime.ts';
+import { isKind, selectsKind } from './parameters.ts';
 
 /** What a node can do at an event. */
 export const NODE_ACTIONS = ['send', 'receive', 'write', 'sync'] as const;
@@ -28,6 +29,8 @@ export interface EventFilter {
   readonly halts: boolean;
   /** @internal Whether other faults may wait for the same event. */
   readonly isShared?: boolean;
+  /** @internal Whether a power failure follows. A real node then runs on for a moment, in which no sync ends. */
+  readonly cutsPower?: boolean;
 }
 
 /** An event of one node. */
@@ -36,4 +39,28 @@ export interface NodeEvent extends EventKind {
   /** A wait that begins `leadMs` before this event, and lets `skip` events of this kind and node pass, finds it again. */
   readonly leadMs: number;
   readonly skip: number;
+}
+
+/** With more kinds, some of them contain data, such as a key. Faults would wait in vain for those. */
+export const MAX_KINDS = 200;
+
+/** Whether the filter selects this kind, whatever the action and the node are. */
+export const matchesKind = (filter: EventFilter, kind: string, isFirst: boolean): boolean =>
+  (filter.kind ?? filter.word) === undefined
+    ? isFirst
+    : isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind);
+
+/** Faults that wait for a new kind would pile up, and then hit every new kind. Only the latest one stays. */
+export const replaces = (a: EventFilter, b: EventFilter): boolean =>
+  (a.kind ?? b.kind) === undefined && a.word === b.word && a.node === b.node && a.actions.join() === b.actions.join();
+
+/** The kinds for which no fault waits. */
+export function unawaited(
+  kinds: readonly EventKind[],
+  waiters: Iterable<{ readonly filter: EventFilter }>,
+): EventKind[] {
+  const all = [...waiters];
+  return kinds.filter(
+    ({ action, kind }) => !all.some(({ filter }) => filter.kind === kind && filter.actions.includes(action)),
+  );
 }

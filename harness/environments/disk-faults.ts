@@ -39,6 +39,9 @@ export class DiskWithFaults {
   readonly #failing = new Fault();
   readonly #dropping = new Fault();
   readonly #full = new Fault();
+  readonly #hanging = new Fault();
+  /** Each lets one sync go on. */
+  readonly #held: (() => void)[] = [];
   /** Whether a fault has made it return errors since the process started. */
   hadErrors = false;
 
@@ -57,6 +60,26 @@ export class DiskWithFaults {
 
   slowSync(delayMs: number): number {
     return this.#slow.set(delayMs);
+  }
+
+  get isHung(): boolean {
+    return this.#hanging.level > 0;
+  }
+
+  hang(isHung: boolean): number {
+    const hits = this.#hanging.set(Number(isHung));
+    if (!isHung) this.releaseSyncs();
+    return hits;
+  }
+
+  /** For a sync that would end while the disk hangs. */
+  holdSync(resume: () => void): void {
+    this.#hanging.hits++;
+    this.#held.push(resume);
+  }
+
+  protected releaseSyncs(): void {
+    for (const resume of this.#held.splice(0)) resume();
   }
 
   /** The writes of a failed sync stay un-synced, and the next successful sync makes them durable. */

@@ -40,6 +40,8 @@ export interface Environment {
   readonly runsOnlyServices?: boolean;
   /** @internal Whether it can put a gate in front of the built-in databases. */
   readonly offersGate?: boolean;
+  /** @internal Whether faults can wait for the writes and syncs of a service, although `offers` lacks `event`. */
+  readonly offersDiskEvents?: boolean;
   /** Fault kinds that it offers only with an option, each with what to do. */
   readonly offersOnRequest?: { readonly [kind in FaultKind]?: string };
   /** Returns the environment with these options, if `offers` or `probe` depend on them. */

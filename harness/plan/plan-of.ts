@@ -215,8 +215,14 @@ function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts
     );
   }
   if (nemesis.needsAttempts && !target.hasAttempts) throw unknownAttempts(nemesis.name, target);
-  const missing = nemesis.needs.filter((kind) => !environment.offers.has(kind));
+  const missing = missingFaults(nemesis, target, environment);
   if (missing.length === 0) return;
+  if (nemesis.trigger && environment.offersDiskEvents) {
+    const [what, advice] = isService(target) ? ['messages', ', or aim at write or sync'] : ['events of a protocol', ''];
+    throw new UserError(
+      `nemesis ${nemesis.name} waits for ${what}, which only the simulation sees: choose --env sim${advice}`,
+    );
+  }
   const [advice] = missing.flatMap((kind) => environment.offersOnRequest?.[kind] ?? []);
   if (advice !== undefined) throw new UserError(`nemesis ${nemesis.name} is not allowed: ${advice}`);
   const working = Object.entries(nemesesOf(target)).filter(([, family]) =>
@@ -226,6 +232,12 @@ function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts
     `nemesis ${nemesis.name} needs ${missing.join(' and ')} faults, which environment ${environment.name} does not support; ` +
       `it supports these nemeses: ${working.map(([name]) => name).join(', ') || 'none'}`,
   );
+}
+
+/** The kinds of fault that a nemesis needs, and that this environment has on no machine. */
+export function missingFaults({ needs, trigger }: Nemesis, target: Target, environment: Environment): Nemesis['needs'] {
+  const seesEvents = trigger?.worksOnDisks && environment.offersDiskEvents && isService(target);
+  return needs.filter((kind) => !environment.offers.has(kind) && !(kind === 'event' && seesEvents));
 }
 
 /** Options that are made for nodes that are all alike. */

@@ -139,6 +139,13 @@ describe('a plan', () => {
     expect(() => planWith(options)).toThrow(message);
   });
 
+  test('has crashes of real processes only at the writes and syncs of a service', () => {
+    const local = (target: string, nemesis: string) => planOf({ ...DEFAULTS, seed: 1, env: 'local', target, nemesis });
+    expect(local('etcd', 'crash,crash:kill+sync').nemesis).toBe('crash,crash:kill+sync');
+    expect(() => local('etcd', 'crash:write+send')).toThrow('waits for messages');
+    expect(() => local('raft', 'crash:write')).toThrow('waits for events of a protocol');
+  });
+
   test('refuses a service in the simulation', () => {
     expect(() => planWith({ target: 'etcd' })).toThrow(
       'the nodes of etcd do not run Node.js programs, so environment sim cannot run them: choose --env local',

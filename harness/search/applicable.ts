@@ -161,7 +161,7 @@ function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
         return { touched: 0 };
       },
     },
-    process: { kill: accept(true), start: accept(true) },
+    process: { kill: accept(true), terminate: accept(undefined), start: accept(true) },
     pause: { pause: accept(true), resume: accept(0) },
     clock: { bump: accept(undefined), drift: accept(undefined), strobe: accept(undefined), reset: accept(undefined) },
     disk: {
@@ -170,6 +170,7 @@ function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
       loseUnsynced: accept(0),
       tearUnsynced: accept(0),
       slowSync: accept(0),
+      hang: accept(0),
       failSync: accept(0),
       full: accept(0),
     },

@@ -68,6 +68,10 @@ export class FakeCluster implements Faults {
       this.calls.push(`kill ${node}`);
       return this.#powerOff(node);
     },
+    terminate: async (node, limitMs) => {
+      this.calls.push(`terminate ${node} ${limitMs}`);
+      return this.#powerOff(node) ? 'ended' : undefined;
+    },
     start: async (node) => {
       this.calls.push(`start ${node}`);
       return this.down.delete(node);
@@ -112,6 +116,7 @@ export class FakeCluster implements Faults {
       return this.#powerOff(node) ? 100 : 0;
     },
     slowSync: async (node, delayMs) => this.#setSync(node, 'slow', delayMs),
+    hang: async (node, isHung) => this.#setSync(node, 'hang', Number(isHung)),
     failSync: async (node, probability) => this.#setSync(node, 'fail', probability),
     full: async (node, isFull) => this.#setSync(node, 'full', isFull ? 1 : 0),
   };

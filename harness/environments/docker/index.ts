@@ -10,6 +10,7 @@ export const docker: Environment = {
   offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'version', 'access', 'outside'] as const),
   runsServices: true,
   offersGate: true,
+  offersDiskEvents: true,
   async probe() {
     const { findEngine } = await import('./engine.ts');
     const found = await findEngine();

@@ -139,7 +139,7 @@ class ContainerChild implements Child {
   /**
    * Signals all processes of the container. Resolves with false if it has ended, or is in the requested state already.
    */
-  async signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): Promise<boolean> {
+  async signal(name: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): Promise<boolean> {
     await this.ready;
     const container = this.#container;
     if (!this.#isAlive || container === undefined) return false;
@@ -243,6 +243,11 @@ export class ContainerProcesses implements ProcessControl {
 
   async resume(): Promise<void> {
     await Promise.all(this.#alive.map((child) => child.signal('SIGCONT')));
+  }
+
+  /** As `docker stop`, it reaches only the first process of each container. */
+  async terminate(): Promise<void> {
+    await Promise.all(this.#alive.map((child) => child.signal('SIGTERM')));
   }
 
   async kill(): Promise<string | undefined> {

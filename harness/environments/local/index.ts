@@ -12,6 +12,7 @@ export const local: Environment = {
   offers: new Set(['network', 'process', 'pause', 'clock', 'disk', 'file', 'version', 'access', 'outside'] as const),
   runsServices: true,
   offersGate: true,
+  offersDiskEvents: true,
   fabrics: ['netns', 'rootless', 'proxy'],
   async probe() {
     const reason = processObstacle(thisPlatform());

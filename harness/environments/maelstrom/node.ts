@@ -41,6 +41,8 @@ export interface NodeProcess {
   readonly unreadBytes: number;
   setPaused?(isPaused: boolean): void;
   stopInCode?(stop: Stop): void;
+  /** Sends SIGTERM. */
+  terminate(): void;
   end(): void;
 }
 
@@ -160,6 +162,10 @@ export class MaelstromNode implements HostedNode {
 
   stopInCode(stop: Stop): void {
     this.#process?.stopInCode?.(stop);
+  }
+
+  terminate(): void {
+    this.#process?.terminate();
   }
 
   async end(): Promise<void> {

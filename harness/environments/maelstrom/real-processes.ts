@@ -84,6 +84,7 @@ export class RealProcesses implements Launcher {
       unwritten = '';
     };
     return {
+      terminate: () => signal('SIGTERM'),
       // All messages of one slice of time take one system call.
       write(line) {
         if (unwritten === '') queueMicrotask(flush);

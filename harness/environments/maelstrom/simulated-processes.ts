@@ -82,6 +82,7 @@ export class SimulatedProcesses implements Launcher {
       stopInCode: (stop) => {
         simulated.stop = stop;
       },
+      terminate: () => simulated.deliver(['signal', 'SIGTERM']),
       end: () => void this.#endings.push(simulated.end()),
     };
   }

@@ -14,6 +14,7 @@ import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
+import { DiskEvents } from './disk-events.ts';
 import { RUNNER } from './fabric.ts';
 import { type BypassWatch, membershipOf, realFaults } from './faults.ts';
 import type { RunEntry } from './leftovers.ts';
@@ -55,6 +56,7 @@ export class RealCluster implements Cluster {
   readonly gate: Cluster['gate'];
   readonly #parts: ClusterParts;
   readonly #clients = new Map<NodeId, ClientEndpoint>();
+  readonly #events: DiskEvents | undefined;
   readonly #unwatch: () => void;
   #stopped: Promise<void> | undefined;
   /** The members that the last leader reported. Missing until there was one that reports them. */
@@ -71,10 +73,13 @@ export class RealCluster implements Cluster {
     this.unavailableFaults = {
       ...software.unavailableFaults(fabric),
       ...(clocks.ok ? {} : { clock: clocks.reason }),
-      ...(disks.ok ? {} : { disk: disks.reason }),
+      ...(disks.ok ? {} : { disk: disks.reason, event: disks.reason }),
     };
     const outside = deployment.outsidePorts?.standIns;
-    const faults = realFaults({ machines, clients: this.#clients, fabric, bypasses }, this.unavailableFaults);
+    const hasEvents = disks.ok && request.program.kind === 'service' && request.neededFaults?.has('event');
+    const event = hasEvents ? new DiskEvents([...machines.values()]) : undefined;
+    this.#events = event;
+    const faults = realFaults({ machines, clients: this.#clients, fabric, bypasses, event }, this.unavailableFaults);
     this.faults = { ...faults, ...(outside && { outside }) };
     const { program } = request;
     this.membership = program.kind === 'service' ? membershipOf(machines) : undefined;
@@ -142,6 +147,7 @@ export class RealCluster implements Cluster {
       primaries: named(({ status }) => status?.primary === true),
       ...this.#members,
       effects: this.effects,
+      ...(this.#events && { events: this.#events.kinds }),
     };
   }
 

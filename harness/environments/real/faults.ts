@@ -21,6 +21,8 @@ interface FaultTargets {
   readonly fabric: ClusterNetwork;
   /** Set if connections can bypass the fabric. */
   readonly bypasses?: BypassWatch | undefined;
+  /** Set if faults of the run wait for events. */
+  readonly event?: Faults['event'] | undefined;
 }
 
 /** Returns the faults of all available kinds. */
@@ -28,30 +30,33 @@ export function realFaults(
   targets: FaultTargets,
   unavailableFaults: { readonly [kind in FaultKind]?: string },
 ): Partial<Faults> {
-  const { machines, clients } = targets;
+  const { machines, clients, event } = targets;
+  const inTurn: InTurn = event === undefined ? (act) => act : oneAtATime();
   const machine = (id: NodeId): Machine => findMachine(machines, id);
   const stopFirst = stopsTogether();
   const kill = async (id: NodeId): Promise<boolean> => {
     await stopFirst(machine(id));
     return machine(id).kill();
   };
-  const powerFailure = async (id: NodeId, kind: PowerFailure) => {
+  const powerFailure = inTurn(async (id: NodeId, kind: PowerFailure) => {
     const victim = machine(id);
     // A program cuts its own power: it has to run for that, and never sees connections.
     if (victim instanceof ProgramMachine) return victim.powerFailure(kind);
     await Promise.all([stopFirst(victim), victim.powerOffDisk()]);
     const cutPower = () => victim.powerFailure(kind);
     return unavailableFaults.network === undefined ? withLinksCut(victim, targets, cutPower) : cutPower();
-  };
+  });
   const all: Omit<Faults, 'access' | 'twins'> = {
     network: new RealNetwork(targets),
+    ...(event && { event }),
     process: {
-      kill,
-      start: (id) => machine(id).start(),
+      kill: inTurn(kill),
+      terminate: inTurn(async (id, limitMs) => machine(id).terminate(limitMs)),
+      start: inTurn((id) => machine(id).start()),
     },
     pause: {
-      pause: async (id) => (clients.get(id) ?? machine(id)).pause(),
-      resume: async (id) => (clients.get(id) ?? machine(id)).resume(),
+      pause: inTurn(async (id) => (clients.get(id) ?? machine(id)).pause()),
+      resume: inTurn(async (id) => (clients.get(id) ?? machine(id)).resume()),
     },
     clock: clockFaults(machines, clients),
     disk: {
@@ -60,22 +65,40 @@ export function realFaults(
       tearUnsynced: async (id) => (await powerFailure(id, 'tear')).bytes,
       loseFsync: async (id, probability) => serviceOn(machine(id)).loseFsync(probability),
       slowSync: async (id, delayMs) => machine(id).slowSync(delayMs),
+      hang: async (id, isHung) => machine(id).hang(isHung),
       failSync: async (id, probability) => machine(id).failSync(probability),
       full: async (id, isFull) => machine(id).full(isFull),
     },
     file: {
-      async corrupt(id, damage, seed, files) {
-        return (await kill(id)) ? machine(id).corrupt(damage, seed, files) : undefined;
-      },
+      corrupt: inTurn(async (id, damage, seed, files) =>
+        (await kill(id)) ? machine(id).corrupt(damage, seed, files) : undefined,
+      ),
       async ended() {
         const all = [...machines.values()];
         const haveEnded = await Promise.all(all.map((one) => one.endsAfterDamage()));
         return all.filter((_, i) => haveEnded[i]).map(({ id }) => id);
       },
     },
-    version: { install: (id, version) => serviceOn(machine(id)).install(version) },
+    version: { install: inTurn((id, version) => serviceOn(machine(id)).install(version)) },
   };
   return Object.fromEntries(Object.entries(all).filter(([kind]) => !Object.hasOwn(unavailableFaults, kind)));
+}
+
+type NodeFault<Rest extends unknown[], T> = (id: NodeId, ...rest: Rest) => Promise<T>;
+type InTurn = <Rest extends unknown[], T>(act: NodeFault<Rest, T>) => NodeFault<Rest, T>;
+
+/**
+ * Faults at events come while others are carried out, so those of one node must take turns. Otherwise a pause that still
+ * looks for processes would stop them again after a resume, and a kill would hit the processes of the next start.
+ */
+function oneAtATime(): InTurn {
+  const last = new Map<NodeId, Promise<unknown>>();
+  return (act) =>
+    (id, ...rest) => {
+      const result = Promise.allSettled([last.get(id)]).then(() => act(id, ...rest));
+      last.set(id, result);
+      return result;
+    };
 }
 
 /**

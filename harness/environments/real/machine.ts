@@ -12,6 +12,7 @@ import type { NodeStatus } from '../../../targets/target.ts';
 import type { RunClock } from '../environment.ts';
 import type { Child } from './child.ts';
 import type { ClockControl, ClockMethod } from './clock-control.ts';
+import type { WatchedDisk } from './disk-events.ts';
 import type { ProcessControl } from './reach.ts';
 
 export interface Crash {
@@ -21,13 +22,16 @@ export interface Crash {
 }
 
 /** The disk of a machine, below the files of its processes. Numbers are counted as in `DiskFaults`. */
-export interface MachineDisk {
+export interface MachineDisk extends WatchedDisk {
   /** Makes all syncs fail until `crash`, also those that have begun. */
   powerOff(): Promise<void>;
   /** Takes away un-synced writes. No process may run. */
   crash(kind: PowerFailure): Promise<LostWrites>;
   loseFsync(probability: number): Promise<number>;
   slowSync(delayMs: number): Promise<number>;
+  hang(isHung: boolean): Promise<number>;
+  /** Holds no call until these processes have stopped or ended, which the kernel does not allow during a call. */
+  yieldTo<T>(signalled: Promise<T>): Promise<T>;
   failSync(probability: number): Promise<number>;
   full(isFull: boolean): Promise<number>;
   /** Makes everything durable that was written before. */
@@ -45,6 +49,8 @@ export interface MachineOptions {
   onCrash(crash: Crash): void;
   /** Controls all processes of the node. */
   readonly processControl: ProcessControl;
+  /** The disk of a service, if its faults are possible. Programs simulate their own. */
+  readonly disk?: MachineDisk | undefined;
   /** Called with one sentence if a fault did not have its effect on the node. */
   reportIneffective(why: string): void;
   /** Damages one of the files that the node has written. Undefined if its files cannot be damaged. */
@@ -81,6 +87,10 @@ export abstract class Machine {
     return this.#options.clock;
   }
 
+  get disk(): MachineDisk | undefined {
+    return this.#options.disk;
+  }
+
   /** Whether it is a service that runs once, and has done so without a failure. */
   get hasFinished(): boolean {
     return false;
@@ -108,6 +118,8 @@ export abstract class Machine {
   abstract powerFailure(kind: PowerFailure): Promise<LostWrites>;
   /** Returns the number of syncs slowed since the last call. */
   abstract slowSync(delayMs: number): Promise<number>;
+  /** Returns the number of syncs held since the last call. */
+  abstract hang(isHung: boolean): Promise<number>;
   /** Returns the number of syncs that failed since the last call. */
   abstract failSync(probability: number): Promise<number>;
   /** Returns the number of syncs or writes refused since the last call. */
@@ -146,11 +158,16 @@ export abstract class Machine {
     return left === undefined;
   }
 
+  /** See `ProcessFaults`. A program has no handler for signals. */
+  async terminate(_limitMs: number): Promise<'ended' | 'killed' | undefined> {
+    return (await this.kill()) ? 'ended' : undefined;
+  }
+
   /** Stops all processes just before a kill. It is no pause: nothing is counted, and the kill checks its own effect. */
   async freeze(): Promise<void> {
     if (!this.isUp || this.#isPaused || this.#isStarting) return;
     this.processControl.stopNow?.();
-    await this.processControl.pause();
+    await this.signal('pause');
   }
 
   /** Damages a file of the node, which was killed. Resolves with a description of the change. */
@@ -189,7 +206,7 @@ export abstract class Machine {
     await this.#last;
     await this.kill();
     // A node that is down may have left processes behind.
-    return this.processControl.kill();
+    return this.signal('kill');
   }
 
   run(command: readonly string[]): Promise<string> {
@@ -206,7 +223,7 @@ export abstract class Machine {
     if (this.#isPaused || this.#isStarting || !this.isUp) return false;
     // Set before the await, because a concurrent kill resets it.
     this.#isPaused = true;
-    const left = await this.processControl.pause();
+    const left = await this.signal('pause');
     if (left !== undefined && this.#isPaused) {
       this.reportIneffective(`The pause of ${this.id} did not take effect: ${left}.`);
       await this.resume();
@@ -235,7 +252,7 @@ export abstract class Machine {
     await this.#countHeldBack();
     this.#isPaused = false;
     this.clock?.detach();
-    const left = await this.processControl.kill();
+    const left = await this.signal('kill');
     if (left === undefined) await Promise.all(children.map(({ ended }) => ended));
     return left;
   }
@@ -248,6 +265,12 @@ export abstract class Machine {
     await this.#countHeldBack();
     this.#isPaused = false;
     await this.processControl.resume();
+  }
+
+  /** Also reaches processes that wait for their disk. Resolves with a description of those that it did not reach. */
+  protected signal(action: 'pause' | 'kill'): Promise<string | undefined> {
+    const signalled = this.processControl[action]();
+    return this.disk?.yieldTo(signalled) ?? signalled;
   }
 
   protected get processControl(): ProcessControl {

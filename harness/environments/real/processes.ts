@@ -90,6 +90,10 @@ export class NodeProcesses implements ProcessControl {
     for (const { pid } of this.find()) signal(pid, 'SIGCONT');
   }
 
+  async terminate(): Promise<void> {
+    for (const { pid } of this.find()) signal(pid, 'SIGTERM');
+  }
+
   async kill(): Promise<string | undefined> {
     // Stop first, so that no process can start another one that loses its parent before the search.
     await this.pause();

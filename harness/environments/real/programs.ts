@@ -94,7 +94,7 @@ export class ProgramMachine extends Machine {
   /** Counters of earlier incarnations. */
   readonly #pastCounts = new NodeCounters();
   /** Values of the counters that were reported before. */
-  readonly #reported = { syncsSlowed: 0, syncsFailed: 0, syncsRefused: 0 };
+  readonly #reported = { syncsSlowed: 0, syncsHeld: 0, syncsFailed: 0, syncsRefused: 0 };
 
   constructor(options: ProgramOptions) {
     super(options);
@@ -146,6 +146,10 @@ export class ProgramMachine extends Machine {
       throw new RangeError(`cannot slow syncs by ${syncDelayMs} ms: expected 0 or more`);
     }
     return this.#setDisk({ syncDelayMs }, 'syncsSlowed');
+  }
+
+  async hang(isHung: boolean): Promise<number> {
+    return this.#setDisk({ isHung }, 'syncsHeld');
   }
 
   async failSync(failureRate: number): Promise<number> {
@@ -217,7 +221,7 @@ export class ProgramMachine extends Machine {
   /** Changes the disk settings. Returns the increase of this counter since the last call. */
   async #setDisk(
     change: Partial<DiskSettings>,
-    counted: 'syncsSlowed' | 'syncsFailed' | 'syncsRefused',
+    counted: 'syncsSlowed' | 'syncsHeld' | 'syncsFailed' | 'syncsRefused',
   ): Promise<number> {
     this.#diskSettings = { ...this.#diskSettings, ...change };
     await this.#send({ do: 'disk', ...this.#diskSettings });

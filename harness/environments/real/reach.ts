@@ -13,6 +13,8 @@ export interface ProcessControl {
   resume(): Promise<void>;
   /** Before a kill: stops what it can without waiting, if `pause` takes long. It cannot be undone. */
   stopNow?(): void;
+  /** Sends SIGTERM, and does not wait for its effect. */
+  terminate(): Promise<void>;
   /** Kills all processes. Afterwards nothing listens on the ports of the node. */
   kill(): Promise<string | undefined>;
   /** Kills all processes without waiting or verification, for when the runner exits. */

@@ -175,8 +175,6 @@ interface ServiceOptions extends MachineOptions {
   renew(data: 'kept' | 'deleted'): Promise<void>;
   /** Starts a process. Its files are written before its first start. */
   startService(process: ServiceProcess, childSetup: ChildSetup): StartedChild;
-  /** Undefined if disk faults are not possible. */
-  readonly disk?: MachineDisk | undefined;
 }
 
 const JOIN_TIMEOUT_MS = 10_000;
@@ -303,6 +301,23 @@ export class ServiceMachine extends Machine {
     this.clock?.driftMonotonic(ppm);
   }
 
+  /** The node counts as down from the signal on, and a start waits for its end. */
+  override terminate(limitMs: number): Promise<'ended' | 'killed' | undefined> {
+    return this.enqueue(async () => {
+      if (!this.isUp) return undefined;
+      this.markStopping();
+      await this.processControl.terminate();
+      const deadline = performance.now() + limitMs;
+      const runs = (): boolean => this.children.length > 0 || this.processControl.hasOthersThan([]);
+      while (runs() && !this.#isClosed && performance.now() < deadline) await sleep(READY_POLL_MS);
+      const how = runs() ? 'killed' : 'ended';
+      const left = await this.killProcesses();
+      if (left === undefined) return how;
+      this.reportIneffective(`The stop of ${this.id} did not take effect: ${left}.`);
+      return undefined;
+    });
+  }
+
   override async powerOffDisk(): Promise<void> {
     // A process that was not stopped in time may see the errors.
     this.#setDiskErrors('power', true);
@@ -329,6 +344,10 @@ export class ServiceMachine extends Machine {
 
   async slowSync(delayMs: number): Promise<number> {
     return this.#disk.slowSync(delayMs);
+  }
+
+  async hang(isHung: boolean): Promise<number> {
+    return this.#disk.hang(isHung);
   }
 
   async failSync(probability: number): Promise<number> {
@@ -421,7 +440,7 @@ export class ServiceMachine extends Machine {
         `The kill of ${this.id} did not take effect: a process of it ran before it was started again.`,
       );
     }
-    const left = await this.processControl.kill();
+    const left = await this.signal('kill');
     if (left !== undefined) this.log(`before the start, ${left}`);
     const hadDiskErrors = this.#diskErrors.size > 0;
     const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskErrors };

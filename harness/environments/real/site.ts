@@ -12,7 +12,7 @@ import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import type { ClusterNetwork } from './fabric.ts';
 import type { GateProxy } from './gate-proxy.ts';
-import type { Crash, Machine, MachineDisk, MachineOptions } from './machine.ts';
+import type { Crash, Machine, MachineOptions } from './machine.ts';
 import type { NodeSetup } from './node/messages.ts';
 import type { OutsidePorts } from './outside-ports.ts';
 import type { RealClock } from './run-clock.ts';
@@ -56,8 +56,6 @@ export interface NodeSoftware {
 
 /** The options of one machine, and functions that start processes on it. */
 export interface MachineSetup extends MachineOptions {
-  /** The disk of a service, if its faults are possible. Programs simulate their own. */
-  readonly disk?: MachineDisk | undefined;
   /** Starts the node process of a program. */
   startProgram(setup: NodeSetup, childSetup: ChildSetup): Child;
   /** Starts one process of a service. */

@@ -251,6 +251,7 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork):
     },
     process: {
       kill: async (id) => node(id).kill('kill') !== undefined,
+      terminate: async (id, limitMs) => node(id).terminate(limitMs),
       start: async (id) => node(id).start(),
     },
     pause: {
@@ -272,6 +273,7 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork):
       tearUnsynced: async (id) => node(id).powerFailure('tear').bytes,
       loseFsync: async (id, probability) => node(id).disk.loseFsync(checkedProbability(probability)),
       slowSync: async (id, delayMs) => node(id).disk.slowSync(checkedDelay(delayMs)),
+      hang: async (id, isHung) => node(id).disk.hang(isHung),
       failSync: async (id, probability) => node(id).disk.failSync(checkedProbability(probability)),
       full: async (id, isFull) => node(id).disk.setFull(isFull),
     },

@@ -239,6 +239,8 @@ export class Incarnation {
 export interface HostedNode extends RunningNode {
   /** Stops in the code that handles the next event. Left out if that code runs in the thread of the simulation. */
   stopInCode?(stop: Stop): void;
+  /** Sends SIGTERM to its processes. The last one that ends throws, as in a crash. */
+  terminate?(): void;
   end?(): Promise<void>;
 }
 
@@ -498,6 +500,11 @@ class SyncCompletion extends HostEvent {
   override fire(): boolean {
     // If the process was killed meanwhile, `crash` has already decided which writes survive.
     if (this.#incarnation.retired) return false;
+    if (this.host.disk.isHung) {
+      const { scheduler } = this.host.context;
+      this.host.disk.holdSync(() => scheduler.push(scheduler.now, this));
+      return false;
+    }
     this.#error = this.host.disk.drawSyncError(this.#file, this.#upTo);
     if (this.#error === undefined) this.#file.makeDurable(this.#upTo);
     else this.host.context.counts.syncsFailed++;

@@ -3,15 +3,13 @@
  * has happened. It does nothing until the first fault waits.
  */
 import type { EventFaults, EventFilter, EventKind, NodeAction, NodeEvent } from '../../../nemesis/faults.ts';
-import { isKind, selectsKind } from '../../../nemesis/parameters.ts';
+import { MAX_KINDS, matchesKind, replaces, unawaited } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';
 import { NodeSteps, type StepOptions } from './node-steps.ts';
 import { scheduleAt } from './scheduler.ts';
 
-/** With more kinds, some of them contain data, such as a key. Faults would wait in vain for those. */
-const MAX_KINDS = 200;
 /** A reproduction begins to wait at most this long before the recorded time of an event. */
 const MAX_LEAD_NS = 50 * NS_PER_MS;
 
@@ -65,19 +63,13 @@ export class NodeEvents implements EventFaults {
 
   /** The kinds that have happened, without those that a fault waits for. */
   get kinds(): readonly EventKind[] {
-    const filters = [...this.#waiters].map(({ filter }) => filter);
-    return this.#kinds.filter(
-      ({ action, kind }) => !filters.some((filter) => filter.kind === kind && filter.actions.includes(action)),
-    );
+    return unawaited(this.#kinds, this.#waiters);
   }
 
   waitFor(filter: EventFilter, happened: (event: NodeEvent) => void): () => boolean {
     this.#beginWatching();
     const waiter = { filter, happened, toSkip: filter.skip, hasHappened: false };
-    // Faults that wait for a new kind would pile up, and then hit every new kind. Only the latest one stays.
-    if (filter.kind === undefined) {
-      for (const other of this.#waiters) if (isSameSearch(other.filter, filter)) this.#waiters.delete(other);
-    }
+    for (const other of this.#waiters) if (replaces(filter, other.filter)) this.#waiters.delete(other);
     this.#waiters.add(waiter);
     return () => {
       this.#waiters.delete(waiter);
@@ -120,10 +112,8 @@ export class NodeEvents implements EventFaults {
       const { filter } = waiter;
       if (isTaken && !filter.isShared) continue;
       if (!filter.actions.includes(action) || (filter.node ?? node) !== node) continue;
-      const isNamed = (filter.kind ?? filter.word) !== undefined;
       const isFirst = filter.node === undefined ? isNew : newOnNode !== undefined;
-      const matches = isNamed ? isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind) : isFirst;
-      if (!matches || waiter.toSkip-- > 0) continue;
+      if (!matchesKind(filter, kind, isFirst) || waiter.toSkip-- > 0) continue;
       waiter.hasHappened = true;
       this.#waiters.delete(waiter);
       if (filter.halts) incarnation.halt();
@@ -152,6 +142,3 @@ export class NodeEvents implements EventFaults {
     return latest;
   }
 }
-
-const isSameSearch = (a: EventFilter, b: EventFilter): boolean =>
-  a.kind === b.kind && a.word === b.word && a.node === b.node && a.actions.join() === b.actions.join();

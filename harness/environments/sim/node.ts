@@ -50,6 +50,8 @@ export class NodeHost extends Host {
   #isDamaged = false;
   /** Whether it has ended for this reason since its last start. */
   hasEndedAfterDamage = false;
+  /** Set from a SIGTERM until the process has ended. */
+  #onTerminated: ((how: 'ended' | 'killed') => void) | undefined;
 
   constructor(context: SimContext, id: NodeId, index: number, options: NodeHostOptions) {
     super(context, id, index);
@@ -99,6 +101,24 @@ export class NodeHost extends Host {
     return this.#loseUnsynced(kind);
   }
 
+  /** See `ProcessFaults`. */
+  async terminate(limitMs: number): Promise<'ended' | 'killed' | undefined> {
+    const { incarnation } = this;
+    const { scheduler } = this.context;
+    if (incarnation?.node?.terminate === undefined) return this.kill('kill') && 'ended';
+    if (this.#onTerminated !== undefined) return undefined;
+    const limit = scheduleAt(scheduler, scheduler.now + msToNs(limitMs), () => void this.kill('kill'));
+    incarnation.handleAfter(0, () => incarnation.node?.terminate?.());
+    return new Promise((resolve) => {
+      this.#onTerminated = (how) => {
+        this.#onTerminated = undefined;
+        limit.cancel();
+        // As an event of its own, because no promise continues at the instant of a node's step.
+        scheduleAt(scheduler, scheduler.now, () => resolve(how));
+      };
+    });
+  }
+
   /** The page cache of a host is lost even if no process runs. */
   powerFailure(kind: PowerFailure): CrashLoss {
     return this.kill(kind) ?? (this.disk.hasPageCache ? this.#loseUnsynced(kind) : { writes: 0, bytes: 0 });
@@ -129,6 +149,7 @@ export class NodeHost extends Host {
 
   /** Ends the process and drops all events that were held back for it. */
   stop(): void {
+    this.#onTerminated?.('killed');
     if (this.incarnation !== undefined) this.#options.invariants?.ended(this.id);
     this.incarnation?.retire();
     this.incarnation = undefined;
@@ -207,6 +228,12 @@ export class NodeHost extends Host {
 
   #recordCrash(error: unknown): void {
     this.context.events.steps.discard();
+    if (this.#onTerminated !== undefined) {
+      this.incarnation?.runtime.log(`ended after SIGTERM: ${stackOf(error)}`);
+      this.#onTerminated('ended');
+      this.kill('kill');
+      return;
+    }
     if (this.disk.hasPageCache && this.disk.hadErrors) {
       this.#endAfterDiskErrors(error);
       return;

@@ -42,6 +42,10 @@ export class RemoteProcesses implements ProcessControl {
     await this.#enqueue(() => this.#run('resume_node'));
   }
 
+  async terminate(): Promise<void> {
+    await this.#enqueue(() => this.#run('kill -TERM $(process_ids) 2>/dev/null'));
+  }
+
   kill(): Promise<string | undefined> {
     return this.#enqueue(async () => {
       const left = await this.#survivorsOf('kill_node', 'killed');

@@ -78,6 +78,19 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
+    name: 'a disk that hangs ends its syncs when it is healed',
+    needs: ['disk'],
+    async run({ cluster, commander, sleep }) {
+      const { hang } = faultsOf(cluster, 'disk');
+      await hang?.('n1', true);
+      const answer = commander.call('n1', { do: 'append', file: 'log', text: 'x', sync: true });
+      expect(await Promise.race([answer, sleep(LOST_MS)])).toBeUndefined();
+      expect(await commander.call('n1', { do: 'read', file: 'log' })).toEqual({ text: 'x' });
+      expect(await hang?.('n1', false)).toBe(1);
+      expect(await answer).toEqual({});
+    },
+  },
+  {
     name: 'a failed sync returns an error, and the next one covers its writes',
     needs: ['disk', 'process'],
     async run({ cluster, commander }) {

@@ -27,6 +27,15 @@ export const processCases: readonly Case[] = [
     },
   },
   {
+    name: 'a graceful stop ends a program at once',
+    needs: ['process'],
+    async run({ cluster }) {
+      const { terminate } = faultsOf(cluster, 'process');
+      expect([await terminate?.('n1', 600_000), await terminate?.('n1', 600_000)]).toEqual(['ended', undefined]);
+      expect([cluster.view().up, cluster.report().crashes]).toEqual([['n2', 'n3'], []]);
+    },
+  },
+  {
     name: 'timers of a killed process never fire',
     needs: ['process'],
     async run({ cluster, commander, sleep }) {

@@ -26,6 +26,8 @@ const steps = {
   read: (path) => fs.readFileSync(path, 'latin1'),
   list: (path) => fs.readdirSync(path).sort(),
   clocks: () => ({ wallMs: Date.now(), monotonicMs: performance.now() }),
+  /** Carries out this step a moment after a SIGTERM. */
+  onTerm: (...step) => void process.on('SIGTERM', () => setTimeout(carryOut, 20, [step])),
   exit: () => process.exit(1),
   /** Whether the other node answers within this time. */
   reach: (timeoutMs) =>

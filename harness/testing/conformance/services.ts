@@ -1,7 +1,7 @@
 /** Cases for services: what docs/faults.md says about each fault, seen from an ordinary Node.js program. */
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import type { FaultKind, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
+import type { EventFilter, FaultKind, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
@@ -107,6 +107,32 @@ const SYNCED_LOG: readonly Step[] = [
 
 const DISK = ['disk', 'process'] as const;
 
+/** Carries out the steps, and the fault at their event. Resolves with the kind of the event, and what is in `file` then. */
+async function crashAt(
+  { cluster, call, restart }: TestedService,
+  filter: Pick<EventFilter, 'actions' | 'word' | 'cutsPower'>,
+  { steps, file }: { readonly steps: readonly Step[]; readonly file: string },
+) {
+  const disk = faultsOf(cluster, 'disk');
+  await call(...SYNCED_LOG);
+  const event = new Promise((resolve) =>
+    cluster.faults.event?.waitFor({ ...filter, skip: 0, halts: true }, ({ kind }) => resolve(kind)),
+  );
+  // A real disk has the wait when it has answered a later command.
+  await disk.slowSync('n1', 0);
+  const answer = call(...steps);
+  const kind = await event;
+  await (filter.cutsPower ? disk.loseUnsynced('n1') : faultsOf(cluster, 'process').kill('n1'));
+  await restart();
+  expect(await answer).toBeUndefined();
+  return [kind, await call(['read', file])];
+}
+
+const TWO_COMMITS = ['one,', 'two,'].flatMap((text): Step[] => [
+  ['append', 'log', text],
+  ['sync', 'log'],
+]);
+
 export const serviceCases: readonly ServiceCase[] = [
   {
     name: 'a partition separates nodes until it is healed, and clients still reach them',
@@ -174,6 +200,72 @@ export const serviceCases: readonly ServiceCase[] = [
       await until(async () => (await slowSync('n1', 600_000)) > 0, sleep);
       expect(await cutPower('lose')).toEqual({ writes: 1, bytes: 5 });
       expect([await answer, await call(['read', 'log'])]).toEqual([undefined, 'kept,']);
+    },
+  },
+  {
+    name: 'a disk that hangs holds syncs until it is healed, and stops neither a kill nor a power failure',
+    needs: DISK,
+    async run({ cluster, call, cutPower, restart, sleep }) {
+      const { hang } = faultsOf(cluster, 'disk');
+      const whileHeld = async (text: string, act: () => unknown) => {
+        const answer = call(['append', 'log', text], ['sync', 'log']);
+        await until(async () => (await hang?.('n1', true)) === 1, sleep);
+        await act();
+        return answer;
+      };
+      await call(...SYNCED_LOG);
+      await hang?.('n1', true);
+      expect(await whileHeld('lost,', () => cutPower('lose'))).toBeUndefined();
+      expect(await whileHeld('killed,', () => faultsOf(cluster, 'process').kill('n1').then(restart))).toBeUndefined();
+      expect(await whileHeld('healed', () => hang?.('n1', false))).toBe('done');
+      expect(await call(['read', 'log'])).toBe('kept,killed,healed');
+      expect(cluster.takeIneffectiveFaults?.()).toEqual([]);
+    },
+  },
+  {
+    name: 'a power failure at a write comes before its sync',
+    needs: ['event', ...DISK],
+    async run(service) {
+      const found = await crashAt(
+        service,
+        { actions: ['write'], cutsPower: true },
+        { steps: TWO_COMMITS, file: 'log' },
+      );
+      expect(found).toEqual(['log', 'kept,']);
+    },
+  },
+  {
+    name: 'a power failure at a sync keeps its writes, and no later ones',
+    needs: ['event', ...DISK],
+    async run(service) {
+      const found = await crashAt(service, { actions: ['sync'], cutsPower: true }, { steps: TWO_COMMITS, file: 'log' });
+      expect(found).toEqual(['log', 'kept,one,']);
+    },
+  },
+  {
+    name: 'a kill at a rename comes before the next write',
+    needs: ['event', ...DISK],
+    async run(service) {
+      const steps: Step[] = [
+        ['append', 'log', 'one,'],
+        ['rename', 'log', 'log.1'],
+        ['append', 'log.1', 'two,'],
+      ];
+      const found = await crashAt(service, { actions: ['write'], word: 'entry' }, { steps, file: 'log.1' });
+      expect(found).toEqual(['directory entry log.#', 'kept,one,']);
+    },
+  },
+  {
+    name: 'a graceful stop lets the handlers of SIGTERM run, and kills a node that does not end',
+    needs: ['process'],
+    async run({ cluster, call, restart }) {
+      const { terminate } = faultsOf(cluster, 'process');
+      await call(['onTerm', 'append', 'log', 'goodbye'], ['onTerm', 'exit']);
+      expect([await terminate?.('n1', PATIENCE_MS), await terminate?.('n1', 1)]).toEqual(['ended', undefined]);
+      await restart();
+      expect(await call(['onTerm', 'clocks'], ['read', 'log'])).toBe('goodbye');
+      expect(await terminate?.('n1', 100)).toBe('killed');
+      expect(cluster.view().up).toEqual(['n2']);
     },
   },
   {

@@ -1,38 +1,72 @@
 /**
- * The disk of a node: its files, and faults that make syncs slow or fail, fill the disk, or cut its power. After a
+ * The disk of a node: its files, and faults that make syncs slow, hang or fail, fill the disk, or cut its power. After a
  * failed sync the writes stay un-synced, and the next successful sync makes them durable, unless `loseFsync` has
  * dropped them.
  */
 import { type CrashKind, type CrashLoss, DiskWithFaults } from '../../disk-faults.ts';
 import { DiskFiles, FileError } from './files.ts';
+import { DiskWatch } from './watch.ts';
 
 export class FaultyDisk extends DiskWithFaults {
-  readonly files = new DiskFiles(Date.now, this);
+  readonly watch = new DiskWatch();
+  readonly files: DiskFiles = new DiskFiles(Date.now, this, (name) => this.#saw('write', name));
+  /** The number of pauses and kills that are under way. */
+  #signals = 0;
   #isOff = false;
-  /** Each of these aborts the delay of a slow sync. */
+  /** Each of these aborts a sync that waits. */
   readonly #waiting = new Set<() => void>();
 
   /** Syncs a file or a directory. */
   async sync(inode: number): Promise<void> {
     const file = this.files.beginSync(inode);
     const delayMs = this.#isOff ? 0 : this.takeDelayMs();
-    if (delayMs > 0) await this.#delay(delayMs);
+    if (delayMs > 0) await this.#wait((resume) => setTimeout(resume, delayMs));
+    while (this.#holdsSyncs) await this.#held();
     if (this.#isOff || this.drawFailure(file, file.lastWrite)) throw new FileError('EIO');
+    file.makeDurable(file.lastWrite);
+    this.#saw('sync', file.name);
+    await this.watch.hold?.ended;
+  }
+
+  /** Ends a write with O_DSYNC or O_SYNC. Most kernels also send a sync, which meets the other faults. */
+  async writeThrough(inode: number): Promise<void> {
+    const file = this.files.beginSync(inode);
+    while (this.#holdsSyncs) await this.#held();
     file.makeDurable(file.lastWrite);
   }
 
+  /** See `MachineDisk.yieldTo`. The calls succeed, because a thread that has not stopped yet would see an error. */
+  yield(begins: boolean): void {
+    this.#signals += begins ? 1 : -1;
+    this.watch.release();
+    this.releaseSyncs();
+  }
+
+  get #mayHold(): boolean {
+    return !this.#isOff && this.#signals === 0;
+  }
+
+  get #holdsSyncs(): boolean {
+    return this.#mayHold && (this.isHung || this.watch.hold !== undefined);
+  }
+
+  #saw(action: 'write' | 'sync', name: string | undefined): void {
+    if (this.#mayHold) this.watch.saw(action, name);
+  }
+
+  #held(): Promise<void> {
+    return this.#wait((resume) => this.watch.hold?.ended.then(resume) ?? this.holdSync(resume));
+  }
+
   /** Rejects if the power fails first. */
-  #delay(ms: number): Promise<void> {
+  #wait(begin: (resume: () => void) => unknown): Promise<void> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const abort = (): void => reject(new FileError('EIO'));
+      this.#waiting.add(abort);
+      begin(() => {
         this.#waiting.delete(abort);
         resolve();
-      }, ms);
-      const abort = (): void => {
-        clearTimeout(timer);
-        reject(new FileError('EIO'));
-      };
-      this.#waiting.add(abort);
+      });
     });
   }
 
@@ -44,6 +78,7 @@ export class FaultyDisk extends DiskWithFaults {
     this.#isOff = true;
     for (const abort of this.#waiting) abort();
     this.#waiting.clear();
+    this.watch.release();
   }
 
   /** Runs an operation that may need space, and counts it if the disk has none. */

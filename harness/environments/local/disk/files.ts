@@ -8,7 +8,7 @@ import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import { GrowingBuffer } from '../../sim/growing-buffer.ts';
 import { HostFiles } from '../../sim/process/file-system.ts';
-import type { FileEntry, FilePermissions } from '../../sim/process/protocol.ts';
+import type { FileChange, FileEntry, FilePermissions } from '../../sim/process/protocol.ts';
 
 export const ROOT = 1;
 
@@ -59,6 +59,7 @@ export interface NewFile extends FilePermissions {
 
 export class DiskFiles {
   readonly #host: HostFiles;
+  readonly #onWrite: ((name: string | undefined) => void) | undefined;
   readonly #clock: () => number;
   #inodes = new Map<number, Inode>();
   #last = ROOT;
@@ -66,7 +67,8 @@ export class DiskFiles {
   readonly #space: { readonly isFull: boolean };
 
   /** `clock` gives the time of changes, in milliseconds. */
-  constructor(clock: () => number, space = { isFull: false }) {
+  constructor(clock: () => number, space = { isFull: false }, onWrite?: (name: string | undefined) => void) {
+    this.#onWrite = onWrite;
     this.#space = space;
     this.#clock = clock;
     this.#host = new HostFiles('/', clock);
@@ -89,9 +91,9 @@ export class DiskFiles {
     const entry = { type: typeOf(mode), target: target ?? '' };
     const inode = inodeOf(number, entry, { mode, user, group, modifiedMs: this.#clock() });
     this.#inodes.set(number, inode);
-    this.#host.apply(['create', number, entry.type, entry.target]);
+    this.#apply(['create', number, entry.type, entry.target]);
     this.#recordAttributes(inode);
-    this.#host.apply(['link', directory, name, number], this.#touch(parent));
+    this.#apply(['link', directory, name, number], this.#touch(parent));
     parent.names.set(name, inode);
     inode.links++;
     return inode;
@@ -100,7 +102,7 @@ export class DiskFiles {
   link(directory: number, name: string, number: number): Inode {
     const [parent, inode] = [this.#directory(directory), this.find(number)];
     if (parent.names.has(name)) fail('EEXIST');
-    this.#host.apply(['link', directory, name, number], this.#touch(parent));
+    this.#apply(['link', directory, name, number], this.#touch(parent));
     parent.names.set(name, inode);
     inode.links++;
     return inode;
@@ -113,7 +115,7 @@ export class DiskFiles {
     if (!isDirectory && inode.type === 'directory') fail('EISDIR');
     if (inode.names.size > 0) fail('ENOTEMPTY');
     const parent = this.#directory(directory);
-    this.#host.apply(['unlink', directory, name], this.#touch(parent));
+    this.#apply(['unlink', directory, name], this.#touch(parent));
     parent.names.delete(name);
     this.#dropName(inode);
   }
@@ -131,7 +133,7 @@ export class DiskFiles {
       if (replaced.names.size > 0) fail('ENOTEMPTY');
     }
     this.#touch(source);
-    this.#host.apply(['rename', from, to], this.#touch(target));
+    this.#apply(['rename', from, to], this.#touch(target));
     source.names.delete(from[1]);
     target.names.set(to[1], inode);
     if (replaced !== undefined) this.#dropName(replaced);
@@ -142,14 +144,14 @@ export class DiskFiles {
     if (this.#space.isFull && position + bytes.length > inode.content.length) fail('ENOSPC');
     inode.content.write(position, bytes);
     // A copy. The method `slice` of a Buffer would return a view.
-    this.#host.apply(['write', number, position, new Uint8Array(bytes)], this.#touch(inode));
+    this.#apply(['write', number, position, new Uint8Array(bytes)], this.#touch(inode));
   }
 
   resize(number: number, length: number): void {
     const inode = this.find(number);
     if (this.#space.isFull && length > inode.content.length) fail('ENOSPC');
     inode.content.resize(length);
-    this.#host.apply(['truncate', number, length], this.#touch(inode));
+    this.#apply(['truncate', number, length], this.#touch(inode));
   }
 
   setAttributes(number: number, changes: Partial<FileAttributes>): void {
@@ -184,6 +186,11 @@ export class DiskFiles {
     return loss;
   }
 
+  #apply(change: FileChange, wallMs?: number): void {
+    this.#host.apply(change, wallMs);
+    this.#onWrite?.(this.#host.nameOf(change));
+  }
+
   #directory(number: number): Inode {
     const inode = this.find(number);
     return inode.type === 'directory' ? inode : fail('ENOTDIR');
@@ -197,7 +204,7 @@ export class DiskFiles {
   }
 
   #recordAttributes({ number, attributes: { modifiedMs, ...permissions } }: Inode): void {
-    this.#host.apply(['attributes', number, permissions, modifiedMs]);
+    this.#apply(['attributes', number, permissions, modifiedMs]);
   }
 
   #dropName(inode: Inode): void {

@@ -40,6 +40,7 @@ interface Request {
   readonly inode: number;
   readonly user: number;
   readonly group: number;
+  readonly thread: number;
   /** Valid only until the next request is read. */
   readonly body: Buffer;
 }
@@ -65,13 +66,23 @@ export function serve(disk: FaultyDisk, message: Buffer, send: (reply: readonly 
   // A sync cannot be interrupted, as on a real disk.
   else if (operation !== INTERRUPT) {
     try {
-      const reply = (OPERATIONS[operation] ?? unsupported)(disk, request);
+      const reply = execute(disk, request);
       if (reply instanceof Promise) reply.then((content) => answer(0, content)).catch(refuse);
       else answer(0, reply);
     } catch (error) {
       refuse(error);
     }
   }
+}
+
+/** The reply waits if the request is the event of a fault. */
+function execute(disk: FaultyDisk, request: Request): Reply {
+  const before = disk.watch.hold;
+  const reply = (OPERATIONS[request.operation] ?? unsupported)(disk, request);
+  const { hold } = disk.watch;
+  // The runner writes files, too, and could not end the hold while it waits.
+  if (hold === before || !hold?.includesCall || request.thread === process.ppid) return reply;
+  return Promise.all([reply, hold.ended]).then(([content]) => content);
 }
 
 const OPERATIONS: { readonly [operation: number]: Operation } = {
@@ -113,12 +124,8 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
   16(disk, { inode, body }) {
     const size = u32(body, 16);
     disk.use((all) => all.write(inode, u64(body, 8), body.subarray(40, 40 + size)));
-    // For O_DSYNC and O_SYNC, most kernels also send an FSYNC, which meets the faults.
-    if ((u32(body, 32) & files.O_DSYNC) !== 0) {
-      const file = disk.files.beginSync(inode);
-      file.makeDurable(file.lastWrite);
-    }
-    return new Struct(8).u32(size).bytes;
+    const reply = new Struct(8).u32(size).bytes;
+    return (u32(body, 32) & files.O_DSYNC) === 0 ? reply : disk.writeThrough(inode).then(() => reply);
   },
   // STATFS
   17: ({ isFull }) => statistics(isFull),
@@ -151,6 +158,7 @@ function readRequest(message: Buffer): Request {
     inode: u64(message, 16),
     user: u32(message, 24),
     group: u32(message, 28),
+    thread: u32(message, 32),
     body: message.subarray(HEADER_SIZE),
   };
 }

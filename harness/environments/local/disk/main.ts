@@ -41,6 +41,17 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
       return disk.loseFsync(command.probability);
     case 'slow-sync':
       return disk.slowSync(command.delayMs);
+    case 'hang':
+      return disk.hang(command.isHung);
+    case 'yield':
+      disk.yield(command.begins);
+      return 0;
+    case 'watch':
+      disk.watch.set(command.waits, (event) => tell({ event }));
+      return 0;
+    case 'release':
+      disk.watch.release();
+      return 0;
     case 'fail-sync':
       return disk.failSync(command.probability);
     case 'fill':

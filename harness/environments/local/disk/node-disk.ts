@@ -4,17 +4,22 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { fuseObstacle, thisPlatform, userNamespaceFailure } from '../../platform.ts';
 import { compiledFile } from '../../real/closure.ts';
+import type { DiskEvent, DiskWait } from '../../real/disk-events.ts';
 import type { MachineDisk } from '../../real/machine.ts';
 import { DEVICE, MOUNT } from '../../real/mounts.ts';
 import { tryCommand } from '../netns.ts';
 
 export type DiskCommand =
-  | { readonly do: 'sync-all' | 'power-off' }
+  | { readonly do: 'sync-all' | 'power-off' | 'release' }
+  | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
+  | { readonly do: 'hang'; readonly isHung: boolean }
+  | { readonly do: 'yield'; readonly begins: boolean }
   | { readonly do: 'crash'; readonly kind: PowerFailure }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
   | { readonly do: 'fail-sync' | 'lose-fsync'; readonly probability: number }
@@ -24,6 +29,7 @@ export type DiskCommand =
 export type ToDisk = { readonly id: number; readonly command: DiskCommand };
 export type FromDisk =
   | { readonly isMounted: true }
+  | { readonly event: DiskEvent }
   /** Why the disk cannot be mounted. */
   | { readonly problem: string }
   | { readonly id: number; readonly value: number | LostWrites };
@@ -97,6 +103,7 @@ export class NodeDisk implements MachineDisk {
   readonly directory: string;
   readonly #process: ChildProcess;
   readonly #answers = new Map<number, (value: number | LostWrites) => void>();
+  #listener: ((event: DiskEvent) => void) | undefined;
   #commands = 0;
   #isClosed = false;
 
@@ -122,6 +129,7 @@ export class NodeDisk implements MachineDisk {
         const answer = message as FromDisk;
         if ('isMounted' in answer) resolve(undefined);
         else if ('problem' in answer) resolve(answer.problem);
+        else if ('event' in answer) this.#listener?.(answer.event);
         else this.#receive(answer);
       });
     });
@@ -142,6 +150,27 @@ export class NodeDisk implements MachineDisk {
 
   slowSync(delayMs: number): Promise<number> {
     return this.#count({ do: 'slow-sync', delayMs });
+  }
+
+  hang(isHung: boolean): Promise<number> {
+    return this.#count({ do: 'hang', isHung });
+  }
+
+  async yieldTo<T>(signalled: Promise<T>): Promise<T> {
+    // A power failure signals, and then turns the disk off in the same turn. No sync may end before that.
+    const yielded = setImmediate().then(() => this.#send({ do: 'yield', begins: true }));
+    await Promise.allSettled([signalled, yielded]);
+    await this.#send({ do: 'yield', begins: false });
+    return signalled;
+  }
+
+  watch(waits: readonly DiskWait[], listener: (event: DiskEvent) => void): void {
+    this.#listener = listener;
+    void this.#send({ do: 'watch', waits });
+  }
+
+  release(): void {
+    void this.#send({ do: 'release' });
   }
 
   failSync(probability: number): Promise<number> {

@@ -25,7 +25,7 @@ import type { DiskSettings, NodeCounters } from './messages.ts';
 interface DiskOptions {
   readonly directory: string;
   readonly random: Random;
-  readonly counters: Pick<NodeCounters, 'syncs' | 'syncsFailed' | 'syncsRefused' | 'syncsSlowed'>;
+  readonly counters: Pick<NodeCounters, 'syncs' | 'syncsFailed' | 'syncsHeld' | 'syncsRefused' | 'syncsSlowed'>;
   readonly settings: DiskSettings;
 }
 
@@ -35,6 +35,8 @@ export class ProcessDisk implements Disk {
   readonly #options: DiskOptions;
   readonly #files = new Map<string, { readonly file: ProcessFile; waiting: Done[]; isSyncing: boolean }>();
   #settings: DiskSettings;
+  /** Each lets the syncs of one file go on. */
+  readonly #held: (() => void)[] = [];
   #isOff = false;
 
   constructor(options: DiskOptions) {
@@ -63,6 +65,7 @@ export class ProcessDisk implements Disk {
 
   configure(settings: DiskSettings): void {
     this.#settings = settings;
+    if (!settings.isHung) for (const resume of this.#held.splice(0)) resume();
   }
 
   /** Simulates a power failure: nothing more reaches the disk. */
@@ -84,6 +87,10 @@ export class ProcessDisk implements Disk {
     entry.isSyncing = true;
     while (entry.waiting.length > 0 && !this.#isOff) {
       await this.#delaySync(() => entry.waiting.length);
+      if (this.#settings.isHung) {
+        this.#options.counters.syncsHeld += entry.waiting.length;
+        await new Promise<void>((resume) => this.#held.push(resume));
+      }
       // The power may have failed during the delay.
       if (this.#isOff) return;
       const waiting = entry.waiting.splice(0);

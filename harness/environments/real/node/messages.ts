@@ -30,6 +30,7 @@ export interface DiskSettings {
   /** Probability that a sync fails, 0 to 1. */
   readonly failureRate: number;
   readonly isFull: boolean;
+  readonly isHung?: boolean;
 }
 
 export type NodeCommand =
@@ -61,6 +62,7 @@ export interface NodeCounts {
   readonly timersFired: number;
   readonly syncs: number;
   readonly syncsSlowed: number;
+  readonly syncsHeld: number;
   readonly syncsFailed: number;
   /** Refused because a fault filled the disk. */
   readonly syncsRefused: number;
@@ -105,6 +107,7 @@ export class NodeCounters implements NodeCounts {
   timersFired = 0;
   syncs = 0;
   syncsSlowed = 0;
+  syncsHeld = 0;
   syncsFailed = 0;
   syncsRefused = 0;
 }

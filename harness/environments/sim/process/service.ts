@@ -109,6 +109,8 @@ export class SimulatedService {
     const processes = processesAt(this.#prepared.has(node) ? 'later' : 'first', installed);
     const running = new Map<number, NodeProcess>();
     const finished: Promise<void>[] = [];
+    /** After a SIGTERM: the number of processes that still run. */
+    let terminating: number | undefined;
     const run = (together: readonly ServiceProcess[], exited: (name: string) => ProcessEnvironment['exited']): void => {
       this.#writeFiles(incarnation, together);
       const numbered = together.map((process) => [this.#nextProcessId++, process] as const);
@@ -119,7 +121,7 @@ export class SimulatedService {
       const runSteps = (processId: number, name: string, [step, ...later]: readonly Step[]): void => {
         if (step === undefined) return;
         const onExit: ProcessEnvironment['exited'] = (code, error) => {
-          if (code !== 0 || later.length === 0) exited(name)(code, error);
+          if (code !== 0 || later.length === 0 || terminating !== undefined) exited(name)(code, error);
           else incarnation.handleAfter(0, () => runSteps(processId, name, later));
         };
         const before = running.get(processId);
@@ -143,6 +145,7 @@ export class SimulatedService {
     };
     const runAll = (): void =>
       run(processes, (name) => (code, error) => {
+        if (terminating !== undefined && --terminating > 0) return;
         throw new ProcessEnded(error ?? `${name} ended with exit code ${code}`, code);
       });
     const preparation = this.#prepared.has(node) ? undefined : service.prepare?.(context);
@@ -166,6 +169,10 @@ export class SimulatedService {
       },
       stopInCode: (stop) => {
         for (const process of running.values()) if (process instanceof SimulatedProcess) process.stop = stop;
+      },
+      terminate: () => {
+        terminating = processes.length;
+        for (const process of running.values()) process.deliver(['signal', 'SIGTERM']);
       },
       end: async () => {
         const ended = Promise.all([...finished, ...[...running.values()].map((process) => process.end())]).then(

@@ -32,6 +32,8 @@ export class ServerDisks implements DiskFaults {
 
   readonly slowSync = (node: NodeId, delayMs: number) => this.#disks.slowSync(node, delayMs);
 
+  readonly hang = async (node: NodeId, isHung: boolean) => (await this.#disks.hang?.(node, isHung)) ?? 0;
+
   readonly failSync = async (node: NodeId, probability: number) =>
     probability > 0 && this.#spares(node) ? 0 : this.#disks.failSync(node, probability);
 

@@ -108,6 +108,21 @@ describe.skipIf(noPostgres)(noPostgres ?? 'postgres', () => {
     });
   });
 
+  test('ends by itself in a graceful stop, which waits for a disk that hangs', async () => {
+    await simulate(postgresCommands(), async (world) => {
+      const session = await Session.open(world);
+      await session.ask('create table t (id int)');
+      await session.ask('set idle_session_timeout = 100');
+      await world.faults.disk?.hang?.('n1', true);
+      const stopped = world.faults.process?.terminate?.('n1', 60_000);
+      expect(await Promise.race([stopped, world.sleep(3_000)])).toBeUndefined();
+      await world.faults.disk?.hang?.('n1', false);
+      expect([await stopped, world.undecided]).toEqual(['ended', []]);
+      await world.restart();
+      expect(await (await Session.open(world)).ask('select count(*) from t')).toBe('0');
+    });
+  });
+
   test('sees the simulated addresses, and asks for passwords', async () => {
     await simulate(postgresCommands(), async (world) => {
       const a = await Session.open(world);

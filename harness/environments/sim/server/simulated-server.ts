@@ -85,6 +85,8 @@ export class SimulatedServer {
   #unfinishedLine = '';
   #lastLines: readonly string[] = [];
   #isEnded = false;
+  /** Whether a fault has asked it to end. */
+  #isTerminated = false;
   #shutdown: 'asked' | 'done' | undefined;
 
   constructor(options: ServerOptions, environment: ProcessEnvironment) {
@@ -106,6 +108,7 @@ export class SimulatedServer {
   deliver(event: ProcessEvent): void {
     if (this.#isEnded) return;
     if (event[0] === 'signal') {
+      this.#isTerminated ||= event[1] === 'SIGTERM' && this.#shutdown !== 'asked';
       const number = Object.entries(constants.signals).find(([name]) => name === event[1])?.[1];
       if (number !== undefined) this.#options.keeper.send({ kind: 'signal', number });
       this.#wake(this.#first);
@@ -348,6 +351,11 @@ export class SimulatedServer {
     process.timer?.cancel();
     this.#processes.delete(process.id);
     if (process !== this.#first) return;
+    if (this.#isTerminated) {
+      this.#stop();
+      this.#environment.exited(code, undefined);
+      return;
+    }
     if (code === 0 && this.#shutdown === 'asked') {
       this.#stop();
       this.#shutdown = 'done';

@@ -54,12 +54,13 @@ export class SimulatedWorld extends SimCluster implements World {
     let [tcp, processId]: [TcpStack | undefined, number] = [undefined, 1000];
     const start = (incarnation: Incarnation): HostedNode => {
       tcp ??= tcpOf(incarnation.host);
+      let isTerminated = false;
       const environment = {
         hostOf: () => ({ incarnation, tcp }) as ProcessHost,
         addressOf: (host) => (host === 'n1' ? '10.0.0.1' : '10.0.0.2'),
         undecided: (reason) => void undecided.push(reason),
         exited(code, error) {
-          if (code !== 0) throw new Error(error);
+          if (code !== 0 || isTerminated) throw new Error(error);
         },
       } satisfies Partial<ProcessEnvironment> as unknown as ProcessEnvironment;
       const running: NodeProcess[] = [];
@@ -71,7 +72,11 @@ export class SimulatedWorld extends SimCluster implements World {
           running.at(-1)?.start();
         }
       });
-      return { status: () => ({ role: 'node', primary: false }), end: async () => running.at(-1)?.end() };
+      const terminate = (): void => {
+        isTerminated = true;
+        running.at(-1)?.deliver(['signal', 'SIGTERM']);
+      };
+      return { status: () => ({ role: 'node', primary: false }), terminate, end: async () => running.at(-1)?.end() };
     };
     const request = { program: { kind: 'service' }, nodes: ['n1'], random: randomOf(seed) };
     super({ ...request, log: (_node: string, line: string) => log.push(line) } as unknown as DeployRequest, start);

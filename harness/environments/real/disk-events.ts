@@ -1,0 +1,89 @@
+/**
+ * Lets faults wait for the writes and syncs of real services. Each disk looks for the events itself, so no other call
+ * waits for the runner. This file gives a fault to the first disk that reports its event.
+ */
+import type { EventFaults, EventFilter, EventKind, NodeEvent } from '../../../nemesis/faults.ts';
+import { replaces, unawaited } from '../../../nemesis/node-event.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+
+export interface DiskWait {
+  readonly id: number;
+  readonly filter: EventFilter;
+}
+
+/** The first event of its kind, or the event of the wait with the id `wait`. The disk then holds its node. */
+export interface DiskEvent extends EventKind {
+  readonly wait?: number | undefined;
+}
+
+export interface WatchedDisk {
+  /** Replaces the waits and the listener. */
+  watch(waits: readonly DiskWait[], listener: (event: DiskEvent) => void): void;
+  /** Lets the node go on after an event. A pause, a kill and a power failure do so, too. */
+  release(): void;
+}
+
+interface WatchedMachine {
+  readonly id: NodeId;
+  readonly isUp: boolean;
+  readonly isPaused: boolean;
+  readonly disk: WatchedDisk | undefined;
+}
+
+interface Waiter extends DiskWait {
+  readonly happened: (event: NodeEvent) => void;
+  hasHappened: boolean;
+}
+
+/** The time for answers to leave before a power failure. It is shorter than usual election timeouts. */
+const ANSWER_MS = 100;
+
+export class DiskEvents implements EventFaults {
+  readonly #machines: readonly WatchedMachine[];
+  readonly #kinds = new Map<string, EventKind>();
+  #waiters: readonly Waiter[] = [];
+  #waits = 0;
+
+  constructor(machines: readonly WatchedMachine[]) {
+    this.#machines = machines;
+  }
+
+  /** See `ClusterView.events`. */
+  get kinds(): readonly EventKind[] {
+    return unawaited([...this.#kinds.values()], this.#waiters);
+  }
+
+  waitFor(filter: EventFilter, happened: (event: NodeEvent) => void): () => boolean {
+    const waiter = { id: ++this.#waits, filter, happened, hasHappened: false };
+    this.#watch([...this.#waiters.filter((other) => !replaces(filter, other.filter)), waiter]);
+    return () => {
+      this.#watch(this.#waiters.filter((other) => other !== waiter));
+      return !waiter.hasHappened;
+    };
+  }
+
+  #watch(waiters: readonly Waiter[]): void {
+    this.#waiters = waiters;
+    for (const machine of this.#machines) {
+      const own = waiters.flatMap(({ id, filter }) =>
+        (filter.node ?? machine.id) === machine.id ? { id, filter } : [],
+      );
+      machine.disk?.watch(own, (event) => this.#saw(machine, event));
+    }
+  }
+
+  #saw({ id: node, isUp, isPaused, disk }: WatchedMachine, { action, kind, wait }: DiskEvent): void {
+    const { seenOn = [] } = this.#kinds.get(`${action} ${kind}`) ?? {};
+    if (!seenOn.includes(node)) this.#kinds.set(`${action} ${kind}`, { action, kind, seenOn: [...seenOn, node] });
+    if (wait === undefined) return;
+    const waiter = this.#waiters.find(({ id }) => id === wait);
+    // Another node was first, or another fault has stopped this one.
+    if (waiter === undefined || !isUp || isPaused) {
+      disk?.release();
+      return;
+    }
+    waiter.hasHappened = true;
+    this.#watch(this.#waiters.filter((other) => other !== waiter));
+    setTimeout(waiter.happened, waiter.filter.cutsPower ? ANSWER_MS : 0, { node, action, kind, skip: 0, leadMs: 0 });
+  }
+}
