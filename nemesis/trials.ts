@@ -86,6 +86,12 @@ const ALL: { readonly [name: string]: Trial } = {
     steps: ['disk:torn-write+leader', ...FAILOVER],
     hasVictim: true,
   },
+  'stop-leader': { summary: 'the leader is stopped gracefully', steps: ['kill:graceful+leader', ...FAILOVER], hasVictim: true },
+  'hung-disk': {
+    summary: 'the syncs of all nodes hang, and then the power fails',
+    steps: ['disk:hang+all', 'wait for 5 writes within 0.5', 'disk:lose-unsynced+all', 'heal disk:hang+all'],
+    fewestNodes: 1,
+  },
   'cut-link': {
     summary: 'the leader and one follower lose their link',
     steps: ['partition:leader-follower', 'wait for new leader within 3'],

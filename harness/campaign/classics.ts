@@ -94,6 +94,9 @@ const FIRST_TRIALS: Way = {
   amounts: { ...TRIALS_WAY.amounts, nodes: choices(3) },
 };
 
+/** A fault at an event cannot be a trial, because its event may come during a later one. */
+const AT_WRITES = { name: 'power failures at writes', nemesis: 'crash:power+write', seconds: choices(20), decisions: 10, rate: 60, inMix: 'crashing' };
+
 /** A user who sets the length of runs or the interval of faults gets faults by the clock. */
 export const playsTrials = (entry: Entry, target: Target): boolean =>
   isRealTime(entry) &&
@@ -106,11 +109,11 @@ export const playsTrials = (entry: Entry, target: Target): boolean =>
 function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const sizes = isRealTime(entry) ? IN_REAL_TIME : isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
   const hasTrials = playsTrials(entry, target);
-  // Trials have the other simple faults, without a new cluster for each.
-  const offered = offeredClassics(entry, target).filter(({ length }) => !hasTrials || length === 'interruption');
+  // Trials have the simple faults, without a new cluster for each.
+  const offered = hasTrials ? [] : offeredClassics(entry, target);
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
-    hasTrials ? FIRST_TRIALS : wayOf(entry, sizes.calm, { name: 'no fault' }),
+    ...(hasTrials ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES)] : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),
     ),

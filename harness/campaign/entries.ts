@@ -25,7 +25,7 @@ import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
 import { DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
-import { bugIn, fabricOf, refuseUnknownNodes } from '../plan/plan-of.ts';
+import { bugIn, fabricOf, missingFaults, refuseUnknownNodes } from '../plan/plan-of.ts';
 import {
   AMOUNTS,
   amountsOf,
@@ -194,8 +194,8 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
   }
   if (names.length === 0) throw new UserError('nothing is selected: name a nemesis, or none for runs without faults');
   const parsed = parseNemeses(names.join(','), families);
-  for (const { name, needs } of parsed) {
-    const missing = needs.filter((kind) => !environment.offers.has(kind));
+  for (const nemesis of parsed) {
+    const [{ name }, missing] = [nemesis, missingFaults(nemesis, target, environment)];
     if (missing.length === 0) continue;
     throw new UserError(
       `nemesis ${name} needs ${missing.join(' and ')} faults, which environment ${environment.name} does not support; ` +
