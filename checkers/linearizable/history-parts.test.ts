@@ -7,7 +7,7 @@ import { arbitraryHistory, type Call } from '../../histories/testing/arbitrary.t
 import { modelFor } from '../models/index.ts';
 import { historyOf, type Line } from '../testing/contents.ts';
 import { checkHistory, checkLinearizable } from './index.ts';
-import { withFailedWrite } from './kinds/index.ts';
+import { withOrigin } from './kinds/index.ts';
 
 const call: fc.Arbitrary<Call> = fc
   .record({ f: fc.constantFrom('read', 'write', 'write'), key: fc.nat(3), value: fc.nat(1) })
@@ -29,8 +29,7 @@ test.each([
     fc.asyncProperty(arbitraryHistory(call), async (history) => {
       const paired = await checkLinearizable(operationsOf(history), modelFor(name));
       // Operations leave out what failed, so only the history can name such a write.
-      const expected =
-        paired.valid === false ? { ...paired, finding: withFailedWrite(paired.finding, history) } : paired;
+      const expected = paired.valid === false ? withOrigin(paired, history) : paired;
       expect(await checkHistory(history, modelFor(name))).toEqual({ ...expected, elapsedMs: expect.any(Number) });
       seen.add(expected.valid);
     }),

@@ -20,7 +20,7 @@ import {
   SEARCHES,
 } from './check.ts';
 import { HistoryParts } from './history-parts.ts';
-import { withFailedWrite } from './kinds/index.ts';
+import { withOrigin } from './kinds/index.ts';
 import { callWithTimeout, coreFromFile } from './platform.ts';
 import { workerPoolOf } from './worker-pool.ts';
 
@@ -66,7 +66,7 @@ export function linearizable<V extends Vocabulary, S>(
       const result = await checkEvents(history, operations, (ordered) =>
         checkLinearizable(ordered, model, { ...options, signal, timeLimitMs }),
       );
-      return verdictOf(withFailedWrites(result, history), model.name, operations);
+      return verdictOf(withOrigins(result, history), model.name, operations);
     },
   };
 }
@@ -90,14 +90,11 @@ export async function checkHistory<V extends Vocabulary, S>(
 ): Promise<LinearizabilityResult> {
   const core = await coreFromFile();
   const parts = HistoryParts.of(history, model);
-  return withFailedWrites(
-    await checkParts(parts, model, { pool, interrupter: callWithTimeout, ...options, core }),
-    history,
-  );
+  return withOrigins(await checkParts(parts, model, { pool, interrupter: callWithTimeout, ...options, core }), history);
 }
 
-const withFailedWrites = <V extends Vocabulary>(result: LinearizabilityResult, history: readonly Op<V>[]) =>
-  result.valid === false ? { ...result, finding: withFailedWrite(result.finding, history) } : result;
+const withOrigins = <V extends Vocabulary>(result: LinearizabilityResult, history: readonly Op<V>[]) =>
+  result.valid === false ? withOrigin(result, history) : result;
 
 function verdictOf<V extends Vocabulary>(
   result: LinearizabilityResult,

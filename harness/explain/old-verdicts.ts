@@ -4,7 +4,7 @@
  */
 
 import { witnessOperationOf } from '../../checkers/linearizable/explanation.ts';
-import { violationOf, withFailedWrite } from '../../checkers/linearizable/kinds/index.ts';
+import { violationOf, withOrigin } from '../../checkers/linearizable/kinds/index.ts';
 import { fetchAndAdd } from '../../checkers/locks/effects.ts';
 import { leaseModel } from '../../checkers/locks/lease-model.ts';
 import { type AnyModel, modelFor } from '../../checkers/models/index.ts';
@@ -64,7 +64,7 @@ function classifiedAgain(
     if (shown.length < ids.size) return undefined;
     const rest = { minimal: minimal === true, prefix: { length: 0, last: [], states: [] }, rejected: [] };
     const found = violationOf({ because, witness: { blocked, operations: shown, ...rest } }, part, model);
-    return { ...found, finding: withFailedWrite(found.finding, history) };
+    return withOrigin(found, history);
   } catch {
     // The model is a user's, or the history is damaged. The stored witness is shown as it is.
     return undefined;

@@ -211,3 +211,19 @@ test('an anomaly that is counted has its number', async () => {
   const [found] = await judge([isolation()], [...appends, ...invented]);
   expect(found).toMatchObject({ details: ['The history has at least 3 cases of this anomaly.'] });
 });
+
+test.each([
+  [[2], 1, ' there, but client 30 had sent it to key 2 at 3.000 s.'],
+  [[2, 3], 1, '.'],
+  [[2], 9, '.'],
+])('a value that was written to the other keys %j after %i s', async (keys, seconds, end) => {
+  const writes = keys.map((key) => call(seconds + key, 'n1', 'write', { key, value: 466 }));
+  const [found] = await judge(
+    [linearizable(casRegister)],
+    [...writes, call(5, 'n2', 'read', { key: 0 }, { key: 0, value: 466 })],
+  );
+  expect(found).toMatchObject({
+    kind: 'unwritten-value',
+    headline: `Client 50 read 466 from key 0, which nobody had written${end}`,
+  });
+});

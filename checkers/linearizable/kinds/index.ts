@@ -2,13 +2,16 @@
  * Makes the finding of a history that is not linearizable. For the objects that we know it names the kind, such as a
  * stale read. The operations of a user's model can mean anything, so it gets the general kind.
  */
+
 import type { Json } from '../../../harness/core/json.ts';
+import { printable } from '../../../harness/core/wording.ts';
 import type { Finding } from '../../../histories/finding.ts';
 import type { Op, Operation, Vocabulary } from '../../../histories/op.ts';
 import { GENERAL_KIND, type Kind } from '../../kinds.ts';
 import { type AnyModel, isBuiltIn } from '../../models/index.ts';
 import type { Model } from '../../models/model.ts';
-import { invalid, operationAt, shownAs, type Violation } from '../../violation.ts';
+import { valueText } from '../../models/texts.ts';
+import { called, invalid, operationAt, shownAs, type Violation } from '../../violation.ts';
 import type { Explanation, Witness, WitnessOperation } from '../explanation.ts';
 import { allOrders, longestOrder } from '../tried-orders.ts';
 import { queue, set } from './containers.ts';
@@ -124,19 +127,52 @@ function classified(
   return undefined;
 }
 
+/** Says where a value that nobody wrote may come from. The check of one key sees neither failed writes nor other keys. */
+export function withOrigin<V extends Vocabulary, T extends Pick<Violation, 'because' | 'finding'>>(
+  found: T,
+  history: readonly Op<V>[],
+): T {
+  const { kind, headline } = found.finding;
+  if (kind !== 'unwritten-value' && kind !== 'wrong-success') return found;
+  const finding = withFailedWrite(found.finding, history) ?? withOtherKey(found.finding, history) ?? found.finding;
+  return { ...found, because: found.because.replace(headline, () => finding.headline), finding };
+}
+
+/** An answer may belong to another request. A value that was sent to several keys is no clue. */
+function withOtherKey<V extends Vocabulary>(finding: Finding, history: readonly Op<V>[]): Finding | undefined {
+  const { facts, operations } = finding;
+  const culprit = operations.find(({ role }) => role === 'culprit');
+  if (facts.key === undefined || facts.value == null || operations.some(({ role }) => role === 'source'))
+    return undefined;
+  const writes = history.filter(
+    ({ type, f, value }) => type === 'invoke' && WRITES.has(f) && isSame(sentIn(value), facts.value),
+  );
+  const write = writes.findLast(({ index }) => index < (culprit?.completion ?? 0));
+  const { key } = fieldsOf(write?.value);
+  if (write === undefined || key === undefined || isSame(key, facts.key)) return undefined;
+  if (writes.some(({ value }) => !isSame(fieldsOf(value).key, key))) return undefined;
+  const sent = operationAt(history, write.index);
+  const when = sent === undefined ? '' : ` at ${called(sent)}`;
+  const headline = `${finding.headline.slice(0, -1)} there, but client ${write.process} had sent it to key ${valueText(key)}${when}.`;
+  return { ...finding, headline: printable(headline), facts: { ...facts, otherKey: key, otherWrite: write.index } };
+}
+
+const WRITES = new Set(['write', 'put', 'cas']);
+
+function sentIn(input: Json): Json | undefined {
+  const { value, to, element } = fieldsOf(input);
+  return to ?? element ?? value;
+}
+
 /** Adds the write of a value that nobody wrote, if there was one that failed or was refused. Models never see these. */
-export function withFailedWrite<V extends Vocabulary>(finding: Finding, history: readonly Op<V>[]): Finding {
-  const { kind, facts, operations, details } = finding;
-  if (kind !== 'unwritten-value' && kind !== 'wrong-success') return finding;
-  const hasSent = (sent: Json): boolean => {
-    const { key, value, to, element } = fieldsOf(sent);
-    return isSame(key, facts.key) && isSame(to ?? element ?? value, facts.value);
-  };
+function withFailedWrite<V extends Vocabulary>(finding: Finding, history: readonly Op<V>[]): Finding | undefined {
+  const { facts, operations, details } = finding;
+  const hasSent = (sent: Json): boolean => isSame(fieldsOf(sent).key, facts.key) && isSame(sentIn(sent), facts.value);
   const end = history.find(
     ({ type, value }) => (type === 'fail' || fieldsOf(value).applied === false) && hasSent(value),
   );
   const write = end && operationAt(history, end.index);
-  if (end === undefined || write === undefined) return finding;
+  if (end === undefined || write === undefined) return undefined;
   const how = end.type === 'fail' ? 'was reported as failed' : 'was refused';
   return {
     ...finding,

@@ -4,7 +4,7 @@
  */
 import { stateThatFits } from '../../../checkers/assumed-state.ts';
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
-import { withFailedWrite } from '../../../checkers/linearizable/kinds/index.ts';
+import { withOrigin } from '../../../checkers/linearizable/kinds/index.ts';
 import { modelFor } from '../../../checkers/models/index.ts';
 import { withAllAccounts } from '../../../histories/bank-reads.ts';
 import { operationsOf } from '../../../histories/index.ts';
@@ -56,8 +56,8 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
     );
     if (typeof fits === 'string') return { ...undecidedByState(judged, fits), source: name, notes };
     if (fits !== undefined) {
-      const { because, finding, witness } = fits.violation;
-      judged = { ...judged, because, finding: withFailedWrite(finding, history), witness: witness as unknown as Json };
+      const { because, finding, witness } = withOrigin(fits.violation, history);
+      judged = { ...judged, because, finding, witness: witness as unknown as Json };
       if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
     }
   }
