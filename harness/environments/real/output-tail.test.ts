@@ -11,6 +11,10 @@ const goroutines = Array.from({ length: 40 }, (_, n) => [
 ]).flat();
 
 test.each([
+  ['# Internal error in RDB reading offset 0', ['starting'], ['--- RDB ERROR ---', '0 keys', '0 expires', '0 expired']],
+  ['# Bad file format reading the append only file', ['Redis is starting', 'Server initialized'], ['']],
+  ['cannot open the journal', ['starting'], ['shutting down']],
+  ['ERROR: wrong checksum', ['starting'], ['closing a', 'closing b', 'closing c', 'bye']],
   ['panic: assignment to entry in nil map', noise(5), goroutines.slice(0, 4)],
   ['fatal error: concurrent map writes', noise(30), goroutines],
   ["thread 'main' panicked at src/main.rs:7:5:", noise(3), ['index out of bounds', 'note: run with RUST_BACKTRACE=1']],

@@ -1,6 +1,9 @@
 /** Keeps the end of the output of a process, to tell why it has ended. */
+import { errorIn, reasonIn } from '../launch/failure-reason.ts';
 
 const TAIL_LINES = 20;
+/** A process may say a few more things after its error, such as that it shuts down. */
+const LAST_LINES = 3;
 /** A reason counts only if its stack follows it. Go prints the stacks of all goroutines. */
 const STACK_LINE =
   /^\s*$|^\s|^goroutine |^created by |^\[signal |^runtime[ :]|^[\w./*()[\]{}-]+\(.*\)$|^(?:note|stack backtrace|Caused by):|^Node\.js v|^[}\]]|^exit status |^r\w+ +0x/;
@@ -22,7 +25,17 @@ export class OutputTail {
   /** The last lines. The one with the reason also comes first, because summaries show only the first line. */
   get text(): string {
     const { line, otherLines = TAIL_LINES } = this.#reason ?? {};
-    const first = otherLines >= TAIL_LINES || line === this.#lines[0] ? [] : [line];
+    const reason = otherLines < TAIL_LINES ? line : this.#lastWords();
+    const first = reason === undefined || reason === this.#lines[0] ? [] : [reason];
     return [...first, ...this.#lines].join('\n') || 'no output';
+  }
+
+  /** A server that refuses to start says why at the end, in a form of its own. Its first line is mostly a greeting. */
+  #lastWords(): string | undefined {
+    const lines = this.#lines.filter((line) => !STACK_LINE.test(line));
+    const reasons = (last: number) => lines.slice(-last).filter((line) => reasonIn([line]));
+    // Redis prints a report after its error, with the heading `--- RDB ERROR DETECTED ---`.
+    const [longest] = reasons(TAIL_LINES / 2).sort((a, b) => b.length - a.length);
+    return reasons(LAST_LINES).at(-1) ?? lines.findLast(errorIn) ?? longest ?? lines.at(-1);
   }
 }

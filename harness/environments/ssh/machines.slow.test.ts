@@ -134,7 +134,7 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
     const cluster = await deploy(`echo ready; until [ -e end ]; do sleep 0.1; done; echo last words; ${end}`);
     await run(cluster, 'n1', 'touch', 'end');
     await eventually(() => cluster.report().crashes.length > 0);
-    expect(cluster.report().crashes[0]?.error).toBe(`x ended unexpectedly (${how}): ready\nlast words`);
+    expect(cluster.report().crashes[0]?.error).toBe(`x ended unexpectedly (${how}): last words\nready\nlast words`);
     expect(cluster.lostMachines).toEqual([]);
   });
 
