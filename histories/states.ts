@@ -91,3 +91,7 @@ function isChange(value: unknown): value is StateChange {
   const { time, node, up, paused } = value as { readonly [name: string]: unknown };
   return typeof time === 'number' && typeof node === 'string' && typeof up === 'boolean' && typeof paused === 'boolean';
 }
+
+/** Each node once, n2 before n10. */
+export const nodesIn = (records: readonly { readonly node?: string | undefined }[] = []): string[] =>
+  [...new Set(records.flatMap(({ node }) => node ?? []))].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));

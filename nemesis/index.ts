@@ -77,14 +77,17 @@ export function nodesNamedBy(name: string): readonly string[] {
 }
 
 /** Tells the fault that an event begins. A nemesis without sentences of its own is told by its name and its nodes. */
-export function sentencesOf({ nemesis, f, phase, decision = null, outcome }: FaultEvent): Sentences {
+export function sentencesOf(
+  { nemesis, f, phase, decision = null, outcome }: FaultEvent,
+  cluster?: readonly string[],
+): Sentences {
   const { nodes } = fieldsIn(decision) ?? {};
   const names = Array.isArray(nodes) && nodes.length > 0 ? joinNames(nodes.map(String)) : undefined;
   const text = names && (phase === 'once' ? `${nemesis} hits ${names}` : `${nemesis} is active on ${names}`);
   const plain = { text: text ?? `${nemesis} is active`, over: `${nemesis} has ended` };
   try {
     const op = { f, value: decision };
-    const told = { ...plain, ...traitsOf(nemesis).describe?.(op, outcome?.detail ?? {}) };
+    const told = { ...plain, ...traitsOf(nemesis).describe?.(op, outcome?.detail ?? {}, cluster) };
     return hasCue(op) ? { ...told, text: `${told.text}, ${cueText(op)}` } : told;
   } catch {
     // The history is edited, or a target has its own nemesis with the name of a built-in one.

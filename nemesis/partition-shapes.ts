@@ -277,8 +277,9 @@ export function ringNeighbours(ring: readonly NodeId[]): ReadonlyMap<NodeId, Rea
 /**
  * Undefined if no link is cut. If the partition splits the nodes into groups, the
  * groups are named; otherwise (a one-way or overlapping partition) each node is named with its blocked senders.
+ * A grudge lacks the nodes that bridge the groups, so only `cluster` can show them, or that the network is split.
  */
-export function grudgeText(grudge: Grudge): string | undefined {
+export function grudgeText(grudge: Grudge, cluster: readonly NodeId[] = []): string | undefined {
   const blocked = new Map(Object.entries(grudge));
   const nodes = [...new Set([...blocked].flatMap(([node, senders]) => [node, ...senders]))].sort();
   const receives = (node: string, sender: string): boolean => !(blocked.get(node) ?? []).includes(sender);
@@ -295,9 +296,12 @@ export function grudgeText(grudge: Grudge): string | undefined {
     ),
   );
   const [small = [], large = [], ...more] = [...groups].sort((a, b) => a.length - b.length);
-  if (isSplit && more.length === 0) return `${who(small, ['is', 'are'])} partitioned from ${joinNames(large)}`;
-  if (isSplit)
-    return `the network is split into ${[small, large, ...more].map((group) => group.join(' ')).join(' | ')}`;
+  const bridges = cluster.filter((node) => !nodes.includes(node));
+  const but = bridges.length === 0 ? '' : `, but ${who(bridges, ['reaches', 'reach'])} all nodes`;
+  if (isSplit && more.length === 0) return `${who(small, ['is', 'are'])} partitioned from ${joinNames(large)}${but}`;
+  const sides = [small, large, ...more].map((group) => group.join(' ')).join(' | ');
+  if (isSplit && cluster.length === nodes.length) return `the network is split into ${sides}`;
+  if (isSplit) return `the links between ${sides} are cut${but}`;
   const deaf = new Map<string, string[]>();
   for (const [node, senders] of blocked)
     if (senders.length > 0) deaf.set(joinNames(senders), [...(deaf.get(joinNames(senders)) ?? []), node]);

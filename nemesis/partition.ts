@@ -77,8 +77,10 @@ export const partition: BuiltInFamily<'network'> = {
     [`${ANY}${WITH_CLIENTS}`]:
       'random shapes; after any shape, +clients also cuts off each client together with the node that it contacts first',
   },
-  describe(op) {
-    const cuts = grudgeText(nodesByNodeOf(op, 'grudge'));
+  describe(op, _detail, cluster) {
+    // A cut of single links does not read like a split of the cluster.
+    const isOfLinks = ['named', 'one-link'].includes(String(fieldsOf(op).shape));
+    const cuts = grudgeText(nodesByNodeOf(op, 'grudge'), isOfLinks ? undefined : cluster);
     return {
       text: `${cuts ?? 'no node is partitioned'}${fieldsOf(op).withClients === true ? ', together with their clients' : ''}`,
       over: 'the partition is healed',

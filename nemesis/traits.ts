@@ -13,7 +13,7 @@ export type BuiltInFamily<C extends FaultKind = FaultKind> = NemesisFamily<C> & 
 
 export interface Traits {
   /** Tells the fault that a decision begins. `detail` is that of its outcome. It may throw if a field is missing. */
-  describe?(op: FaultOp, detail: Fields): Sentences;
+  describe?(op: FaultOp, detail: Fields, cluster?: readonly string[]): Sentences;
 
   /** The words of a shape that may be nodes. Default: those between `:` and `+`. */
   wordsOf?(shape: string): readonly string[];

@@ -25,7 +25,7 @@ describe('describes a decision', () => {
     [
       'partition',
       { grudge: { n1: ['n2', 'n3'], n2: ['n1', 'n3'], n3: ['n1', 'n2'] } },
-      'the network is split into n1 | n2 | n3',
+      'the links between n1 | n2 | n3 are cut',
     ],
     ['partition:one-way', { grudge: { n1: ['n2', 'n3'] } }, 'n1 receives nothing from n2 and n3'],
     ['partition', { grudge: {} }, 'no node is partitioned'],
@@ -121,4 +121,14 @@ test('a fault ends when it is stopped, when it changes, or when all faults are h
     ['partition', 2, 3],
     ['partition', 3, 5],
   ]);
+});
+
+const apart = { n1: ['n2', 'n3'], n2: ['n1', 'n3'], n3: ['n1', 'n2'] };
+test.each([
+  [apart, 3, 'the network is split into n1 | n2 | n3'],
+  [apart, 5, 'the links between n1 | n2 | n3 are cut, but n4 and n5 reach all nodes'],
+  [{ n1: ['n2'], n2: ['n1'] }, 3, 'n1 is partitioned from n2, but n3 reaches all nodes'],
+])('names the nodes that bridge a cut: %j of %i nodes', (grudge, size, text) => {
+  const history = [event(0, 'start-x', { nemesis: 'partition', decision: { grudge }, bites: 1 })];
+  expect(toldFaults(history, ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, size))[0]?.text).toBe(text);
 });

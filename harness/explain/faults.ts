@@ -12,15 +12,15 @@ import type { ClusterEvent } from './story-data.ts';
 export type ToldFault = Fault & Sentences;
 
 /** In the order of their decisions. The last ones may have no outcome, if the run ended during their injection. */
-export function decidedFaults(history: readonly Op[]): readonly ToldFault[] {
+export function decidedFaults(history: readonly Op[], cluster?: readonly string[]): readonly ToldFault[] {
   return faultsIn(history)
-    .map((fault) => ({ ...fault, ...sentencesOf(fault.event) }))
+    .map((fault) => ({ ...fault, ...sentencesOf(fault.event, cluster) }))
     .filter(({ event, isVoid }) => !(isVoid && event.phase === 'change'));
 }
 
 /** The faults that were injected, in this order. */
-export const toldFaults = (history: readonly Op[]): readonly ToldFault[] =>
-  decidedFaults(history)
+export const toldFaults = (history: readonly Op[], cluster?: readonly string[]): readonly ToldFault[] =>
+  decidedFaults(history, cluster)
     .filter(({ event }) => event.outcome !== undefined)
     .sort((a, b) => a.event.index - b.event.index);
 

@@ -8,6 +8,7 @@ import { relative } from 'node:path';
 import { levelSentences } from '../../checkers/isolation/index.ts';
 import { isHealing } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
+import { nodesIn } from '../../histories/states.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type JsonObject, objectOf } from '../core/json.ts';
@@ -64,7 +65,9 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
     tried: explanation.tried ?? [],
     ...(explanation.dependencies?.length ? { dependencies: explanation.dependencies } : {}),
     around:
-      window === undefined ? [] : clusterEventsIn(window, toldFaults(records.history), records.states ?? [], focusNs),
+      window === undefined
+        ? []
+        : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
     window,
     next: nextSteps(run, verdict, { others, focusNs }),

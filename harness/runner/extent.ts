@@ -5,7 +5,7 @@
  */
 import type { Verdict } from '../../checkers/checker.ts';
 import { at, isTimed, lengthOf } from '../../checkers/violation.ts';
-import { type Fault, faultsIn } from '../../histories/faults.ts';
+import { type Fault as BareFault, faultsIn } from '../../histories/faults.ts';
 import type { Affected, Extent, Finding, Period } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import { sentencesOf } from '../../nemesis/index.ts';
@@ -13,12 +13,14 @@ import { addTo } from '../core/lists.ts';
 import { count, joinNames, number } from '../core/wording.ts';
 import type { Verdicts } from './result.ts';
 
-export function withExtents(verdicts: Verdicts, history: readonly Op[]): Verdicts {
+type Fault = BareFault & { readonly text: string };
+
+export function withExtents(verdicts: Verdicts, history: readonly Op[], cluster?: readonly string[]): Verdicts {
   const all = Object.values(verdicts);
   if (all.every(({ valid }) => valid !== false)) return verdicts;
   const findings = all.flatMap((verdict) => (verdict.valid === false && verdict.finding) || []);
   const extended = (verdict: Verdict): Verdict =>
-    verdict.valid === false ? withExtent(asLostCommit(verdict, findings), history) : verdict;
+    verdict.valid === false ? withExtent(asLostCommit(verdict, findings), history, cluster) : verdict;
   return Object.fromEntries(Object.entries(verdicts).map(([name, verdict]) => [name, extended(verdict)]));
 }
 
@@ -38,7 +40,7 @@ function asLostCommit<T extends Found>(found: T, others: readonly Finding[]): T 
   return { ...found, because: start + because, finding: renamed };
 }
 
-export function withExtent<T extends Found>(found: T, history: readonly Op[]): T {
+export function withExtent<T extends Found>(found: T, history: readonly Op[], cluster?: readonly string[]): T {
   const { finding } = found;
   if (finding === undefined || finding.extent !== undefined) return found;
   const ends = endsIn(history);
@@ -47,7 +49,8 @@ export function withExtent<T extends Found>(found: T, history: readonly Op[]): T
     return node === undefined ? one : { ...one, node };
   });
   const faults = faultsIn(history)
-    .filter(({ event }) => event.outcome !== undefined && !sentencesOf(event).isVoid)
+    .map((fault) => ({ ...fault, ...sentencesOf(fault.event, cluster) }))
+    .filter(({ event, isVoid }) => event.outcome !== undefined && !isVoid)
     .sort((a, b) => a.event.index - b.event.index);
   const { affected } = finding;
   const culprit = operations.findLast(({ role }) => role === 'culprit');
@@ -156,9 +159,9 @@ const nextAfter = ({ index }: End, faults: readonly Fault[]): Fault | undefined 
 const activeAt = ({ index, time }: Instant, faults: readonly Fault[]): readonly Fault[] =>
   faults.filter(({ lasts, event, endingNs }) => lasts && event.index <= index && time < endingNs);
 
-const nearFault = ({ event, decidedNs, fromNs }: Fault) => ({
+const nearFault = ({ event, text, decidedNs, fromNs }: Fault) => ({
   nemesis: event.nemesis,
-  text: sentencesOf(event).text,
+  text,
   decidedNs,
   fromNs,
 });

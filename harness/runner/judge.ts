@@ -106,7 +106,7 @@ export async function judgeRun(
   const isStopped = stopsEarly && valid === false && hasEndedEarly(test, history);
   return {
     valid,
-    checkers: withExtents(isStopped ? withoutUndecided(checkers, exceptions.name) : checkers, history),
+    checkers: withExtents(isStopped ? withoutUndecided(checkers, exceptions.name) : checkers, history, nodeNames(plan)),
     ops,
     nemesis: Object.fromEntries(
       withSteps(nemeses).map(({ name, bites }) => [name, nemesisCounts(history, name, bites)]),
