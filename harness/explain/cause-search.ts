@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { failedIn } from '../../histories/episodes.ts';
 import type { OpenedRun } from '../../histories/index.ts';
+import { readMergedLog } from '../../histories/runs/merged-log.ts';
 import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
@@ -331,6 +332,7 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
     history: run.history().history,
     states: run.states() ?? [],
     messages: run.messages(),
+    lines: run.plan.env === 'sim' ? [] : readMergedLog(run.path).lines,
   });
 
 /**

@@ -99,7 +99,10 @@ export async function deploy<T>(
     needsGate: hasEpisodes(plan),
     onTraffic: options.onTraffic,
     killLosesWrites: plan.faultsVersion === undefined,
-    beforeStart: (cluster) => supportedFaults(cluster, test),
+    beforeStart(cluster) {
+      writer.useClock(cluster.clock);
+      supportedFaults(cluster, test);
+    },
     ...optionsIn(plan),
     logFolder: logs.folder,
     step: steps.step,
@@ -123,6 +126,7 @@ export async function deploy<T>(
   });
   try {
     cluster = await deployment;
+    writer.useClock(cluster.clock);
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);
     writer.clusterStarted();

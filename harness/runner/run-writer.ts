@@ -14,16 +14,12 @@ import {
   Writer,
 } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
+import { mergedLines } from '../../histories/runs/merged-log.ts';
 import { placesOf } from '../../histories/runs/places.ts';
-import { encodeState, FINISHED, type NodeState } from '../../histories/states.ts';
-import {
-  type AppendFile,
-  createRun,
-  type HistoryWriter,
-  type NodeLog,
-  type RunDirectory,
-  removeRun,
-} from '../../histories/store.ts';
+import { mergedLogFile } from '../../histories/runs/run-directory.ts';
+import { NodeLog } from '../../histories/runs/writers.ts';
+import { encodeState, FINISHED, type NodeState, type StateChange } from '../../histories/states.ts';
+import { type AppendFile, createRun, type HistoryWriter, type RunDirectory, removeRun } from '../../histories/store.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { StartFailure } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
@@ -31,14 +27,16 @@ import { hasSecrets, hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { promiseOf } from '../definitions/promise.ts';
-import type { ClusterObserver, DropReason } from '../environments/environment.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
+import type { ClusterObserver, DropReason, RunClock } from '../environments/environment.ts';
+import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
 
 /** Log lines of each node that the error of a failed start quotes. */
 const MAX_QUOTED_LINES = 5;
+/** The merged log keeps three such parts. */
+const MERGED_PART_BYTES = 8 * 2 ** 20;
 const OWN_ROLES = new Set([FINISHED]);
 type Warn = (text: string) => void;
 
@@ -49,6 +47,9 @@ export class RunWriter {
   readonly #history: HistoryWriter | undefined;
   readonly #hidden: HiddenEvents;
   readonly #logs = new Map<string, NodeLog>();
+  #merged: NodeLog | undefined;
+  #clock: Pick<RunClock, 'now'> | undefined;
+  readonly #changes: StateChange[] = [];
   #states: AppendFile | undefined;
   #trace: RunTrace | undefined;
   #hasFailed = false;
@@ -110,6 +111,25 @@ export class RunWriter {
     return this.#directory && join(this.#directory.path, 'nodes');
   }
 
+  /** The stored states of real nodes. */
+  get states(): readonly StateChange[] {
+    return this.#changes;
+  }
+
+  get #isReal(): boolean {
+    return this.#plan.env !== DEFAULTS.env;
+  }
+
+  get #allLogs(): readonly NodeLog[] {
+    return [...this.#logs.values(), ...(this.#merged ? [this.#merged] : [])];
+  }
+
+  /** Log lines get their time from this clock. Earlier ones have the time 0. */
+  useClock(clock: Pick<RunClock, 'now'>): void {
+    // The clock of a simulation would keep its cluster in memory while the run is judged.
+    if (this.#isReal) this.#clock = clock;
+  }
+
   /** Makes this run the latest of the store. Called only now, because a cluster that does not start is not a run. */
   clusterStarted(): void {
     this.#clusterHasStarted = true;
@@ -163,7 +183,12 @@ export class RunWriter {
     this.#tryToRecord(() => {
       const log = this.#logs.get(node) ?? directory.nodeLog(node);
       this.#logs.set(node, log);
-      log.write(hideSecrets(line));
+      const text = hideSecrets(line);
+      log.write(text);
+      // The simulation and Maelstrom's cluster put the time before each line themselves.
+      if (!this.#isReal || this.#plan.protocol !== undefined) return;
+      this.#merged ??= new NodeLog(join(directory.path, mergedLogFile), MERGED_PART_BYTES);
+      for (const one of mergedLines(this.#clock?.now() ?? 0, node, text)) this.#merged.write(one);
     });
   }
 
@@ -181,8 +206,9 @@ export class RunWriter {
       this.#states = directory.states();
     });
     this.#trace = new RunTrace(
-      (line) => {
-        if (!this.#closed) this.#tryToRecord(() => this.#states?.write(line));
+      (change) => {
+        if (this.#isReal) this.#changes.push(change);
+        if (!this.#closed) this.#tryToRecord(() => this.#states?.write(encodeState(change)));
       },
       nameOf,
       withBodies ? new BodyRecorder() : undefined,
@@ -194,7 +220,7 @@ export class RunWriter {
     this.#tryToRecord(() => {
       this.#history?.flush();
       this.#states?.flush();
-      for (const log of this.#logs.values()) log.flush();
+      for (const log of this.#allLogs) log.flush();
     });
   }
 
@@ -217,9 +243,9 @@ export class RunWriter {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    for (const file of [this.#history, this.#states, ...this.#logs.values()]) this.#tryTo(() => file?.close());
+    for (const file of [this.#history, this.#states, ...this.#allLogs]) this.#tryTo(() => file?.close());
     // A server logs a new token before its answer arrives.
-    if (!tokens.isEmpty) for (const log of this.#logs.values()) this.#tryTo(() => log.rewrite(hideSecrets));
+    if (!tokens.isEmpty) for (const log of this.#allLogs) this.#tryTo(() => log.rewrite(hideSecrets));
   }
 
   /** Does the work unless a write has failed before, because later events would follow a gap. */
@@ -263,13 +289,13 @@ type MessageNameOf = (bytes: Uint8Array) => string | undefined;
  * run ends.
  */
 class RunTrace implements ClusterObserver {
-  readonly #write: (line: string) => void;
+  readonly #write: (change: StateChange) => void;
   readonly #nameOf: MessageNameOf;
   readonly #messages = new MessageRecorder();
   readonly #bodies: BodyRecorder | undefined;
   #hasMessages = false;
 
-  constructor(write: (line: string) => void, nameOf: MessageNameOf, bodies: BodyRecorder | undefined) {
+  constructor(write: (change: StateChange) => void, nameOf: MessageNameOf, bodies: BodyRecorder | undefined) {
     this.#bodies = bodies;
     this.#write = write;
     this.#nameOf = nameOf;
@@ -290,7 +316,7 @@ class RunTrace implements ClusterObserver {
   }
 
   state(time: number, node: NodeId, state: NodeState): void {
-    this.#write(encodeState({ time, node, ...hideSecretsIn(state, OWN_ROLES) }));
+    this.#write({ time, node, ...hideSecretsIn(state, OWN_ROLES) });
   }
 
   /** Undefined if the environment reports no messages: only the simulation does. */

@@ -21,6 +21,7 @@ import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { isStalled } from './last-statuses.ts';
 import { LiveRun } from './live-run.ts';
+import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
 import { delegateRun } from './namespaced-run.ts';
@@ -111,6 +112,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       return await runInThisProcess(plan, { ...options, runsToEnd: true });
     }
     const judged = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
+    const records = { history: shown.history, states: writer.states };
     const net = netOf(report.counts, judged.operations);
     const result: TestResult = {
       version: plan.version,
@@ -118,7 +120,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       seed: plan.seed,
       run: writer.path,
       replay: options.replay ?? replayLine(plan),
-      checkers: judged.checkers,
+      checkers: plan.env === DEFAULTS.env ? judged.checkers : withLostWrite(judged.checkers, records),
       ops: judged.ops,
       nemesis: judged.nemesis,
       tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges }),

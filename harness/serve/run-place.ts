@@ -9,6 +9,7 @@ import { reproductionFile } from '../../histories/runs/opened-run.ts';
 import {
   causeFile,
   historyFile,
+  mergedLogFile,
   planFile,
   reportFile,
   resultsFile,
@@ -26,6 +27,7 @@ export const RUN_FILES: readonly string[] = [
   resultsFile,
   historyFile,
   statesFile,
+  mergedLogFile,
   reproductionFile,
   causeFile,
   reportFile,

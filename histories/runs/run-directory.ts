@@ -27,6 +27,7 @@ export const messagesFile = 'messages.bin';
 export const checksumsFile = 'checksums.bin';
 export const bodiesFile = 'bodies.jsonl.gz';
 export const causeFile = 'cause.json';
+export const mergedLogFile = 'merged.log';
 
 /** The folder of a run that is being written. */
 export class RunDirectory {

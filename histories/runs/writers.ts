@@ -104,6 +104,12 @@ export class HistoryWriter {
 
 /** Maximum size of the beginning of a node log, and of each of the two parts of its end. */
 const PART_BYTES = 4 * 2 ** 20;
+/** The line in place of the middle of a log. */
+export const OMISSION = /^\.\.\. \d+ bytes omitted \.\.\.$/;
+
+/** The files of a log that is not closed, the oldest first. */
+export const partsOf = (path: string) =>
+  [path, path.replace(/\.log$/, '.end-older.log'), path.replace(/\.log$/, '.end.log')] as const;
 
 /**
  * The log of a node with a limited size. It keeps the beginning and the end, with a line in between that says how many
@@ -126,8 +132,7 @@ export class NodeLog {
   constructor(path: string, partBytes = PART_BYTES) {
     this.path = path;
     this.#partBytes = partBytes;
-    this.#newer = path.replace(/\.log$/, '.end.log');
-    this.#older = path.replace(/\.log$/, '.end-older.log');
+    [, this.#older, this.#newer] = partsOf(path);
     this.#beginning = new AppendFile(path);
   }
 

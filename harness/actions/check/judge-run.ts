@@ -12,12 +12,14 @@ import { UserError } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { promiseIn } from '../../definitions/promise.ts';
 import { foundIn } from '../../explain/old-verdicts.ts';
+import { readRecords } from '../../explain/stored-run.ts';
 import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
 import { beforeLostNode } from '../../runner/cluster-verdicts.ts';
 import { judgeRun } from '../../runner/judge.ts';
+import { withLostWrite } from '../../runner/lost-write.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import type { Judgement } from './judgement.ts';
 
@@ -36,8 +38,12 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const stored = verdictsIn(run.results, history);
   const part = beforeLostNode(test.plan, stored.nodes, history);
   const judged = await judgeRun(test, part, undefined, context.signal, options);
+  const mayHaveLoss = run.plan.env !== 'sim' && judged.valid === false;
+  const named = mayHaveLoss
+    ? withLostWrite(judged.checkers, { history, states: readRecords(run).states ?? [] })
+    : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
-  const again = without(judged.checkers, listOf(objectOf(run.results).judgedWithSecrets));
+  const again = without(named, listOf(objectOf(run.results).judgedWithSecrets));
   const checkers = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
   const [, problem] = notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};

@@ -107,7 +107,7 @@ const lostElement = (): Run =>
 test('a value that never arrived: the lost message, the heal, and that nobody sent it again', () => {
   const { texts, picture } = lostElement().told([0, 1]);
   expect(texts).toEqual([
-    'n0 is partitioned from n2.',
+    'n0 is partitioned from n2, but n1 reaches all nodes.',
     expect.stringMatching(/^Client 0 .*5 to n0\.$/),
     'n0 sends copy (items [5]) to n1 and n2 (lost).',
     expect.stringMatching(/n0 answers ok\.$/),

@@ -1,7 +1,12 @@
 /** Stories of failures of real processes. `expectObserved` checks every step of each against the records. */
 import { expect, test } from 'vitest';
+import { type AnyChecker, checkAll } from '../../../checkers/checker.ts';
+import { linearizable } from '../../../checkers/linearizable/index.ts';
+import { casRegister } from '../../../checkers/models/registers.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { StateChange } from '../../../histories/states.ts';
+import { withLostWrite } from '../../runner/lost-write.ts';
 import { expectObserved } from '../../testing/explain/observed.ts';
 import { observedCause } from './observed.ts';
 
@@ -28,17 +33,19 @@ const reports = (at: number, node: string, role: string, more: Partial<StateChan
 };
 const silent = (at: number, node: string, up: boolean): StateChange => ({ time: at * S, node, up, paused: false });
 
+const historyOf = (events: readonly Event[]) =>
+  events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ index, ...event })) as unknown as readonly Op[];
+
 /** The witness is the write and the read of client 0. */
-function causeFrom(events: readonly Event[], states: readonly StateChange[]) {
-  const sorted = events.toSorted((a, b) => a.time - b.time);
-  const history = sorted.map((event, index) => ({ index, ...event })) as unknown as readonly Op[];
+function causeFrom(events: readonly Event[], states: readonly StateChange[], lines: readonly LogLine[] = []) {
+  const history = historyOf(events);
   const witness = history
     .filter(({ type, process }) => type === 'invoke' && (process === 0 || process === 1))
     .map(({ index, process, time }) => {
       return { id: index, process, fromNs: time, toNs: undefined, text: '', isCulprit: process === 0 };
     });
-  const cause = observedCause({ story: { verdict: false, headline: HEADLINE, witness }, history, states });
-  if (cause !== undefined) expectObserved(cause, history, states);
+  const cause = observedCause({ story: { verdict: false, headline: HEADLINE, witness }, history, states, lines });
+  if (cause !== undefined) expectObserved(cause, history, states, lines);
   return cause && { ...cause, texts: cause.steps.map(({ text, isViolation }) => `${isViolation ? '! ' : ''}${text}`) };
 }
 
@@ -160,4 +167,91 @@ test('a fault that the final healing ends at once is no step', () => {
     value: { nemesis: 'pause', bites: 0 },
   };
   expect(causeFrom([...write(3, 3.1), ...pause, healed, ...read(4, 4.1)], started)?.texts).toHaveLength(2);
+});
+
+const healing = ['start', 'done'].map((phase) => ({
+  time: 8 * S,
+  process: 'nemesis',
+  type: 'info',
+  f: 'heal-all',
+  value: { phase },
+}));
+const healed = [...partition, ...healing];
+
+test.each([
+  [
+    'after an outage',
+    [...outage, ...read(9, 9.1, 'n2'), ...read(10, 10.1, 'n1', null, 2)],
+    restarts,
+    /through n1 and n2 lack/,
+  ],
+  ['in the final reads', [...healed, ...read(9, 9.1, 'n3')], [], /through n3 lack/],
+  ['by a client that names no node', [...healed, ...read(9, 9.1)], started, /answeredBy/],
+  ['only during a fault', [...healed, ...read(4, 4.1, 'n3')], started, undefined],
+  ['without a fault', [...healing, ...read(9, 9.1, 'n3')], started, undefined],
+  ['by an outdated leader', [...healed, ...read(9, 9.1, 'n1')], failover, undefined],
+  ['and found later', [...healed, ...read(9, 9.1), ...read(10, 10.1, 'n1', 9, 2)], started, undefined],
+])('the finding and the steps agree on a write that is missed %s', async (_name, later, states, where) => {
+  const events = [...write(1.5, 1.6), ...later];
+  const history = historyOf(events);
+  const checkers: readonly AnyChecker[] = [linearizable(casRegister)];
+  const { verdicts } = await checkAll(checkers, history, new AbortController().signal);
+  const headline = expect.stringMatching(where ? /^Lost write/ : /^Stale read/);
+  expect(withLostWrite(verdicts, { history, states }).linearizable).toMatchObject({
+    because: headline,
+    finding: { kind: 'stale-read', headline, details: where ? [expect.stringMatching(where)] : [] },
+  });
+  if (states.length > 0) expect(causeFrom(events, states)?.symptom).toEqual(headline);
+});
+
+test('begins with the faults at the time of the write, and counts those that it leaves out', () => {
+  const hits = ['pause', 'pause', 'kill', 'pause', 'pause'].flatMap((name, at) => [
+    ...fault(4 + at, `start-${name}`, name, { nodes: ['n3'] }),
+    ...fault(4.5 + at, `stop-${name}`, name, {}),
+  ]);
+  const events = [...partition, ...write(1.5, 1.6), ...fault(3, 'stop-partition', 'partition', {}), ...hits];
+  const { texts = [] } = causeFrom([...events, ...read(20, 20.1)], failover) ?? {};
+  expect(texts[0]).toBe('n1 is partitioned from n2 and n3.');
+  expect(texts).toContain('n3 is killed.');
+  expect(texts).toContain('From here on, the steps leave out 2 faults. The report has all.');
+});
+
+const logs = (at: number, node: string, text: string): LogLine => ({ timeNs: at * S, node, text });
+
+test('quotes each kind of line once, if it is new', () => {
+  const lines = [
+    logs(0.5, 'n1', 'ERROR no peer 10.0.0.2'),
+    logs(1.5, 'n2', 'ERROR no peer 10.0.0.1'),
+    logs(2, 'n2', 'truncated the log at 17'),
+    logs(2.1, 'n2', 'db:   at a.js:1'),
+    logs(2.2, 'n3', 'truncated the log at 18'),
+    { ...logs(2.3, 'n3', 'of an earlier release'), isUntimed: true } as const,
+    logs(5, 'n2', 'ERROR too late'),
+  ];
+  const cause = causeFrom([...partition, ...write(3, 3.1), ...read(4, 4.1)], started, lines);
+  expect(cause?.texts.filter((text) => text.includes(' logs '))).toEqual([
+    'n2 logs "truncated the log at 17" (2 such lines, on n2 and n3).',
+  ]);
+});
+
+test('a cluster that does not recover gets few quotes, with the error that goes on since an earlier fault', () => {
+  const history = historyOf([...healed, ...fault(5, 'start-pause', 'pause', { nodes: ['n1'] })]);
+  const errors = [2, 6].map((at) => logs(at, 'n3', '[ERROR] no snapshot'));
+  const lines = [...errors, ...[...'abcdef'].map((word) => logs(7, 'n1', word))];
+  const story = { verdict: false, checker: 'liveness', headline: 'No recovery.', witness: [] };
+  const texts = observedCause({ story, history, states: started, lines })?.steps.map(({ text }) => text) ?? [];
+  expect(texts).toContain('n3 logs "[ERROR] no snapshot".');
+  expect(texts.filter((text) => text.includes(' logs '))).toHaveLength(4);
+  expect(texts.at(-1)).toBe('No recovery.');
+});
+
+test('a write that only the former leader finds is lost', () => {
+  const events = [...partition, ...write(3, 3.1, 'n1'), ...read(4, 4.1, 'n2'), ...read(5, 5.1, 'n1', 9, 2)];
+  expect(causeFrom(events, failover)?.symptom).toMatch(/^Lost write.*only a former leader/);
+});
+
+test('a leader whose term has fallen in an outage is not blamed for the loss', () => {
+  const leaders = [reports(0.5, 'n1', 'leader', { term: 3 }), reports(5, 'n2', 'leader', { term: 1 })];
+  const states = [...restarts, ...leaders].sort((a, b) => a.time - b.time);
+  expect(causeFrom([...write(1, 1.1, 'n1'), ...outage, ...read(9, 9.1, 'n2')], states)?.cause).toMatch(/^Lost write/);
 });

@@ -1,15 +1,20 @@
 /**
- * Tells how a run of real processes failed, from what was recorded: faults, the roles that nodes reported, and which
- * node answered. Such a run cannot be repeated, so nothing proves that the failure needs each step. Messages between
- * nodes are known only under Maelstrom's protocol.
+ * Tells how a run of real processes failed, from what was recorded: faults, the roles that nodes reported, their logs,
+ * and which node answered. Such a run cannot be repeated, so nothing proves that the failure needs each step.
+ * Messages between nodes are known only under Maelstrom's protocol.
  */
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
-import { hasFinished, type StateChange } from '../../../histories/states.ts';
+import type { LogLine } from '../../../histories/runs/merged-log.ts';
+import { hasFinished, nodesIn, type StateChange } from '../../../histories/states.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { nsToMs } from '../../core/time.ts';
+import { count } from '../../core/wording.ts';
+import { lossOf } from '../../runner/lost-write.ts';
+import { type Reign, Reigns, roleText } from '../../runner/reigns.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { endText, type ToldFault, toldFaults } from '../faults.ts';
+import { logSteps } from '../log-lines.ts';
 import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
 import { Exchanges } from './observed-exchanges.ts';
@@ -18,15 +23,15 @@ import { type Observation, observationOf, type Told } from './observed-title.ts'
 import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
 import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
-import { type Reign, Reigns, roleText } from './reigns.ts';
 import type { Cause } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
 interface Recorded {
-  readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'>;
+  readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'> & Partial<Pick<Story, 'checker'>>;
   readonly history: readonly Op[];
   readonly states: readonly StateChange[];
   readonly messages?: MessageLog | undefined;
+  readonly lines?: readonly LogLine[] | undefined;
 }
 
 interface ObservedStep {
@@ -42,28 +47,29 @@ const MAX_OPERATIONS = 4;
 const MAX_FAULTS = 2;
 const MAX_CHANGES = 2;
 
-/** Undefined without a violation that operations show, or if no node is known. */
-export function observedCause({ story, history, states: recorded, messages: log }: Recorded): Cause | undefined {
-  if (story.verdict !== false || story.witness.length === 0) return undefined;
+/** Undefined without a violation that operations or logs show, or if no node is known. */
+export function observedCause(recorded: Recorded): Cause | undefined {
+  const { story, history, messages: log } = recorded;
   // The harness stops every node at the end.
-  const states = recorded.filter(({ time, up }) => up || time < (history.at(-1)?.time ?? 0));
-  const nodes = [...new Set(states.map(({ node }) => node))].sort((a, b) =>
-    a.localeCompare(b, 'en', { numeric: true }),
-  );
+  const states = recorded.states.filter(({ time, up }) => up || time < (history.at(-1)?.time ?? 0));
+  const nodes = nodesIn(states);
+  if (story.verdict !== false || nodes.length === 0) return undefined;
+  const [reigns, faults] = [new Reigns(states), toldFaults(history, nodes)];
+  const run = { ...recorded, states, nodes, reigns, faults };
   const isWitness = ({ id }: Attempt): boolean => story.witness.some((one) => one.id === id);
   const messages = log && new Messages(log, nodes);
   const attempts = attemptsOf(history).map((one) => (messages && isWitness(one) ? messages.withNode(one) : one));
   const witness = attempts.filter(isWitness);
   const wrong = witness.findLast(({ id }) => story.witness.some((one) => one.id === id && one.isCulprit));
   const last = wrong ?? witness.at(-1);
-  if (last === undefined || nodes.length === 0) return undefined;
+  if (last === undefined) return causeInLogs(run);
   const told = (attempt: Attempt): Told => {
     const text = story.witness.find(({ id }) => id === attempt.id)?.text;
     return { attempt, phrase: witnessPhrase(attempt, { attempts, witness, text }) };
   };
   const others = witness.filter((one) => one !== last).map(told);
-  const [reigns, faults, culprit] = [new Reigns(states), toldFaults(history), told(last)];
-  const seen = observationOf({ culprit: wrong && culprit, others, attempts, reigns, states });
+  const [culprit, loss] = [told(last), wrong && lossOf(wrong.id, witness, run, reigns)];
+  const seen = observationOf({ culprit: wrong && culprit, others, reigns, loss });
   const named = others.filter((one) => seen.operations.includes(one));
   const shown = [...new Set([...named, ...others.toReversed()])].slice(0, MAX_OPERATIONS - 1);
   const key = story.witness.find((one) => one.key !== undefined)?.key;
@@ -73,7 +79,17 @@ export function observedCause({ story, history, states: recorded, messages: log 
   const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
   const { steps: ofMessages = [], lossesNs = [] } = followed ?? {};
   const effective = faults.filter((fault) => mayMatter(fault, { messages, ofMessages, operations }));
-  const events = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs });
+  // Messages show what became of a write. Without them, the faults at its time are the best clue.
+  const missed = wrong && !messages ? shown.find(({ attempt }) => attempt.toNs < wrong.fromNs)?.attempt : undefined;
+  const ofCluster = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs, missed });
+  const events = [
+    ...ofCluster,
+    ...quotes(
+      run,
+      span,
+      witness.flatMap(({ node }) => node ?? []),
+    ),
+  ];
   const times = [
     ...[...events, ...ofMessages].flatMap(({ timeNs, untilNs = timeNs }) => [timeNs, untilNs]),
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
@@ -81,9 +97,49 @@ export function observedCause({ story, history, states: recorded, messages: log 
   const ofOperations = operations.flatMap((one) =>
     operationSteps(one, times, { isWrong: one.attempt === wrong, messages }),
   );
-  const steps = [...events, ...ofOperations, ...ofMessages].sort((a, b) => a.timeNs - b.timeNs);
+  const steps = [...events, ...ofOperations, ...ofMessages];
   const arrivals = ofMessages.flatMap(({ arrows = [] }) => arrows.map(({ sentNs, arrivedNs = sentNs }) => arrivedNs));
   const endNs = Math.max(1, ...times.filter(Number.isFinite), ...arrivals);
+  return causeOf(run, steps, seen, endNs);
+}
+
+interface Run extends Recorded {
+  readonly nodes: readonly string[];
+  readonly reigns: Reigns;
+  readonly faults: readonly ToldFault[];
+}
+
+/** For a violation without operations, such as a failed node or a cluster that does not recover. */
+function causeInLogs(run: Run): Cause | undefined {
+  const { story, history, nodes } = run;
+  const culprit = story.witness.find(({ isCulprit }) => isCulprit);
+  const timeNs = story.checker === 'liveness' ? history.at(-1)?.time : culprit?.fromNs;
+  if (timeNs === undefined) return undefined;
+  const [span, seen] = [
+    { fromNs: timeNs, toNs: timeNs },
+    { operations: [], reigns: [], timesNs: [] },
+  ];
+  const named = nodes.filter((node) => node === culprit?.process);
+  const quoted = quotes(run, span, named);
+  if (quoted.length === 0) return undefined;
+  const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
+  return causeOf(run, [...clusterSteps({ ...run, span, seen, lossesNs: [] }), ...quoted, violation], seen, timeNs);
+}
+
+/** From the last fault before the span. Nodes whose messages are known mostly log these, which the steps tell better. */
+function quotes(
+  { lines = [], messages, history, faults }: Run,
+  span: Surroundings['span'],
+  nodes: readonly string[],
+): readonly ObservedStep[] {
+  if (messages !== undefined) return [];
+  const fromNs = faults.findLast(({ decidedNs }) => decidedNs <= span.fromNs)?.decidedNs ?? history[0]?.time ?? 0;
+  return logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes });
+}
+
+function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
+  const { story, nodes, states, reigns, faults } = run;
+  const steps = chosen.toSorted((a, b) => a.timeNs - b.timeNs);
   return {
     cause: seen.title ?? seen.symptom ?? story.headline,
     kind: seen.kind ?? story.kind,
@@ -162,11 +218,13 @@ interface Surroundings extends Pick<Recorded, 'states'> {
   readonly reigns: Reigns;
   /** When the messages of the steps were sent that the network lost or repeated. */
   readonly lossesNs: readonly number[];
+  /** The earlier operation that the wrong answer contradicts, such as a lost write. */
+  readonly missed?: Attempt | undefined;
 }
 
 /** The faults around the operations, each from its beginning, and the elections and crashes that followed them. */
 function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
-  const { span, seen, faults, reigns, lossesNs } = surroundings;
+  const { span, seen, faults, reigns, lossesNs, missed } = surroundings;
   const begun = faults.filter(({ fromNs }) => fromNs <= span.toNs);
   const during = begun.filter(({ toNs }) => toNs >= span.fromNs);
   const explaining = seen.timesNs.flatMap((timeNs) => faultAt(timeNs, surroundings) ?? []);
@@ -175,19 +233,36 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   const others = (during.length > 0 ? during : begun.slice(-1)).filter(
     ({ event }) => losing.length === 0 || traitsOf(event.nemesis).stopsNodes,
   );
-  const shown = [...new Set([...explaining, ...losing, ...others.slice(-MAX_FAULTS)])];
+  const first = missed === undefined ? [] : faultsOfWrite(missed, during);
+  const shown = [
+    ...new Set([...first, ...explaining, ...losing, ...others.slice(first.length > 1 ? -1 : -MAX_FAULTS)]),
+  ];
+  const untold = missed === undefined ? [] : during.filter((fault) => !shown.includes(fault));
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;
   const elected = reigns.all.filter(({ isPromoted, fromNs }) => isPromoted && isWithin(fromNs));
+  const successor = elected.filter(({ fromNs }) => missed !== undefined && fromNs >= missed.fromNs).slice(0, 1);
   return [
     ...shown.flatMap((fault) => faultSteps(fault, surroundings)),
-    ...[...new Set([...seen.reigns, ...elected.slice(-MAX_CHANGES)])].map(reignStep),
+    ...untold.slice(0, 1).map(({ decidedNs }) => ({
+      timeNs: decidedNs,
+      text: `From here on, the steps leave out ${count(untold.length, 'faults')}. The report has all.`,
+    })),
+    ...[...new Set([...seen.reigns, ...successor, ...elected.slice(-MAX_CHANGES)])].map(reignStep),
     ...crashes(surroundings)
       .filter(([down]) => down !== undefined && isWithin(down.timeNs))
       .slice(-MAX_CHANGES)
       .flat()
       .filter(({ timeNs }) => isWithin(timeNs)),
   ];
+}
+
+/** The faults in force during a write, the next one, and the next that stops nodes, which may forget the write. */
+function faultsOfWrite(write: Attempt, faults: readonly ToldFault[]): readonly ToldFault[] {
+  const active = faults.filter(({ decidedNs, toNs }) => decidedNs <= write.toNs && toNs >= write.fromNs);
+  const later = faults.filter(({ decidedNs }) => decidedNs > write.toNs);
+  const stopping = later.filter(({ event }) => traitsOf(event.nemesis).stopsNodes);
+  return [...new Set([...active, ...later.slice(0, 1), ...stopping.slice(0, 1)])];
 }
 
 /** The last fault that was decided before this time. A kill takes effect before it is recorded as done. */

@@ -8,6 +8,7 @@ import './violation.css';
 import { CausePage } from './cause-page.tsx';
 import { Charts } from './charts.tsx';
 import { Explorer } from './explorer.tsx';
+import { LogPanel } from './log-panel.tsx';
 import { type Page, PageProvider, readPage, usePage } from './page.ts';
 import { SchemeButton, TipBox, VerdictWord } from './parts.tsx';
 import { StoryPanel } from './story-panel.tsx';
@@ -55,6 +56,7 @@ function WholeRun({ onCause }: WholeRunProps) {
         <StoryPanel story={report.story} />
         <TestedPanel tested={report.tested} />
         <Explorer />
+        <LogPanel report={report} />
         <section aria-labelledby="charts">
           <h2 id="charts">Charts of the whole run</h2>
           {operations === undefined ? (
@@ -74,6 +76,7 @@ const SECTIONS = [
   ['story', 'Story'],
   ['timeline', 'Timeline'],
   ['messages', 'Messages'],
+  ['log', 'Log'],
   ['charts', 'Charts'],
   ['checkers', 'Checkers'],
   ['plan', 'Plan'],

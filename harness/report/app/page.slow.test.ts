@@ -117,6 +117,25 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
     await page.close();
   });
 
+  test('filters the log, which keeps the faults and the violation', async () => {
+    const page = await open();
+    const writers = async () => [...new Set(await page.locator('.log > :not([data-mark]) > b').allTextContents())];
+    expect((await writers()).length).toBeGreaterThan(1);
+    await page.getByLabel('log of').selectOption('n2');
+    await expect.poll(writers).toEqual(['n2']);
+    await page.getByLabel('filter').fill('nowhere');
+    await expect.poll(writers).toEqual([]);
+    expect(await page.locator('.log > [data-mark]').allTextContents()).toEqual(
+      expect.arrayContaining([
+        expect.stringContaining('partitioned'),
+        expect.stringContaining(`-> ${stale.read.value}`),
+      ]),
+    );
+    await page.getByLabel('filter').fill('-nowhere');
+    await expect.poll(writers).toEqual(['n2']);
+    await page.close();
+  });
+
   test('moves and zooms by pointer, wheel, buttons and keys', async () => {
     const page = await open();
     const whole = await shown(page);

@@ -4,6 +4,7 @@
  */
 import type { Validity } from '../../../checkers/checker.ts';
 import type { Affected } from '../../../histories/finding.ts';
+import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { Json } from '../../core/json.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import type { StoredCause } from '../../explain/cause/stored-cause.ts';
@@ -35,8 +36,18 @@ export interface Report {
   readonly model: string | undefined;
   readonly faults: readonly FaultBand[];
   readonly nodes: readonly NodeLane[];
+  readonly log: ReportedLog;
   readonly operations: OperationsHead | undefined;
   readonly messages: MessagesHead | undefined;
+}
+
+export interface ReportedLog {
+  /** In the order of time. */
+  readonly lines: readonly LogLine[];
+  /** What is left out, or has no time. */
+  readonly notes: readonly string[];
+  /** The time of the violation, or else the end of the run. */
+  readonly focusNs: number;
 }
 
 export interface ReportedCause extends Cause {

@@ -8,7 +8,8 @@ import { encodeMessages, type MessageLog } from '../../../histories/codecs/messa
 import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
 import { type OpenedRun, RUN_VERSION } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
-import { type NodeState, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
+import { type LogLine, readMergedLog } from '../../../histories/runs/merged-log.ts';
+import { type NodeState, nodesIn, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
 import { UserError } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
@@ -25,6 +26,7 @@ import { type Story, secondsText, storyOf } from '../../explain/story.ts';
 import { countsAsFault } from '../../plan/reproduction/reproduction.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
+import { reportedLog } from './log.ts';
 import { reportedTested } from './tested.ts';
 
 interface GatheredRun {
@@ -49,7 +51,9 @@ export function gatherReport(run: OpenedRun): GatheredRun {
   const history = decoded?.history ?? [];
   const changes = attempt(() => run.states()) ?? [];
   const messages = attempt(() => run.messages());
+  const log = attempt(() => readMergedLog(run.path)) ?? { lines: [], gaps: [] };
   const told = storyOf(run);
+  const culprit = told.witness.findLast(({ isCulprit }) => isCulprit) ?? told.witness.at(-1);
   const stored = attempt(() => storedCause(run));
   const isOwn = stored !== undefined && stored.checker === told.checker;
   const story = { ...told, next: withDebugStep(told.next, run, isOwn ? stored : undefined) };
@@ -72,7 +76,15 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       replay: textOf(objectOf(run.results).replay),
       story,
       affected: verdicts.find(({ checker }) => checker === story.checker)?.finding?.affected,
-      cause: reportedCause({ run, story, stored: isOwn ? stored : undefined, history, changes, messages }),
+      cause: reportedCause({
+        run,
+        story,
+        stored: isOwn ? stored : undefined,
+        history,
+        changes,
+        messages,
+        lines: log.lines,
+      }),
       verdicts: verdicts.map(({ checker, valid, because, evidence }) => ({
         checker,
         valid,
@@ -82,7 +94,8 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       notes: [...new Set([...story.missing.map(sentence), ...notes])],
       endNs,
       model: modelOf(run),
-      faults: faultBands(history, endNs),
+      faults: faultBands(history, endNs, nodesIn(changes)),
+      log: reportedLog(log, culprit?.toNs ?? culprit?.fromNs ?? endNs),
       nodes: nodeLanes(changes, endNs),
       operations: undefined,
       messages: undefined,
@@ -99,10 +112,11 @@ interface Told {
   readonly stored: StoredCause | undefined;
   readonly history: readonly Op[];
   readonly changes: readonly StateChange[];
+  readonly lines: readonly LogLine[];
   readonly messages: MessageLog | undefined;
 }
 
-function reportedCause({ run, story, stored, history, changes, messages }: Told): ReportedCause | undefined {
+function reportedCause({ run, story, stored, history, changes, messages, lines }: Told): ReportedCause | undefined {
   if (stored !== undefined) {
     const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
     const whole = { operations, faults: decisionsIn(history).filter(countsAsFault).length };
@@ -110,7 +124,7 @@ function reportedCause({ run, story, stored, history, changes, messages }: Told)
   }
   // The cause of a simulated run is searched with more runs, which show more.
   if (run.plan.env === 'sim') return undefined;
-  const observed = observedCause({ story, history, states: changes, messages });
+  const observed = observedCause({ story, history, states: changes, messages, lines });
   return observed && { ...observed, smallest: undefined };
 }
 
@@ -154,10 +168,10 @@ function planSentence(plan: OpenedRun['plan']): string {
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 /** Each band covers all the time in which its fault may have been in force. */
-export function faultBands(history: readonly Op[], endNs: number): readonly FaultBand[] {
+export function faultBands(history: readonly Op[], endNs: number, cluster?: readonly string[]): readonly FaultBand[] {
   const healingNs = history.findLast((op) => isHealing(op, 'start'))?.time;
   const healed = outcomesIn(history).filter(({ phase }) => phase === 'heal');
-  return decidedFaults(history).map(({ event, lasts, decidedNs, toNs, text }) => {
+  return decidedFaults(history, cluster).map(({ event, lasts, decidedNs, toNs, text }) => {
     const { shape, fault } = objectOf(event.decision);
     const kind = textOf(shape ?? fault);
     // Real nemeses heal one after the other, which can take seconds.

@@ -32,7 +32,8 @@ export function reportHtml(run: OpenedRun): string {
   const taken = packed === undefined ? 0 : packed.operations.length + packed.values.length;
   const { window } = report.story;
   const middleNs = window === undefined ? 0 : (window.fromNs + window.toNs) / 2;
-  const room = Math.max(ROOM_BYTES - taken, ROOM_BYTES / 16);
+  const ofLog = compressed(new TextEncoder().encode(JSON.stringify(report.log))).length;
+  const room = Math.max(ROOM_BYTES - taken - ofLog, ROOM_BYTES / 16);
   const packedMessages = messages && packMessages(messages, middleNs, room);
   const blocks: { readonly [block in Block]: Uint8Array } = {
     report: compressed(

@@ -1,15 +1,24 @@
 /** Checks the story of real processes against their records, by reading its sentences. It shares no code with the story. */
 import assert from 'node:assert/strict';
 import type { Op } from '../../../histories/op.ts';
+import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { StateChange } from '../../../histories/states.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 
 const isAt = (timeNs: number, timeMs: number): boolean => Math.abs(timeNs - timeMs * 1e6) < 1;
 
-export function expectObserved(cause: Cause, history: readonly Op[], states: readonly StateChange[]): void {
+export function expectObserved(
+  cause: Cause,
+  history: readonly Op[],
+  states: readonly StateChange[],
+  lines: readonly LogLine[] = [],
+): void {
   for (const [at, step] of cause.steps.entries()) {
     assert.ok(step.timeMs >= (cause.steps[at - 1]?.timeMs ?? 0), `out of order: ${step.text}`);
-    assert.ok(isRecorded(cause.steps, at, history, states), `not in the records: ${step.text}`);
+    const isQuote = lines.some(
+      ({ timeNs, node, text }) => isAt(timeNs, step.timeMs) && step.text.startsWith(`${node} logs "${text}"`),
+    );
+    assert.ok(isQuote || isRecorded(cause.steps, at, history, states), `not in the records: ${step.text}`);
   }
   const [, old, oldTerm, next, nextTerm] =
     /^(\S+), last seen as \w+(?: of term (\d+))?, .* although (\S+) has become \w+(?: of term (\d+))?\.$/.exec(

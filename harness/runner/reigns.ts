@@ -2,7 +2,7 @@
  * Reads from the recorded states of real nodes who led, and which of two leaders is the newer one. A node that resumes
  * or restarts with its old role was not elected again.
  */
-import type { StateChange } from '../../../histories/states.ts';
+import type { StateChange } from '../../histories/states.ts';
 
 /** The time in which a node reported that it leads, in one term. */
 export interface Reign {
@@ -53,3 +53,28 @@ export class Reigns {
 
 /** `leader of term 8` */
 export const roleText = ({ role, term }: Reign): string => (term === undefined ? role : `${role} of term ${term}`);
+
+/** When an operation ran, and the node through which it was answered. */
+export interface Answer {
+  readonly node?: string | undefined;
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+/** The node reported the same reign during the whole operation, and a newer one was known before the operation began. */
+export function successorOf(
+  { node, fromNs, toNs }: Answer,
+  reigns: Reigns,
+): readonly [own: Reign, newer: Reign] | undefined {
+  const own = reigns.of(node, fromNs);
+  if (own === undefined || reigns.of(node, toNs) !== own) return undefined;
+  const newer = reigns.newerThan(own).findLast((reign) => reign.fromNs <= fromNs);
+  return newer && [own, newer];
+}
+
+/** The reign of the node that gave the later answer, if it has replaced the leader that gave the earlier one. */
+export function failoverBetween(earlier: Answer, later: Answer, reigns: Reigns): Reign | undefined {
+  const [before, after] = [reigns.of(earlier.node, earlier.toNs), reigns.of(later.node, later.fromNs)];
+  const isReplaced = before !== undefined && after !== undefined && reigns.newerThan(before).includes(after);
+  return isReplaced && successorOf(later, reigns) === undefined ? after : undefined;
+}

@@ -1,0 +1,73 @@
+/**
+ * Chooses the lines of the nodes' logs that the steps of a failure quote: the kinds of line that are new near the
+ * violation. The choice is an estimate, and decides no verdict.
+ */
+import { stripVTControlCharacters } from 'node:util';
+import type { LogLine } from '../../histories/runs/merged-log.ts';
+import { shortened } from '../core/errors.ts';
+import { groupedBy } from '../core/lists.ts';
+import { joinNames, number, printable } from '../core/wording.ts';
+import { errorIn, reasonIn } from '../environments/launch/failure-reason.ts';
+import { withoutPasswords } from './cause/services/passwords.ts';
+import type { Window } from './faults.ts';
+
+const MAX_QUOTES = 4;
+const MAX_QUOTE_LENGTH = 240;
+/** Patterns see only so much of a line, which can have megabytes. */
+const MAX_READ_LENGTH = 2_000;
+
+/** Lines are of one kind if they differ only in words with digits, such as times, terms and addresses. */
+export const kindOfLine = ({ text }: LogLine): string =>
+  text
+    .slice(0, MAX_QUOTE_LENGTH)
+    .replaceAll(/\b[a-z_]*\d[\wµ]*/gi, '#')
+    .replaceAll(/#[\W]*#/g, '#');
+
+/** For terminals, and for reports that people pass on. */
+export function shownLine(text: string, maxLength: number): string {
+  const start = text.length > MAX_READ_LENGTH ? `${text.slice(0, MAX_READ_LENGTH)}...` : text;
+  return shortened(printable(withoutPasswords(stripVTControlCharacters(start))), maxLength);
+}
+
+/** Blank lines, the indented rest of a message such as a stack, and the harness's own note of a kill. */
+const SAYS_NOTHING = /^(?:\S+: )?(?:\s|$)|, as requested$/;
+const ERROR_LEVEL = /\b(?:ERROR|SEVERE|CRITICAL|FATAL|PANIC)\b|level=(?:error|fatal)| [EC] \| /;
+const WARNING_LEVEL = /\bwarn(?:ing)?\b| W \| |\d # /i;
+const [PLAIN, WARNING, ERROR] = [0, 1, 2];
+
+function levelOf({ text }: LogLine): number {
+  const start = text.slice(0, MAX_READ_LENGTH);
+  if (ERROR_LEVEL.test(start) || errorIn(start) !== undefined) return ERROR;
+  return WARNING_LEVEL.test(start) || reasonIn([start]) !== undefined ? WARNING : PLAIN;
+}
+
+interface Near extends Window {
+  /** When the first fault of the run began. */
+  readonly calmUntilNs: number;
+  /** The nodes that the violation names. */
+  readonly nodes: readonly string[];
+}
+
+/** One step for each chosen kind, at its first line in the window. */
+export function logSteps(lines: readonly LogLine[], { fromNs, toNs, calmUntilNs, nodes }: Near): readonly LogLine[] {
+  const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
+  const kinds = [...groupedBy(known, kindOfLine).values()].flatMap((all) => {
+    const near = all.filter(({ timeNs }) => timeNs >= fromNs);
+    const [first] = near;
+    if (first === undefined) return [];
+    const [level, isNew] = [levelOf(first), near.length === all.length];
+    // An error that an earlier fault has caused may go on, such as a snapshot that a node cannot install.
+    if (!isNew && (level < ERROR || all.some(({ timeNs }) => timeNs < calmUntilNs))) return [];
+    const writers = [...new Set(near.map(({ node }) => node))].sort();
+    // All nodes complain about a peer that is gone. What only one of them says tells more.
+    const isOwn = writers.length === 1;
+    const score = level + Number(isNew) + Number(isOwn) + Number(isOwn && nodes.includes(first.node));
+    return [{ first, count: near.length, writers, level, score }];
+  });
+  kinds.sort((a, b) => b.score - a.score || b.level - a.level || b.first.timeNs - a.first.timeNs);
+  return kinds.slice(0, MAX_QUOTES).map(({ first: { timeNs, node, text }, count, writers }) => {
+    const more =
+      count === 1 ? '' : ` (${number(count)} such lines${writers.length > 1 ? `, on ${joinNames(writers)}` : ''})`;
+    return { timeNs, node, text: `${node} logs "${shownLine(text, MAX_QUOTE_LENGTH)}"${more}.` };
+  });
+}
