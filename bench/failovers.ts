@@ -28,7 +28,8 @@ const { values } = parseArgs({
   },
 });
 
-for (const clone of ['.', ...(values.against ? [values.against] : [])]) console.log(`${clone}: ${await measure(clone)}`);
+for (const clone of ['.', ...(values.against ? [values.against] : [])])
+  console.log(`${clone}: ${await measure(clone)}`);
 
 async function measure(clone: string): Promise<string> {
   const store = mkdtempSync(join(tmpdir(), 'harness-failovers-'));
@@ -73,10 +74,14 @@ function linesOf<T>(file: number | undefined): readonly T[] {
 
 /** Another node leads, and a write and a read succeed before the next one does. */
 function failoversIn(states: readonly State[], history: readonly Op[]): number {
-  const elected = states.filter(({ primary, node }, at) => primary && !states.slice(0, at).findLast((one) => one.node === node)?.primary);
+  const elected = states.filter(
+    ({ primary, node }, at) => primary && !states.slice(0, at).findLast((one) => one.node === node)?.primary,
+  );
   const changes = elected.filter(({ node }, at) => at > 0 && elected[at - 1]?.node !== node);
   return changes.filter(({ time: fromNs }, at) => {
     const toNs = changes[at + 1]?.time ?? Number.POSITIVE_INFINITY;
-    return ['write', 'read'].every((f) => history.some((op) => op.f === f && op.type === 'ok' && op.time > fromNs && op.time < toNs));
+    return ['write', 'read'].every((f) =>
+      history.some((op) => op.f === f && op.type === 'ok' && op.time > fromNs && op.time < toNs),
+    );
   }).length;
 }

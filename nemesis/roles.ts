@@ -61,6 +61,4 @@ export function withNodesForRoles(shape: string, view: View, random: Random): st
 
 /** A shape of the same form, for checks of its syntax. */
 export const withExampleNodes = (shape: string): string =>
-  shape.replace(ROLE, (word) =>
-    word === 'bystanders' ? 'n200+n201' : `n10${ROLES.indexOf(word as Role)}`,
-  );
+  shape.replace(ROLE, (word) => (word === 'bystanders' ? 'n200+n201' : `n10${ROLES.indexOf(word as Role)}`));

@@ -49,8 +49,9 @@ const ALL: { readonly [name: string]: Trial } = {
       'partition:former-leader',
       ...FAILOVER,
       'heal pause',
-      'wait 0.2',],
- hasVictim: true,
+      'wait 0.2',
+    ],
+    hasVictim: true,
   },
   'kill-all': { summary: 'all nodes are killed at once', steps: ['kill:all'], fewestNodes: 1 },
   'power-failure': { summary: 'all nodes lose power at once', steps: ['disk:lose-unsynced+all'], fewestNodes: 1 },
@@ -86,7 +87,11 @@ const ALL: { readonly [name: string]: Trial } = {
     steps: ['disk:torn-write+leader', ...FAILOVER],
     hasVictim: true,
   },
-  'stop-leader': { summary: 'the leader is stopped gracefully', steps: ['kill:graceful+leader', ...FAILOVER], hasVictim: true },
+  'stop-leader': {
+    summary: 'the leader is stopped gracefully',
+    steps: ['kill:graceful+leader', ...FAILOVER],
+    hasVictim: true,
+  },
   'hung-disk': {
     summary: 'the syncs of all nodes hang, and then the power fails',
     steps: ['disk:hang+all', 'wait for 5 writes within 0.5', 'disk:lose-unsynced+all', 'heal disk:hang+all'],
@@ -190,10 +195,17 @@ function trialsNemesis(name: string, rounds: readonly Round[], mostRounds: numbe
   };
 }
 
-/** The first wait leaves writes that the fault can lose. */
+/** The first waits leave writes that the fault can lose, and a term that has been reported long enough to count. */
 function roundOf(trial: string, families: NemesisFamilies, probes: boolean): Round {
   const { steps = [], hasVictim } = ALL[trial] ?? {};
   const heals = movesOf(steps, families).some(({ phase }) => phase === 'start') ? ['heal all'] : [];
-  const all = ['wait for 5 writes', ...steps, ...heals, 'wait for service', ...(probes && hasVictim ? PROBE : [])];
+  const all = [
+    'wait for 5 writes',
+    ...(hasVictim ? [] : ['wait 0.3']),
+    ...steps,
+    ...heals,
+    'wait for service',
+    ...(probes && hasVictim ? PROBE : []),
+  ];
   return { trial, moves: movesOf(all, families).map((move) => ({ ...move, waitMs: move.waitMs ?? 0 })) };
 }

@@ -95,7 +95,14 @@ const FIRST_TRIALS: Way = {
 };
 
 /** A fault at an event cannot be a trial, because its event may come during a later one. */
-const AT_WRITES = { name: 'power failures at writes', nemesis: 'crash:power+write', seconds: choices(20), decisions: 10, rate: 60, inMix: 'crashing' };
+const AT_WRITES = {
+  name: 'power failures at writes',
+  nemesis: 'crash:power+write',
+  seconds: choices(20),
+  decisions: 10,
+  rate: 60,
+  inMix: 'crashing',
+};
 
 /** A user who sets the length of runs or the interval of faults gets faults by the clock. */
 export const playsTrials = (entry: Entry, target: Target): boolean =>
@@ -113,7 +120,9 @@ function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const offered = hasTrials ? [] : offeredClassics(entry, target);
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
-    ...(hasTrials ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES)] : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
+    ...(hasTrials
+      ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES)]
+      : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),
     ),

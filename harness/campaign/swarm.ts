@@ -72,7 +72,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const { workloads, settings } = entry;
   const variant: Variant =
     settings === null ? random.pick(weightedVariants(entry, target, way, wantsZones)) : { workloads, settings };
-  const workload = random.pick(variant.workloads);
+  const workload = random.pick(way.trials === 'in order' ? variant.workloads.slice(0, 1) : variant.workloads);
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
   const only = way.onlyFault?.name;

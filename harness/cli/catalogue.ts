@@ -19,7 +19,10 @@ export const kinds: { readonly [name: string]: Kind } = {
   targets: () => Object.values<Target>(targets).map(targetItem),
   environments: () => summaries(environments),
   workloads: () => summaries(workloads),
-  nemeses: () => [...nemesisItems({ ...nemeses, ...(targets.raft.trials && { trials: targets.raft.trials() }) }), ...nemesesOfTargets()],
+  nemeses: () => [
+    ...nemesisItems({ ...nemeses, ...(targets.raft.trials && { trials: targets.raft.trials() }) }),
+    ...nemesesOfTargets(),
+  ],
   checkers: () => summaries(checkers),
   models: () =>
     summaries(models).map((item) => {

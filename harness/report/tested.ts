@@ -17,7 +17,9 @@ export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[
 /** `mark` highlights what tested nothing. */
 export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
   const { faults, leaderChanges, served, notTried, notReached, unseen = [], answers = {} } = tested;
-  const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) => faultText(name, one, mark));
+  const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) =>
+    faultText(name, one, mark),
+  );
   const leaders =
     leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
   const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];

@@ -28,7 +28,8 @@ test.each([1, 2, 3])('a key that cannot be read does not stop the load on other 
 test('while reads fail, the load writes new keys, and the old one stays due', () => {
   const readsOf = (op: Invocation) => [{ f: 'read', value: { key: keyOf(op) } }];
   const readBack = new ReadBack({ keyCount: 1, readsOf, primaries: () => [], skipsDueKeys: true });
-  const record = (type: string, op: object, process: unknown = 0) => readBack.record({ time: 0, process, type, ...op } as Op);
+  const record = (type: string, op: object, process: unknown = 0) =>
+    readBack.record({ time: 0, process, type, ...op } as Op);
   const restart = () => record('info', { f: 'stop-kill', value: { nemesis: 'kill' } }, 'nemesis');
   record('invoke', writeOf(0));
   restart();

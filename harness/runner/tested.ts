@@ -247,7 +247,10 @@ export function addTested(a: Tested, b: Tested): Tested {
 }
 
 export const byFamily = (faults: Tested['faults']): Tested['faults'] =>
-  merged(Object.entries(faults).map(([name, one]) => ({ [familyOf(name)]: one })), addFaults);
+  merged(
+    Object.entries(faults).map(([name, one]) => ({ [familyOf(name)]: one })),
+    addFaults,
+  );
 
 const addFaults = (a: InjectedFaults, b: InjectedFaults): InjectedFaults => ({
   times: a.times + b.times,

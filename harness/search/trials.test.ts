@@ -11,7 +11,10 @@ import { toReproductionPlan } from './shrink.ts';
 const { claims, variants, monitor, ...plain } = raft;
 const bugs = [{ name: 'leader-not-counted', rule: 'A leader counts its own copy.' }];
 const run = (fields: object, nemesis: string, options = {}) =>
-  tinyRun({ ...plain, name: 'own', bugs, ...fields }, { nodes: 3, nemesis, timeLimitSeconds: 60, recoverySeconds: 6, ...options });
+  tinyRun(
+    { ...plain, name: 'own', bugs, ...fields },
+    { nodes: 3, nemesis, timeLimitSeconds: 60, recoverySeconds: 6, ...options },
+  );
 const play = (...steps: string[]) => run({ scenarios: { own: steps } }, 'own@0.5', { timeLimitSeconds: 4 });
 const CONSENSUS = { promises: 'consensus' };
 
@@ -21,7 +24,9 @@ test('a correct Raft completes every trial, and keeps its promises', async () =>
   expect(result).toMatchObject({ ...valid, checkers: { terms: valid, 'term-leaders': valid, majority: valid } });
   expect(result.tested?.warnings).toBeUndefined();
   expect(result.tested?.trials?.names).toEqual(target.trials?.().trials.map(({ name }) => name));
-  expect(trialsIn(history).map(({ waits }) => waits.at(-1))).toMatchObject(Array(17).fill({ for: 'service', isMet: true }));
+  expect(trialsIn(history).map(({ waits }) => waits.at(-1))).toMatchObject(
+    Array(17).fill({ for: 'service', isMet: true }),
+  );
 });
 
 test.each([
@@ -36,28 +41,44 @@ test.each([
 test('a node that hears no peer after its restart is named', async () => {
   const started = new Set();
   const start = (runtime, options) => {
-    const isRestart = started.has(runtime.id);
-    started.add(runtime.id);
+    const isRestart = started.has(runtime.self);
+    started.add(runtime.self);
     return isRestart ? { status: () => ({ role: 'follower', primary: false }) } : raft.start?.(runtime, options);
   };
-  const { result, history } = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', { opTimeoutSeconds: 1 });
+  const { result, history } = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', {
+    opTimeoutSeconds: 1,
+  });
   const { nodes } = Object(decisionsIn(history)[0]?.decision);
   expect(result.checkers.majority).toMatchObject({ finding: { kind: 'replica-left-behind', nodes } });
   expect(result.tested?.trials?.failedIn).toBe('kill-leader');
 });
 
-test.each([['kill:majority'], ['partition:n1-n2+n1-n3+n2-n3'], ['pause:n1', 'disk:full+n2']])('no standstill is blamed after %s', async (...faults) => {
-  const scenarios = { own: [...faults, 'wait for 5 writes'] };
-  const { result } = await run({ ...CONSENSUS, scenarios }, 'own@1', { timeLimitSeconds: 8 });
-  expect(result.checkers.majority).toBeUndefined();
-  expect(result.checkers.nemesis).toMatchObject({ because: expect.stringContaining('wait for 5 writes: not within 6') });
-});
+test.each([['kill:majority'], ['partition:n1-n2+n1-n3+n2-n3'], ['pause:n1', 'disk:full+n2']])(
+  'no standstill is blamed after %s',
+  async (...faults) => {
+    const scenarios = { own: [...faults, 'wait for 5 writes'] };
+    const { result } = await run({ ...CONSENSUS, scenarios }, 'own@1', { timeLimitSeconds: 8 });
+    expect(result.checkers.majority).toBeUndefined();
+    expect(result.checkers.nemesis).toMatchObject({
+      because: expect.stringContaining('wait for 5 writes: not within 6'),
+    });
+  },
+);
 
 test('roles follow the failover, and the reproduction has the same faults', async () => {
-  const steps = ['pause:leader', 'wait for new leader', 'heal all', 'kill:former-leader', 'heal all', 'kill:follower', 'heal all'];
+  const steps = [
+    'pause:leader',
+    'wait for new leader',
+    'heal all',
+    'kill:former-leader',
+    'heal all',
+    'kill:follower',
+    'heal all',
+  ];
   const played = await play('wait for leader', ...steps, 'operator:snapshot+leader', 'wait for service');
   expect(played.result.valid).toBe(true);
-  const victimsIn = ({ history }) => decisionsIn(history).flatMap(({ phase, decision }) => (phase === 'stop' ? [] : Object(decision).nodes));
+  const victimsIn = ({ history }) =>
+    decisionsIn(history).flatMap(({ phase, decision }) => (phase === 'stop' ? [] : Object(decision).nodes));
   const [first, former, follower, successor] = victimsIn(played);
   expect([former, new Set([first, follower, successor]).size]).toEqual([first, 3]);
   const plan = toReproductionPlan(played, played.history, { checker: 'linearizable', shape: '', because: '' });

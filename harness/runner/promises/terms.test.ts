@@ -25,7 +25,12 @@ test.each([
   ['a failover', 'n1 leads 1 500, n2 leads 2 500, n1 leads 1 500, n1 follows 2 500', [], []],
   ['a role and a term from two moments', 'n1 leads 1 500, n2 leads 2 500, n1 leads 2 100', [], []],
   ['a term that was lost before its sync', 'n1 follows 1 2000, n1 asks 2 100, n1 follows 1 2000', [], []],
-  ['a default during the start', 'n1 leads 1 500, n1 follows 0 3000, n1 follows 1 500, n1 leads 2 500', [], ['term-never-falls']],
+  [
+    'a default during the start',
+    'n1 leads 1 500, n1 follows 0 3000, n1 follows 1 500, n1 leads 2 500',
+    [],
+    ['term-never-falls'],
+  ],
   ['a member that joins anew', 'n1 leads 5 500, operator remove, n1 follows 1 2000', [], ['term-never-falls']],
   ['two leaders', 'n1 leads 1 500, n2 leads 1 500', ['term-leaders'], []],
   ['a second election in one term', 'n1 leads 1 500, n1 follows 0 100, n1 leads 1 500', ['terms'], []],
