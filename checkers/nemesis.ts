@@ -11,6 +11,7 @@ import {
   fieldsIn,
   HEAL_ALL,
   isHealing,
+  LOAD_OVER,
   nemesisValue,
   outcomesIn,
 } from '../histories/faults.ts';
@@ -118,9 +119,6 @@ export const recoveryOver = (lateMs: number) => ({
   f: RECOVERY_OVER,
   value: { phase: 'done', ...(lateMs > 0 ? { lateMs } : {}) },
 });
-
-/** The event of a nemesis that ends the load before its time limit. */
-export const LOAD_OVER = { f: 'load-over', value: { phase: 'done' } };
 
 export const loadOverNs = <V extends Vocabulary>(history: readonly Op<V>[]): number | undefined =>
   history.findLast((op) => op.process === 'nemesis' && op.f === LOAD_OVER.f)?.time;

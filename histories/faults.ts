@@ -71,6 +71,9 @@ export const beginsFault = ({ phase }: FaultEvent): boolean => phase === 'start'
 /** The function of the events before (`start`) and after (`done`) the healing of all faults. */
 export const HEAL_ALL = 'heal-all';
 
+/** The event of a nemesis that ends the load before its time limit. */
+export const LOAD_OVER = { f: 'load-over', value: { phase: 'done' } };
+
 /** Whether this is one of the two events around the healing, or that one which `phase` names. */
 export const isHealing = <V extends Vocabulary>(op: Op<V>, phase?: 'start' | 'done'): boolean =>
   op.f === HEAL_ALL && op.process === 'nemesis' && (phase === undefined || nemesisValue(op)?.phase === phase);

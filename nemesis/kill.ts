@@ -98,7 +98,7 @@ function gracefulNemesis(shape = '', services?: readonly NamedService[]): Nemesi
       const ended = nodes.filter((_, index) => ends[index] === 'ended');
       const killed = nodes.filter((_, index) => ends[index] === 'killed');
       const effects = killed.length > 0 && { effects: { 'nodes killed at the limit': killed.length } };
-      return { bites: ended.length + killed.length, detail: { ended, killed }, ...effects };
+      return { bites: ended.length + killed.length, detail: { stopped: ended, killed }, ...effects };
     },
   };
 }

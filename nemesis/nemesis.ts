@@ -186,3 +186,16 @@ export interface NemesisFamily<C extends FaultKind = FaultKind> {
    */
   of(shape?: string, services?: readonly NamedService[]): Nemesis<C> | undefined;
 }
+
+/** @internal */
+interface PossibleTrial {
+  readonly name: string;
+  readonly fewestNodes: number;
+  /** Without the probe. */
+  readonly faults: readonly Nemesis[];
+}
+
+/** @internal The family `trials` of one target. */
+export interface TrialsFamily extends NemesisFamily {
+  readonly trials: readonly PossibleTrial[];
+}

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../harness/core/random.ts';
 import type { NodeId } from '../targets/runtime.ts';
-import type { ClusterView } from './nemesis.ts';
+import type { Progress } from './waits.ts';
 
 /** A name comes before those that it contains. */
 const ROLES = ['former-leader', 'leader', 'follower', 'victim', 'bystanders'] as const;
@@ -22,7 +22,14 @@ export interface RoundMemory {
   readonly victim?: NodeId | undefined;
 }
 
-type View = Pick<ClusterView, 'nodes' | 'primaries' | 'members' | 'progress' | 'roles'>;
+/** A part of `ClusterView`. */
+interface View {
+  readonly nodes: readonly NodeId[];
+  readonly primaries: readonly NodeId[];
+  readonly members?: readonly NodeId[];
+  readonly progress?: Progress | undefined;
+  readonly roles?: Roles;
+}
 
 export const isRole = (word: string): word is Role => ROLES.some((role) => role === word);
 export const rolesIn = (name: string): readonly string[] => name.match(ROLE) ?? [];

@@ -3,9 +3,10 @@
  * Each fault is an ordinary decision of the built-in nemesis that it names, and is recorded under that name. So reports
  * and reproductions do not know scenarios. Only the healing has the scenario's name, with the rounds that counted.
  */
-import { LOAD_OVER } from '../checkers/nemesis.ts';
+
 import type { Random } from '../harness/core/random.ts';
 import { count, duration } from '../harness/core/wording.ts';
+import { LOAD_OVER } from '../histories/faults.ts';
 import { trialEvent, waitEvent } from '../histories/trials.ts';
 import { familyOf, fieldsOf, isStop, textOf } from './decision.ts';
 import { type NemesisFamilies, nodesNamedBy } from './index.ts';
@@ -16,7 +17,7 @@ import { type FaultMove, type Move, movesOf, type WaitMove } from './scenario-st
 
 /** A wait is a series of decisions, so that other nemeses go on meanwhile. */
 const POLL_MS = 20;
-/** A system without failover would spend all its time in waits. So after one has failed, those during faults are shorter. */
+/** A system without failover would spend all its time in waits. So after a stall, those of trials during faults are shorter. */
 const IMPATIENT_SHARE = 1 / 6;
 
 export interface Round {
@@ -35,7 +36,7 @@ interface State {
   readonly memory: RoundMemory;
   readonly faultMs: number;
   readonly waitingSinceMs?: number | undefined;
-  readonly isImpatient?: boolean;
+  readonly hasStalled?: boolean;
 }
 
 /** Only `f` and `value` are recorded, or else the notes. */
@@ -173,7 +174,8 @@ function playWait(move: WaitMove, state: State, { progress, nodes, primaries }: 
   const leaders = primaries.filter((node) => !out.includes(node));
   const isMet = wait.isMet({ progress, writes, leaders, formerLeader: memory.formerLeader, faultMs });
   const ms = Math.round(progress.nowMs - waitingSinceMs);
-  const { limitMs = progress.limitMs * (state.isImpatient && active.length > 0 ? IMPATIENT_SHARE : 1) } = wait;
+  const isPatient = !isTrial || active.length === 0 || (progress.majorityServes ?? !state.hasStalled);
+  const { limitMs = progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE) } = wait;
   if (!isMet && ms < limitMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
   // A trial sets a limit of its own where a correct system may stall.
   const hasFailed = !isMet && !(isTrial && wait.limitMs !== undefined);
@@ -181,7 +183,7 @@ function playWait(move: WaitMove, state: State, { progress, nodes, primaries }: 
     ...state,
     at: state.at + 1,
     waitingSinceMs: undefined,
-    ...(hasFailed && isTrial && { isImpatient: true }),
+    ...(hasFailed && writes === 0 && { hasStalled: true }),
   };
   return {
     ...noting(next, [waitEvent({ for: wait.text, isMet, ms })], move.waitMs),

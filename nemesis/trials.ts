@@ -5,7 +5,7 @@
 import { UserError } from '../harness/core/errors.ts';
 import { familyOf } from './decision.ts';
 import type { NemesisFamilies } from './index.ts';
-import type { Nemesis, NemesisFamily } from './nemesis.ts';
+import type { Nemesis, RoundCounter, TrialsFamily } from './nemesis.ts';
 import { parseShape } from './parameters.ts';
 import { type Round, scenarioNemesis, stepsIn } from './scenario.ts';
 import { movesOf, StepError } from './scenario-steps.ts';
@@ -107,17 +107,6 @@ const ALL: { readonly [name: string]: Trial } = {
   },
 };
 
-export interface PossibleTrial {
-  readonly name: string;
-  readonly fewestNodes: number;
-  /** Without the probe. */
-  readonly faults: readonly Nemesis[];
-}
-
-export interface TrialsFamily extends NemesisFamily {
-  readonly trials: readonly PossibleTrial[];
-}
-
 /** A target may have its own nemesis of this name. */
 export const isTrials = (name: string, own: NemesisFamilies): boolean =>
   familyOf(name) === TRIALS && !Object.hasOwn(own, TRIALS);
@@ -182,9 +171,11 @@ function trialsNemesis(name: string, rounds: readonly Round[], mostRounds: numbe
   return {
     ...nemesis,
     startsAtOnce: true,
+    bites: 'steps with an effect',
     fewestNodes: Math.max(...rounds.map(({ trial = '' }) => ALL[trial]?.fewestNodes ?? 3)),
     scenario: {
       ...nemesis.scenario,
+      countRounds: effectCounter,
       without: (isImpossible) =>
         trialsNemesis(
           name,
@@ -192,6 +183,17 @@ function trialsNemesis(name: string, rounds: readonly Round[], mostRounds: numbe
           mostRounds,
         ),
     },
+  };
+}
+
+/** Unlike the author of a scenario, trials expect nothing of a system: one without failover meets few of their waits. */
+function effectCounter(): RoundCounter {
+  let bites = 0;
+  return {
+    add(_op, outcome) {
+      bites += Number(outcome.bites > 0);
+    },
+    total: () => ({ bites }),
   };
 }
 

@@ -14,6 +14,8 @@ export interface Progress {
   readonly isReadBack: boolean;
   /** Whether any node has reported that it leads. */
   readonly hasLeaders: boolean;
+  /** The promise `majorityServes` of the target. */
+  readonly majorityServes: boolean | undefined;
   termOf(node: NodeId): number | undefined;
   /** The successful writes that were sent since then, to other nodes than these. */
   writesSince(ms: number, except: readonly NodeId[]): number;

@@ -9,8 +9,7 @@ import type { FieldIn, RunValues } from '../harness/core/options.ts';
 import type { AnyWorkload } from '../harness/workloads/workload.ts';
 import type { Finding } from '../histories/finding.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
-import type { NemesisFamily } from '../nemesis/nemesis.ts';
-import type { TrialsFamily } from '../nemesis/trials.ts';
+import type { NemesisFamily, TrialsFamily } from '../nemesis/nemesis.ts';
 import type { Inspector } from './api-definition.ts';
 import type { AnyClient, ClientError } from './client.ts';
 import type { NamedService } from './named-service.ts';
@@ -182,6 +181,8 @@ export interface Variant {
    * The default is all of them.
    */
   readonly faults?: readonly string[];
+  /** @internal Without `faults`: the families that `promises` excludes, unless the user names them. */
+  readonly fatal?: readonly string[];
   /** The cluster sizes to draw from. The default is any size. */
   readonly nodes?: readonly number[];
   /** Campaigns draw this variant only for runs with zones. */

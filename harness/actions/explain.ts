@@ -68,7 +68,7 @@ export class CauseFinder {
    */
   async find({ run: path, plan, checkers }: TestResult, own?: Target): Promise<Cause | undefined> {
     const failure = failureOf(checkers, plan.reproduction?.failure.checker) ?? failureOf(checkers);
-    if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
+    if (path === null || failure === undefined || !hasCause(failure.checker, plan.env)) return undefined;
     const isReal = plan.env !== DEFAULTS.env;
     if (!isReal && !this.#isOn) return undefined;
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
@@ -102,7 +102,7 @@ export async function causeOfRun(
 ): Promise<Cause | undefined> {
   const cause = warnIfRefused(() => storedCause(run), context.warn);
   if (cause !== undefined && cause.checker === checker) return cause;
-  if (!hasCause(checker)) return undefined;
+  if (!hasCause(checker, String(run.plan.env))) return undefined;
   if (run.plan.env !== DEFAULTS.env) return warnIfRefused(() => recordedCause(run, checker), context.warn);
   if (!isOn || run.plan.inProgram === true) return undefined;
   try {

@@ -13,7 +13,15 @@ import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
-import { type Amount, drawAmount, drawableShapes, type Entry, isFixed, isRealTime } from './entry.ts';
+import {
+  type Amount,
+  DRAWS_WITHOUT_ADVERSARY,
+  drawAmount,
+  drawableShapes,
+  type Entry,
+  isFixed,
+  isRealTime,
+} from './entry.ts';
 import type { Way } from './ways.ts';
 
 export interface FaultDraw {
@@ -89,9 +97,12 @@ export const adversaryOfWay = (means: readonly Means[], { adversarySteps }: Way,
 /** What the adversary may use: what the variant survives, and if the user has named faults, only those. */
 export function meansOf(entry: Entry, variant: Variant, target: Target): readonly Means[] {
   if (isFixed(entry, 'nemeses')) return meansWithin(variant, target, entry.nemeses);
-  // Chosen settings have no variant, and their entry has the faults that the target promises.
-  return meansWithin(entry.settings === null ? variant : { faults: entry.nemeses }, target);
+  return meansWithin(promiseIn(entry, variant), target);
 }
+
+/** Chosen settings have no variant, and their entry has the faults that the target promises. Draws of 0.3.0 ignore that. */
+const promiseIn = ({ settings, draws, nemeses }: Entry, variant: Variant): Partial<Variant> =>
+  settings === null || (draws?.version ?? 0) <= DRAWS_WITHOUT_ADVERSARY ? variant : { faults: nemeses };
 
 /** Throws UserError. */
 function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: Random): string {
@@ -107,7 +118,7 @@ function sureFaults(
 ): readonly string[] {
   const only = way.onlyFault && [{ oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions }];
   return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
-    const names = oneOf.filter((name) => survives(variant, name));
+    const names = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));
     const seconds = isFixed(entry, 'nemesisIntervalSeconds')
       ? drawAmount(intervals, random)
       : Math.ceil((100 * timeLimitSeconds) / decisions) / 100;
@@ -144,14 +155,15 @@ function withInterval(
 /** The faults to draw from. Up to 0.2.0, those of a variant replaced those that the user had named. */
 export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
   const { faults } = variant;
-  if (faults === undefined || !isFixed(entry, 'nemeses')) return faults ?? entry.nemeses;
+  if (!isFixed(entry, 'nemeses')) return faults ?? entry.nemeses.filter((name) => survives(variant, name));
+  if (faults === undefined) return entry.nemeses;
   const narrower = faults.filter((fault) => entry.nemeses.some((name) => fault.startsWith(`${name}:`)));
   return [...entry.nemeses.filter((name) => survives(variant, name)), ...narrower];
 }
 
 /** Whether a nemesis is one of the faults to draw from, or a shape of one. Faults at events come unless the user names some. */
 export const mayDraw = (entry: Entry, variant: Variant, name: string): boolean =>
-  (traitsOf(name).sharpens !== undefined && !isFixed(entry, 'nemeses') && survives(variant, name)) ||
+  (traitsOf(name).sharpens !== undefined && !isFixed(entry, 'nemeses') && survives(promiseIn(entry, variant), name)) ||
   faultsOf(entry, variant).some((fault) => name === fault || name.startsWith(`${fault}:`));
 
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {
@@ -165,7 +177,10 @@ function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random)
     const isListed = faultsOf(entry, variant).some((name) => familyOf(name) === family);
     const all = Object.keys(equals);
     const allowed = Object.entries(equals)
-      .filter(([word, fault]) => survives(variant, `${family}:${word}`) && !families[familyOf(fault)]?.mustBeNamed)
+      .filter(
+        ([word, fault]) =>
+          survives(promiseIn(entry, variant), `${family}:${word}`) && !families[familyOf(fault)]?.mustBeNamed,
+      )
       .map(([word]) => word);
     if (!random.chance(way.sharpFaults ?? 0) || !isOffered || isListed || allowed.length === 0) return [];
     const words = random.chance(0.3) ? [random.pick(allowed)] : allowed.length < all.length ? allowed : [];

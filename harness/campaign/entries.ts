@@ -26,6 +26,7 @@ import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
 import { DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
 import { bugIn, fabricOf, missingFaults, refuseUnknownNodes } from '../plan/plan-of.ts';
+import { survives } from '../plan/survived-faults.ts';
 import {
   AMOUNTS,
   amountsOf,
@@ -189,7 +190,9 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
   const families = nemesesOf(target);
   if (names === undefined || isAll(names)) {
     const ordinary = variantsOf(target).filter(({ isExtreme }) => !isExtreme);
-    const faults = ordinary.map((variant) => variant.faults ?? drawableNemeses(environment, families));
+    const faults = ordinary.map(
+      (variant) => variant.faults ?? drawableNemeses(environment, families).filter((name) => survives(variant, name)),
+    );
     return [...new Set(faults.flat())];
   }
   if (names.length === 0) throw new UserError('nothing is selected: name a nemesis, or none for runs without faults');

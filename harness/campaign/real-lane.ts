@@ -121,9 +121,8 @@ export class RealLane {
   async #withTrialAlone<T extends RealTask>(whole: Finished<T>, runner: Runner | undefined): Promise<Finished<T>> {
     const { task, outcome } = whole;
     const { failedIn, begun = 0 } = outcome?.result?.tested?.trials ?? {};
-    if (outcome === undefined || failedIn === undefined || this.#signal.aborted) return whole;
+    if (outcome === undefined || failedIn === undefined || begun === 1 || this.#signal.aborted) return whole;
     const plan = { ...task.plan, nemesis: trialAlone(task.plan, failedIn) };
-    if (begun === 1) return { ...whole, task: { ...task, plan } };
     const failures = failuresOf(outcome.problems);
     const key = JSON.stringify([task.drawn.entry, failedIn, failures.map(({ shape }) => shape)]);
     if (this.#confirmed.has(key)) return whole;

@@ -107,7 +107,8 @@ export async function beginNight(
     onReplay: ({ name }) => tell(`replaying ${name}`),
     onShrinking({ plan, failure: { checker } }) {
       const planted = plan.bug === null ? '' : ` (${plan.bug})`;
-      if (hasCause(checker)) tell(`shrinking the failures that ${checker} found in ${targetNameIn(plan)}${planted}`);
+      if (hasCause(checker, plan.env))
+        tell(`shrinking the failures that ${checker} found in ${targetNameIn(plan)}${planted}`);
     },
   });
   if (!beginning.skipsReplays) await night.replayKnownBugs();

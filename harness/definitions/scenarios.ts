@@ -3,10 +3,11 @@
 import { diskOfServices } from '../../nemesis/disk.ts';
 import { isBuiltInName, type NemesisFamilies, nemeses, nodesNamedBy } from '../../nemesis/index.ts';
 import { namingServices } from '../../nemesis/named-families.ts';
+import type { TrialsFamily } from '../../nemesis/nemesis.ts';
 import { outsideFamily } from '../../nemesis/outside.ts';
 import { scenarioFamily } from '../../nemesis/scenario.ts';
 import { StepError } from '../../nemesis/scenario-steps.ts';
-import { type TrialsFamily, trialsFamily } from '../../nemesis/trials.ts';
+import { trialsFamily } from '../../nemesis/trials.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
 import { servicesOf } from '../placeholders/named-services.ts';

@@ -12,9 +12,11 @@ import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
 
 /** Whether the variant promises to survive this nemesis. */
-export function survives({ faults }: Partial<Variant>, name: string): boolean {
-  if (faults === undefined) return true;
-  const isListed = (one: string): boolean => faults.some((fault) => one === fault || one.startsWith(`${fault}:`));
+export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {
+  if (faults === undefined && fatal === undefined) return true;
+  const isListed = (one: string): boolean =>
+    faults?.some((fault) => one === fault || one.startsWith(`${fault}:`)) ??
+    !(fatal?.includes(familyOf(one)) || traitsOf(one).sharpens);
   if (isListed(name)) return true;
   const equals = Object.entries(traitsOf(name).sharpens ?? {});
   const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));
@@ -41,7 +43,7 @@ export function meansWithin(
     const ordinary = ORDINARY_FAULTS[means];
     if (named?.some((name) => meansFor(name).includes(means)) === false) return false;
     if (isReplaced(ordinary) || nemesesFor([means]).some(({ name }) => isReplaced(name))) return false;
-    if (promise.faults === undefined) return !families[familyOf(ordinary)]?.mustBeNamed;
+    if (promise.faults === undefined) return !families[familyOf(ordinary)]?.mustBeNamed && survives(promise, ordinary);
     const isListed = promise.faults.some((name) => isAdversary(name) && meansFor(name).includes(means));
     return isListed || survives(promise, `${ADVERSARY}:${means}`);
   });
@@ -87,7 +89,8 @@ export function trialsWithin(
     )
     .filter(({ name, faults }) => isAllowed(trialsWith([name])) || faults.every((fault) => isAllowed(fault.name)))
     .map(({ name }) => name);
-  const probes = offers.has('pause') && (isAllowed(PROBE_FAULT) || isAllowed(TRIALS));
+  const probes =
+    target.promises?.majorityServes !== false && offers.has('pause') && (isAllowed(PROBE_FAULT) || isAllowed(TRIALS));
   return names.length === 0 || probes ? names : [...names, NO_PROBE];
 }
 

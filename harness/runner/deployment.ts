@@ -79,10 +79,14 @@ export async function deploy<T>(
   const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
   const needsStatus = waits.length > 0 || target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
+  const polled = new Map<NodeId, NodeStatus>();
   let cluster: Cluster | undefined;
   const onStatus = (node: NodeId, status: NodeStatus): void => {
     leaders.see(node, status);
-    if (cluster !== undefined) terms?.see(node, status, cluster.clock.now());
+    // The status of a service is repeated until its next poll is answered.
+    const isNew = program.kind !== 'service' || polled.get(node) !== status;
+    polled.set(node, status);
+    if (cluster !== undefined && isNew) terms?.see(node, status, cluster.clock.now());
     if (status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
   };
   const deployment = environment.deploy({

@@ -4,8 +4,7 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
-import { LOAD_OVER } from '../../checkers/nemesis.ts';
-import { faultEventOf } from '../../histories/faults.ts';
+import { faultEventOf, LOAD_OVER } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';

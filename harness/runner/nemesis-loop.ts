@@ -4,8 +4,7 @@
  * the run.
  */
 
-import { LOAD_OVER } from '../../checkers/nemesis.ts';
-import { HEAL_ALL } from '../../histories/faults.ts';
+import { HEAL_ALL, LOAD_OVER } from '../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../nemesis/cue.ts';
 import { textOf } from '../../nemesis/decision.ts';
 import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
@@ -104,7 +103,10 @@ export class NemesisLoop {
       }
     };
     const healed = ({ name }: Nemesis, outcome: FaultOutcome): void => {
-      for (const rounds of this.#rounds.values()) rounds.add({ f: `heal-${name}`, value: { nemesis: name } }, outcome);
+      for (const one of this.#options.nemeses.filter(({ scenario }) =>
+        scenario?.steps.some((step) => step.name === name),
+      ))
+        this.#rounds.get(one.name)?.add({ f: `heal-${name}`, value: { nemesis: name } }, outcome);
       this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
     };
     const triggered = this.#triggered.finished();

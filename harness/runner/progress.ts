@@ -45,6 +45,10 @@ export class ClusterProgress implements Progress {
     return this.#sources.isReadBack();
   }
 
+  get majorityServes(): boolean | undefined {
+    return this.#sources.test.target.promises?.majorityServes;
+  }
+
   get hasLeaders(): boolean {
     return this.#sources.hasLeaders();
   }

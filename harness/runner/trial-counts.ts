@@ -1,9 +1,12 @@
 /** Counts the trials of a run, and finds the one in which it failed. */
+
+import type { Verdict } from '../../checkers/checker.ts';
 import { isFinding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import { type RecordedTrial, trialsIn } from '../../histories/trials.ts';
 import { NEW_LEADER, SERVICE } from '../../nemesis/waits.ts';
-import { notValid, type Verdicts } from './result.ts';
+
+type Verdicts = { readonly [checker: string]: Verdict };
 
 /** What the nemesis `trials` has done. */
 export interface TrialCounts {
@@ -29,7 +32,7 @@ export function trialCounts(history: readonly Op[], verdicts: Verdicts, hasLeade
 }
 
 function violationNs(verdicts: Verdicts): number | undefined {
-  const [[, verdict] = []] = notValid(verdicts);
+  const verdict = Object.values(verdicts).find(({ valid }) => valid === false);
   if (verdict?.valid !== false) return undefined;
   const { timeNs, operations = [] } = isFinding(verdict.finding) ? verdict.finding : {};
   return timeNs ?? operations.findLast(({ role }) => role === 'culprit')?.fromNs ?? Number.POSITIVE_INFINITY;

@@ -3,8 +3,12 @@ import { expect, test } from 'vitest';
 import { decisionsIn } from '../../histories/faults.ts';
 import { trialsIn } from '../../histories/trials.ts';
 import { raft } from '../../targets/raft/index.ts';
+import type { Runtime } from '../../targets/runtime.ts';
+import type { RunOptions } from '../../targets/target.ts';
 import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
+import { RealLane, type RealTask } from '../campaign/real-lane.ts';
+import { Sandbox } from '../testing/cli.ts';
 import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -31,8 +35,8 @@ test('a correct Raft completes every trial, and keeps its promises', async () =>
 
 test.each([
   [CONSENSUS, false, []],
-  [{}, 'unknown', ['standstill']],
-  [{ promises: { majorityServes: false } }, 'unknown', []],
+  [{}, true, ['standstill']],
+  [{ promises: { majorityServes: false } }, true, []],
 ])('a leader that needs all followers, with %j', async (fields, valid, warnings) => {
   const { result } = await run(fields, 'trials:kill-leader+rounds=1', { bug: ['leader-not-counted'] });
   expect([result.valid, Object.keys(result.tested?.warnings ?? {})]).toEqual([valid, warnings]);
@@ -40,7 +44,7 @@ test.each([
 
 test('a node that hears no peer after its restart is named', async () => {
   const started = new Set();
-  const start = (runtime, options) => {
+  const start = (runtime: Runtime, options: RunOptions) => {
     const isRestart = started.has(runtime.self);
     started.add(runtime.self);
     return isRestart ? { status: () => ({ role: 'follower', primary: false }) } : raft.start?.(runtime, options);
@@ -51,6 +55,12 @@ test('a node that hears no peer after its restart is named', async () => {
   const { nodes } = Object(decisionsIn(history)[0]?.decision);
   expect(result.checkers.majority).toMatchObject({ finding: { kind: 'replica-left-behind', nodes } });
   expect(result.tested?.trials?.failedIn).toBe('kill-leader');
+  started.clear();
+  const patient = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', { opTimeoutSeconds: 5 });
+  expect(patient.result.checkers.majority?.valid).toBe('unknown');
+  started.clear();
+  const stopped = await run({ start }, 'kill:graceful+all@1', { timeLimitSeconds: 2 });
+  expect(stopped.result.checkers.liveness?.valid).toBe(false);
 });
 
 test.each([['kill:majority'], ['partition:n1-n2+n1-n3+n2-n3'], ['pause:n1', 'disk:full+n2']])(
@@ -77,7 +87,7 @@ test('roles follow the failover, and the reproduction has the same faults', asyn
   ];
   const played = await play('wait for leader', ...steps, 'operator:snapshot+leader', 'wait for service');
   expect(played.result.valid).toBe(true);
-  const victimsIn = ({ history }) =>
+  const victimsIn = ({ history }: Pick<typeof played, 'history'>) =>
     decisionsIn(history).flatMap(({ phase, decision }) => (phase === 'stop' ? [] : Object(decision).nodes));
   const [first, former, follower, successor] = victimsIn(played);
   expect([former, new Set([first, follower, successor]).size]).toEqual([first, 3]);
@@ -89,7 +99,7 @@ test.each([
   ['(up)', true],
   ['u.', 'unknown'],
 ])('a wait for the text %s in a log gives %s', async (text, valid) => {
-  const start = (runtime, options) => {
+  const start = (runtime: Runtime, options: RunOptions) => {
     runtime.log('node is (up)');
     return raft.start?.(runtime, options);
   };
@@ -107,6 +117,25 @@ test.each([
   await expect(play('kill:n1', step)).rejects.toThrow(message);
 });
 
+const sandbox = new Sandbox();
+
+test('a failed trial is repeated alone, and that run is kept', async () => {
+  const { plan } = await tinyRun('raft', {
+    nodes: 3,
+    nemesis: 'trials:transfer+power-failure+rounds=2',
+    bug: ['log-not-synced'],
+    timeLimitSeconds: 30,
+    failFast: true,
+  });
+  const lane = new RealLane({ jobs: 1, store: sandbox.path('store'), signal: new AbortController().signal });
+  const kept: unknown[] = [];
+  await lane.run<RealTask>([{ plan, drawn: { entry: 0 }, nemeses: [] }], {
+    mayBegin: () => true,
+    onFinished: async ({ task, outcome }) => void kept.push(task.stored?.result?.plan.nemesis, outcome?.valid),
+  });
+  expect(kept).toEqual(['trials:power-failure+rounds=5', false]);
+});
+
 async function drawn(fields: object, request: object) {
   const { target } = await run(fields, 'none', { timeLimitSeconds: 0.1 });
   const campaign = { seed: 1, entries: entriesOf({ env: ['local'], runs: 30, ...request }, () => '', target) };
@@ -121,5 +150,8 @@ test('a campaign on real nodes begins with the isolated leader, and keeps runs b
 
 test('it has only the faults that the user names, and that the target survives', async () => {
   expect((await drawn({}, { nemesis: ['kill'] }))[0]).toMatch(/^trials:kill-leader\+kill-all\+.*no-probe$/);
-  expect((await drawn({ promises: { survivesRestart: false } }, {})).join()).not.toMatch(/kill|disk|power|torn/);
+  const inMemory = { promises: { survivesRestart: false } };
+  for (const request of [{}, { settings: { 'batch-entries': [4] } }])
+    expect((await drawn(inMemory, request)).join()).not.toMatch(/kill|disk|power|torn/);
+  expect((await drawn(inMemory, { nemesis: ['kill'] }))[0]).toMatch(/kill-all/);
 });

@@ -46,7 +46,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
   sighting.isExamined = true;
   try {
     if (isSimulated(plan)) sighting.run ??= await storedRun(plan, options);
-    if (sighting.run === null || !hasCause(failure.checker)) return spent;
+    if (sighting.run === null || !hasCause(failure.checker, plan.env)) return spent;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const known = proves && plan.reproduction && { ...plan, reproduction: { ...plan.reproduction, failure } };
     const stored = ofShard === undefined ? undefined : storedReproduction(run, target.file && target);

@@ -37,7 +37,9 @@ export async function probeFormerVictims(probing: Probing): Promise<void> {
     majority,
     context,
   } = probing;
-  if (!OWN_CLUSTERS.includes(plan.env) || !workload.independent || workload.companion || target.services) return;
+  // The load begins anew, and a set or a queue might refuse an element that it has seen.
+  const mayRepeat = workload.independent && workload.readsOf && !workload.companion;
+  if (!OWN_CLUSTERS.includes(plan.env) || !mayRepeat || target.services) return;
   for (const victim of majority.unproven) {
     const view = cluster.view();
     const hasTerms = view.primaries.length === 1 && cluster.status(victim)?.term !== undefined;

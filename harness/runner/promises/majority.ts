@@ -45,7 +45,8 @@ export class MajorityService {
   #latestVictims: readonly NodeId[] = [];
   #faultMs = 0;
   #hasServed = false;
-  #doubt: string | undefined;
+  #hasDamage = false;
+  #membersChangedMs: number | undefined;
 
   constructor(options: MajorityOptions) {
     this.#options = options;
@@ -60,8 +61,8 @@ export class MajorityService {
     if (event !== undefined) this.#faultMs = nsToMs(op.time);
     if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
       const fault = { f: event.f, value: event.decision };
-      if (isChangeOfMembers(fault) || classOf(fault) === FAULTY_DISK)
-        this.#doubt = 'This is only a warning, because members had changed, or a disk was damaged.';
+      if (isChangeOfMembers(fault)) this.#membersChangedMs = this.#faultMs;
+      this.#hasDamage ||= classOf(fault) === FAULTY_DISK;
       const { out } = outageOf(fault, this.#options.cluster.view().nodes);
       if (out.length > 0) this.#latestVictims = out;
       for (const node of out) this.unproven.add(node);
@@ -86,7 +87,7 @@ export class MajorityService {
   }
 
   judge({ progress, sinceMs, out, probed }: Silence): void {
-    const { findings, cluster, contacts, latenessMs } = this.#options;
+    const { findings, cluster, contacts } = this.#options;
     const { nodes, members = nodes, up } = cluster.view();
     const majority = members.filter((node) => up.includes(node) && !out.includes(node));
     if (majority.length < majorityOf(members.length) || !this.#hasServed) return;
@@ -98,7 +99,6 @@ export class MajorityService {
     const ms = Math.round(progress.nowMs - sinceMs);
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
-    if (!asked.every((node) => progress.hasFailedSince(sinceMs + ms / 2, node))) return;
     const silence = `${joinNames(majority)} accepted no write for ${duration(ms)} from ${at(msToNs(sinceMs))} on`;
     const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(progress.nowMs)) };
     const without =
@@ -113,11 +113,25 @@ export class MajorityService {
             parts,
           )
         : invalid('standstill', `Standstill: ${silence}, although ${without}.`, parts);
-    const busy =
-      latenessMs() > MOST_LATENESS_MS
-        ? 'This is only a warning, because this machine was too busy to be sure.'
-        : undefined;
-    findings.broken('majorityServes', violation, this.#doubt ?? busy);
+    const doubt = this.#doubtAbout({ progress, sinceMs }, asked);
+    if (doubt === undefined) findings.broken('majorityServes', violation);
+    else findings.undecided('majorityServes', violation, `That proves nothing, because ${doubt}.`);
     this.unproven.clear();
+  }
+
+  #doubtAbout(
+    { progress, sinceMs }: Pick<Silence, 'progress' | 'sinceMs'>,
+    nodes: readonly NodeId[],
+  ): string | undefined {
+    const [{ cluster, latenessMs }, changedMs] = [this.#options, this.#membersChangedMs];
+    if (this.#hasDamage) return 'a disk was damaged';
+    if (changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < progress.limitMs))
+      return 'a change of members may not have been finished';
+    if (latenessMs() > MOST_LATENESS_MS) return 'this machine was too busy';
+    const unasked = nodes.find((node) => !progress.hasFailedSince((sinceMs + progress.nowMs) / 2, node));
+    return (
+      unasked &&
+      `no request to ${unasked} began and failed in the second half of that time: raise --recovery or --concurrency`
+    );
   }
 }

@@ -33,7 +33,8 @@ export class ReportedTerms {
   readonly #fallen = new Map<NodeId, Report>();
   readonly #leaders = new Map<number, { readonly node: NodeId; readonly sinceNs: number }>();
   #faultNs = 0;
-  #doubt: string | undefined;
+  /** A removed member comes back without its data, and a damaged disk may lose a term. */
+  readonly #emptied = new Set<NodeId>();
 
   constructor(findings: PromiseFindings) {
     this.#findings = findings;
@@ -47,8 +48,11 @@ export class ReportedTerms {
     if (f === undefined || fieldsIn(decision) === undefined) return;
     this.#faultNs = op.time;
     const fault = { f, value: decision ?? null };
-    if (isChangeOfMembers(fault) || classOf(fault) === FAULTY_DISK)
-      this.#doubt = 'This is only a warning, because a change of members or a damaged disk may have emptied a node.';
+    const { nodes } = fieldsIn(decision) ?? {};
+    for (const node of this.#latest.keys()) {
+      const isNamed = Array.isArray(nodes) && nodes.includes(node);
+      if (isNamed ? classOf(fault) === FAULTY_DISK : isChangeOfMembers(fault)) this.#emptied.add(node);
+    }
   }
 
   see(node: NodeId, { term, primary }: NodeStatus, nowNs: number): void {
@@ -59,7 +63,7 @@ export class ReportedTerms {
     const leads = primary && nowNs - report.sinceNs >= STEADY_NS;
     if (leads) this.#seeLeader(node, report);
     const isCalm = nowNs - Math.max(report.sinceNs, this.#faultNs) >= STORED_NS && this.#timeline.active.length === 0;
-    this.#seeTerm(node, report, leads || isCalm);
+    if (!this.#emptied.has(node)) this.#seeTerm(node, report, leads || isCalm);
   }
 
   #seeLeader(node: NodeId, { term, sinceNs }: Report): void {
@@ -88,7 +92,7 @@ export class ReportedTerms {
     const then = isProven && primary ? ` Then it led in term ${term}.` : '';
     const headline = `A term fell: ${node} reported term ${stored.term} at ${at(stored.sinceNs)}, and term ${fall.term} at ${at(fall.sinceNs)}.${then}`;
     const violation = invalid('term-never-falls', headline, { nodes: [node], timeNs: fall.sinceNs });
-    this.#findings.broken('risingTerms', violation, this.#doubt ?? (isProven ? undefined : STARTING));
+    this.#findings.broken('risingTerms', violation, isProven ? undefined : STARTING);
     if (term === stored.term && isSettled) this.#fallen.delete(node);
   }
 }

@@ -2,6 +2,8 @@
  * Collects the broken promises of a cluster. One that the target has made is a violation. One of which it says nothing is a
  * warning, because many correct systems have no failover, or a term for each shard.
  */
+
+import type { Verdict } from '../../../checkers/checker.ts';
 import { type Violation, withAdvice } from '../../../checkers/violation.ts';
 import { faultsIn } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';
@@ -28,6 +30,7 @@ export class PromiseFindings {
   readonly #promises: Promises;
   readonly #checked = new Set<Checked>();
   readonly #violations = new Map<Checked, Violation>();
+  readonly #unknown = new Map<Checked, Verdict>();
   readonly #warnings = new Map<string, string>();
 
   constructor(promises: Promises = {}) {
@@ -54,10 +57,20 @@ export class PromiseFindings {
     else this.#warnings.set(finding.kind, `${because} ${doubt ?? advice}`);
   }
 
+  /** As a doubt, but a promise that was made cannot be called kept. */
+  undecided(promise: Checked, violation: Violation, doubt: string): void {
+    if (this.#promises[promise])
+      this.#unknown.set(promise, { valid: 'unknown', because: `${violation.because} ${doubt}` });
+    else this.broken(promise, violation, doubt);
+  }
+
   get verdicts(): Verdicts {
     const judged = this.#made.filter((promise) => this.#isJudged(promise));
     return Object.fromEntries(
-      judged.map((promise) => [PROMISE_CHECKERS[promise], this.#violations.get(promise) ?? { valid: true }]),
+      judged.map((promise) => [
+        PROMISE_CHECKERS[promise],
+        this.#violations.get(promise) ?? this.#unknown.get(promise) ?? { valid: true },
+      ]),
     );
   }
 
@@ -80,7 +93,7 @@ export class PromiseFindings {
   }
 
   #isJudged(promise: Checked): boolean {
-    return this.#checked.has(promise) || this.#violations.has(promise);
+    return this.#checked.has(promise) || this.#violations.has(promise) || this.#unknown.has(promise);
   }
 }
 

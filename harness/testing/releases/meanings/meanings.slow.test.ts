@@ -48,13 +48,9 @@ async function resultOf(file: string, flags?: string) {
 }
 
 describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing }) => {
-  test.skipIf(missing)(
-    'has its verdict, and names a changed meaning',
-    inGate(/chain|f-logger|form\.mjs|tmpdir/),
-    async () => {
-      expect(await resultOf(file, flags)).toEqual([now, notes]);
-    },
-  );
+  test.skipIf(missing)('has its verdict, and names a changed meaning', async () => {
+    expect(await resultOf(file, flags)).toEqual([now, notes]);
+  });
 
   for (const [release, code] of [
     ['0.2.0', old],
@@ -63,7 +59,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     if (notes !== undefined) {
       test(
         `has the verdict of ${release} with writtenFor, and no note`,
-        inGate(/one-node|chain.*verdict of 0\.2\.0/),
+        inGate(/verdict of 0\.2\.0|one-node/),
         async () => {
           expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
         },
