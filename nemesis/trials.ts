@@ -149,6 +149,11 @@ export function trialsFamily(families: NemesisFamilies): TrialsFamily {
     trials,
     of(text) {
       const shape = parseShape(text, grammar);
+      const lacking = text?.split('+').find((word) => Object.hasOwn(ALL, word) && !names.includes(word));
+      if (lacking !== undefined)
+        throw new UserError(
+          `this target cannot play the trial ${lacking} (${ALL[lacking]?.steps.join(', ')}): add that to its operator, or choose another trial`,
+        );
       if (shape === undefined || names.length === 0) return undefined;
       const [name, { rounds: most }] = [trialsWith(text === undefined ? [] : [text]), shape.numbers];
       if (!Number.isInteger(most ?? 1)) throw new UserError(`nemesis "${name}": rounds must be a whole number`);
@@ -197,13 +202,13 @@ function effectCounter(): RoundCounter {
   };
 }
 
-/** The first waits leave writes that the fault can lose, and a term that has been reported long enough to count. */
+/** The first waits leave writes that the fault can lose, and let the status show the leader and its term. */
 function roundOf(trial: string, families: NemesisFamilies, probes: boolean): Round {
   const { steps = [], hasVictim } = ALL[trial] ?? {};
   const heals = movesOf(steps, families).some(({ phase }) => phase === 'start') ? ['heal all'] : [];
   const all = [
     'wait for 5 writes',
-    ...(hasVictim ? [] : ['wait 0.3']),
+    'wait 0.3',
     ...steps,
     ...heals,
     'wait for service',

@@ -125,6 +125,7 @@ export class LiveRun {
       test,
       cluster,
       loggedMs,
+      contactOf: (process: number) => contactOf(test, process),
       isReadBack: () => !this.#readBack?.due.length,
       hasLeaders: () => leaders.count !== undefined,
     };

@@ -21,6 +21,7 @@ import type { Json } from '../core/json.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
+import type { ClusterProgress } from './progress.ts';
 import { TriggeredFaults } from './triggered-faults.ts';
 
 interface NemesisLoopOptions extends RandomScheduleOptions {
@@ -32,7 +33,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
   /** Needed by scenarios that wait for the cluster. */
-  readonly progress?: ClusterView['progress'];
+  readonly progress?: ClusterProgress | undefined;
   endLoad?(): void;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
@@ -145,6 +146,8 @@ export class NemesisLoop {
     const notes = scenario?.notesOf?.(op);
     if (notes === undefined) return false;
     this.#rounds.get(name)?.add(op, { bites: 0 });
+    const { progress, visit } = this.#options;
+    if (notes.length === 0 && visit !== undefined) progress?.visitIdleNodes((node) => visit(node, 'write'));
     for (const note of notes) {
       if (note === LOAD_OVER) this.#options.endLoad?.();
       else this.#options.recorder.record({ process: 'nemesis', type: 'info', ...note });

@@ -5,7 +5,11 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Test } from '../plan/test.ts';
-import { contactOf } from './contacts.ts';
+import { contactsOf } from './contacts.ts';
+
+const VISIT_EVERY_MS = 300;
+/** A node that does not answer gets so many visitors within the limit of a wait. */
+const UNANSWERED_VISITS = 8;
 
 interface Answer {
   readonly node: NodeId;
@@ -18,6 +22,7 @@ interface Answer {
 interface Sources {
   readonly test: Test;
   readonly cluster: Cluster;
+  contactOf(process: number): NodeId;
   isReadBack(): boolean;
   hasLeaders(): boolean;
   /** When each awaited text was last logged. */
@@ -28,6 +33,7 @@ export class ClusterProgress implements Progress {
   readonly #sources: Sources;
   readonly #invokedMs = new Map<number, number>();
   readonly #answers: Answer[] = [];
+  readonly #nextVisitMs = new Map<NodeId, number>();
 
   constructor(sources: Sources) {
     this.#sources = sources;
@@ -66,7 +72,7 @@ export class ClusterProgress implements Progress {
       !test.workload.independent?.reads.includes(f),
     ];
     this.#invokedMs.delete(process);
-    this.#answers.push({ node: contactOf(test, process), invokedMs, endedMs, isOk: type === 'ok', isWrite });
+    this.#answers.push({ node: this.#sources.contactOf(process), invokedMs, endedMs, isOk: type === 'ok', isWrite });
   }
 
   termOf(node: NodeId): number | undefined {
@@ -77,9 +83,26 @@ export class ClusterProgress implements Progress {
     return this.#since(ms).filter(({ isOk, isWrite, node }) => isOk && isWrite && !except.includes(node)).length;
   }
 
-  /** Whether this node was sent an operation since then, which did not succeed. */
+  /** Whether this node was sent an operation since then, which did not succeed, or has been open for half of that time. */
   hasFailedSince(ms: number, node: NodeId): boolean {
+    const open = [...this.#invokedMs].filter(([, atMs]) => atMs >= ms && atMs <= (ms + this.nowMs) / 2);
+    if (open.some(([process]) => this.#sources.contactOf(process) === node)) return true;
     return this.#since(ms).some((answer) => !answer.isOk && answer.node === node);
+  }
+
+  /** Call this during a wait. Clients avoid a node that has refused them, and would notice a new leader only seconds later. */
+  visitIdleNodes(write: (node: NodeId) => Promise<unknown>): void {
+    const [{ test, cluster }, { nowMs }] = [this.#sources, this];
+    const { up, paused } = cluster.view();
+    const busy = this.#since(nowMs - VISIT_EVERY_MS)
+      .filter(({ isOk, isWrite }) => isOk && isWrite)
+      .map(({ node }) => node);
+    for (const node of contactsOf(test)) {
+      const isIdle = up.includes(node) && !paused.includes(node) && !busy.includes(node);
+      if (!isIdle || nowMs < (this.#nextVisitMs.get(node) ?? 0)) continue;
+      this.#nextVisitMs.set(node, nowMs + this.limitMs / UNANSWERED_VISITS);
+      void write(node).then(() => this.#nextVisitMs.set(node, nowMs + VISIT_EVERY_MS));
+    }
   }
 
   hasLogged(text: string, sinceMs: number): boolean {

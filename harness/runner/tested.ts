@@ -159,7 +159,7 @@ const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
   plan.env === 'sim' || plan.env === 'local' ? (target.blindSpots?.(plan.settings) ?? []) : [];
 
 const LOW_SUCCESS_SHARE = 0.1;
-const FEW_TRIALS = 3;
+const FEW_TRIALS = 2;
 
 /** Trials that complete spend much of their time in elections. */
 function warningOf(served: Served | undefined, trials: TrialCounts | undefined): Pick<Tested, 'warning'> {

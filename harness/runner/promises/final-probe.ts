@@ -12,6 +12,7 @@ import type { Cluster } from '../../environments/environment.ts';
 import { clients } from '../../generators/threads.ts';
 import { stagger } from '../../generators/timing.ts';
 import type { Test } from '../../plan/test.ts';
+import { contactsOf } from '../contacts.ts';
 import { Interpreter, Recorder } from '../interpreter.ts';
 import { openClient } from '../open-client.ts';
 import type { RunContext } from '../phases.ts';
@@ -19,6 +20,7 @@ import { ClusterProgress } from '../progress.ts';
 import type { MajorityService } from './majority.ts';
 
 const STEP_NS = msToNs(20);
+const ATTEMPTS = 4;
 /** The run has made these nodes, so nobody else needs them. */
 const OWN_CLUSTERS = ['local', 'docker', 'ssh'];
 
@@ -57,22 +59,20 @@ async function probe(
   out: readonly NodeId[],
   { test, cluster, majority, context }: Probing,
 ): Promise<boolean> {
-  const [
-    {
-      clock,
-      faults: { pause },
-    },
-    { timeoutSeconds },
-  ] = [cluster, context.recovery];
-  if (pause === undefined) return false;
-  const progress = new ClusterProgress({ test, cluster, isReadBack: () => true, hasLeaders: () => true });
+  const [{ clock }, { pause }, { concurrency, recoverySeconds }] = [cluster, cluster.faults, test.plan];
+  const contacts = contactsOf(test).filter((node) => !out.includes(node));
+  if (pause === undefined || contacts.length === 0) return false;
+  const timeoutSeconds = Math.min(context.recovery.timeoutSeconds, recoverySeconds / ATTEMPTS);
+  const contactOf = (process: number): NodeId => contacts[(process % concurrency) % contacts.length] ?? victim;
+  const progress = new ClusterProgress({ test, cluster, contactOf, isReadBack: () => true, hasLeaders: () => true });
   const interpreter = new Interpreter({
     clock,
     recorder: new Recorder({ now: () => clock.now(), sink: (op) => progress.record(op) }),
-    concurrency: test.plan.concurrency,
+    concurrency,
     random: randomOf(test.plan.seed).fork(`probe/${victim}`),
     clientTimeoutNs: () => secondsToNs(2 * timeoutSeconds),
-    openClient: (process) => openClient({ test, cluster, companion: undefined }, process, { timeoutSeconds }),
+    openClient: (process) =>
+      openClient({ test, cluster, companion: undefined }, process, { timeoutSeconds, movedTo: contactOf(process) }),
   });
   try {
     await actOnAll(out, (node) => pause.pause(node));

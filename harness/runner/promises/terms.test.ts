@@ -32,6 +32,7 @@ test.each([
     ['term-never-falls'],
   ],
   ['a member that joins anew', 'n1 leads 5 500, operator remove, n1 follows 1 2000', [], []],
+  ['a new leader of an old term', 'n1 leads 2 500, n1 follows 0 100, n3 leads 1 300, n1 follows 1 100', ['terms'], []],
   ['two leaders', 'n1 leads 1 500, n2 leads 1 500', ['term-leaders'], []],
   ['a second election in one term', 'n1 leads 1 500, n1 follows 0 100, n1 leads 1 500', ['terms'], []],
   ['a node that stays in an old term', 'n1 follows 5 2000, n1 follows 2 2000', ['terms'], []],

@@ -32,6 +32,7 @@ export class ReportedTerms {
   /** The nodes that have reported a lower term than that, and not yet caught up. */
   readonly #fallen = new Map<NodeId, Report>();
   readonly #leaders = new Map<number, { readonly node: NodeId; readonly sinceNs: number }>();
+  #newestLeader: Report | undefined;
   #faultNs = 0;
   /** A removed member comes back without its data, and a damaged disk may lose a term. */
   readonly #emptied = new Set<NodeId>();
@@ -62,6 +63,7 @@ export class ReportedTerms {
     this.#latest.set(node, report);
     const leads = primary && nowNs - report.sinceNs >= STEADY_NS;
     if (leads) this.#seeLeader(node, report);
+    if (leads && report.sinceNs > (this.#newestLeader?.sinceNs ?? -1)) this.#newestLeader = report;
     const isCalm = nowNs - Math.max(report.sinceNs, this.#faultNs) >= STORED_NS && this.#timeline.active.length === 0;
     if (!this.#emptied.has(node)) this.#seeTerm(node, report, leads || isCalm);
   }
@@ -88,7 +90,8 @@ export class ReportedTerms {
     const fall = this.#fallen.get(node);
     if (fall === undefined) return;
     // A node that still loads its log neither leads nor stays in an old term. 0 may mean that it does not know yet.
-    const isProven = isSettled && (primary || (term < stored.term && term > 0));
+    const hasNewLeader = this.#newestLeader?.term === term && this.#newestLeader.sinceNs > fall.sinceNs;
+    const isProven = (isSettled && primary) || ((isSettled || hasNewLeader) && term < stored.term && term > 0);
     const then = isProven && primary ? ` Then it led in term ${term}.` : '';
     const headline = `A term fell: ${node} reported term ${stored.term} at ${at(stored.sinceNs)}, and term ${fall.term} at ${at(fall.sinceNs)}.${then}`;
     const violation = invalid('term-never-falls', headline, { nodes: [node], timeNs: fall.sinceNs });

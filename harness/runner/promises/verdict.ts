@@ -84,7 +84,7 @@ export class PromiseFindings {
       .filter((promise) => !this.#isJudged(promise))
       .map(
         (promise) =>
-          `the promise ${promise}, which needs ${promise === 'majorityServes' ? '--nemesis trials' : 'a status with role and term'}`,
+          `the promise ${promise}, because ${promise === 'majorityServes' ? 'no trial or probe got that far' : 'no leader reported a term for long enough (check primary and term in status)'}`,
       );
   }
 
