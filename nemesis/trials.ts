@@ -144,6 +144,7 @@ export function trialsFamily(families: NemesisFamilies): TrialsFamily {
     summary: SUMMARY,
     needs: ['process'],
     shapes: Object.fromEntries(names.map((name) => [name, ALL[name]?.summary ?? name])),
+    drawnShapes: [],
     mustBeNamed: true,
     isCombination: true,
     trials,

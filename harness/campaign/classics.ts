@@ -104,6 +104,9 @@ const AT_WRITES = {
   inMix: 'crashing',
 };
 
+/** Its faults begin at the same instant, which the steps of a trial cannot. */
+const COMPOUND = { name: 'paused and isolated', nemesis: 'compound', seconds: choices(40), decisions: 80, rate: 100 };
+
 /** A user who sets the length of runs or the interval of faults gets faults by the clock. */
 export const playsTrials = (entry: Entry, target: Target): boolean =>
   isRealTime(entry) &&
@@ -121,7 +124,7 @@ function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
     ...(hasTrials
-      ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES)]
+      ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES), wayOf(entry, COMPOUND, COMPOUND)]
       : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),

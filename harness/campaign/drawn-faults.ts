@@ -7,7 +7,7 @@ import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversa
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
-import { trialsWith } from '../../nemesis/trials.ts';
+import { TRIALS, trialsWith } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
@@ -107,7 +107,11 @@ const promiseIn = ({ settings, draws, nemeses }: Entry, variant: Variant): Parti
 /** Throws UserError. */
 function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: Random): string {
   const { offers } = environmentOf(target, entry.env, entry.options);
-  const words = trialsWithin(target, { nodes, offers }, (name) => mayDraw(entry, variant, name));
+  // Plain `trials` names no fault, so the promise decides, as in a single test.
+  const isPlain = isFixed(entry, 'nemeses') && entry.nemeses.includes(TRIALS);
+  const words = trialsWithin(target, { nodes, offers }, (name) =>
+    isPlain ? survives(variant, name) : mayDraw(entry, variant, name),
+  );
   if (words.length === 0) throw new UserError('no trial is allowed');
   return trialsWith(way.trials === 'shuffled' ? random.shuffle(words) : words);
 }

@@ -112,7 +112,9 @@ export function fits(variant: Variant, target: Target, fixed: FixedOptions): boo
     (concurrency === undefined || variant.mostClients === undefined || Number(concurrency) <= variant.mostClients) &&
     (workload === undefined || variant.workloads.includes(workload)) &&
     (nodes === undefined || (variant.nodes?.includes(nodes) ?? true)) &&
-    parseNemeses(nemesis, nemesesOf(target)).every(({ name }) => survives(variant, name))
+    parseNemeses(nemesis, nemesesOf(target)).every(
+      ({ name }) => variant.faults === undefined || survives(variant, name),
+    )
   );
 }
 

@@ -70,8 +70,11 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const ofZones = random.fork('zones');
   const wantsZones = entry.nemeses.some(needsZones) || ofZones.chance(zonesShare(target, way));
   const { workloads, settings } = entry;
+  const fatal = target.variants[0]?.fatal;
   const variant: Variant =
-    settings === null ? random.pick(weightedVariants(entry, target, way, wantsZones)) : { workloads, settings };
+    settings === null
+      ? random.pick(weightedVariants(entry, target, way, wantsZones))
+      : { workloads, settings, ...(fatal && { fatal }) };
   const workload = random.pick(way.trials === 'in order' ? variant.workloads.slice(0, 1) : variant.workloads);
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);

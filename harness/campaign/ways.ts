@@ -332,7 +332,7 @@ export const REAL_WAYS: readonly Way[] = [
 export const TRIALS_WAY: Way = {
   ...REAL,
   name: 'trials',
-  share: 150,
+  share: 100,
   trials: 'shuffled',
   amounts: {
     nodes: choices(3, 3, 3, 5),

@@ -322,7 +322,7 @@ async function failingReproduction(
  * five seconds, for example, is also found between two operations that are five seconds apart. A start that
  * fails has no operations and faults to leave out, and a reproduction has no waits that could show a standstill.
  */
-export const hasCause = (checker: string | undefined, env?: string): boolean =>
+export const hasCause = (checker: string | undefined, env: string): boolean =>
   checker !== 'limits' && checker !== START && !(checker === PROMISE_CHECKERS.majorityServes && env === DEFAULTS.env);
 
 /** Real processes cannot repeat a run exactly. Their faults, roles and answers were recorded. */

@@ -1,6 +1,7 @@
 /** Tells which node a client contacts first. Clients are spread over the nodes. */
 
 import { isAdversary } from '../../nemesis/adversary/index.ts';
+import { isTrials } from '../../nemesis/trials.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Target } from '../../targets/target.ts';
 import { zonesOf } from '../environments/zones.ts';
@@ -28,7 +29,8 @@ export function contactOf(context: ContactContext, process: number): NodeId {
 
 /** Whether new clients may read from any node. The number of a process must then tell its contact. */
 export const hasVisitors = ({ plan, target }: ContactContext): boolean =>
-  Boolean(plan.failoverSeconds) || plan.nemesis.split(/[,@]/).some((name) => isAdversary(name, target.nemeses));
+  Boolean(plan.failoverSeconds) ||
+  plan.nemesis.split(/[,@]/).some((name) => isAdversary(name, target.nemeses) || isTrials(name, target.nemeses ?? {}));
 
 /** The node that the first process of this client's thread contacts. */
 export function homeOf(context: ContactContext, process: number): NodeId {

@@ -74,6 +74,7 @@ export class LiveRun {
   readonly #durations: DurationRecorder;
   readonly #logs: NodeLogs;
   readonly #findings: PromiseFindings;
+  readonly #isSilent: RunContext['isSilent'];
   readonly #majority: MajorityService | undefined;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
@@ -139,6 +140,8 @@ export class LiveRun {
             latenessMs: () => nsToMs(this.#latenessNs),
           })
         : undefined;
+    const judgesWaits = target.promises?.majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);
+    this.#isSilent = progress && judgesWaits ? () => this.#majority?.isSilent(progress) === true : undefined;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
       writer.append(op);
@@ -387,6 +390,7 @@ export class LiveRun {
       },
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
+      isSilent: this.#isSilent,
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
       enter: (phase) => {

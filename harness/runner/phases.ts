@@ -34,6 +34,8 @@ export interface RunContext {
   readonly interrupted: Promise<void>;
   /** A violation is certain, and the run has --fail-fast; or a node has failed that must not. */
   hasFailed(): boolean;
+  /** Whether a majority owes a write. Set if a scenario tests the promise that it serves. */
+  readonly isSilent?: (() => boolean) | undefined;
   enter(phase: RunProgress['phase']): void;
   /** The longest delay of a timer since this phase began; 0 in the simulation. */
   latenessMs(): number;
@@ -112,11 +114,29 @@ async function applyLoad(context: RunContext): Promise<void> {
     const drawn = withReaders(workload.generator(context.load), context);
     const load = stagger(secondsToNs(1 / rate), readBack?.guard(drawn) ?? drawn);
     const operations = clients(readBack?.addReads(load) ?? load);
-    await interpreter.run(timeLimit(secondsToNs(timeLimitSeconds), operations));
+    const seconds = timeLimitSeconds + (context.isSilent ? plan.recoverySeconds + 1 : 0);
+    const cancel = context.isSilent && stopWhenServed(context, context.isSilent);
+    try {
+      await interpreter.run(timeLimit(secondsToNs(seconds), operations));
+    } finally {
+      cancel?.();
+    }
   } finally {
     nemeses.stop();
   }
 }
+
+/** A silence at the time limit gets its time for recovery, or else no standstill near the end could be judged. */
+function stopWhenServed({ plan, clock, interpreter, nemeses }: RunContext, isSilent: () => boolean): () => void {
+  const look = (): void => {
+    if (isSilent()) timer = clock.at(clock.now() + LOOK_NS, look);
+    else for (const part of [interpreter, nemeses]) part.stop();
+  };
+  let timer = clock.at(clock.now() + secondsToNs(plan.timeLimitSeconds), look);
+  return () => timer.cancel();
+}
+
+const LOOK_NS = secondsToNs(0.01);
 
 /**
  * Follows a reproduction: each operation and fault happens at its recorded time, until the reproduction's end. Nothing

@@ -56,8 +56,12 @@ test('a node that hears no peer after its restart is named', async () => {
   expect(result.checkers.majority).toMatchObject({ finding: { kind: 'replica-left-behind', nodes } });
   expect(result.tested?.trials?.failedIn).toBe('kill-leader');
   started.clear();
-  const patient = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', { opTimeoutSeconds: 5 });
-  expect(patient.result.checkers.majority?.valid).toBe('unknown');
+  const patient = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', {
+    opTimeoutSeconds: 5,
+    timeLimitSeconds: 12,
+    recoverySeconds: 30,
+  });
+  expect(patient.result.checkers.majority?.valid).toBe(false);
   started.clear();
   const stopped = await run({ start }, 'kill:graceful+all@1', { timeLimitSeconds: 2 });
   expect(stopped.result.checkers.liveness?.valid).toBe(false);
@@ -123,7 +127,7 @@ test('a failed trial is repeated alone, and that run is kept', async () => {
   const { plan } = await tinyRun('raft', {
     nodes: 3,
     nemesis: 'trials:transfer+power-failure+rounds=2',
-    bug: ['log-not-synced'],
+    bug: ['state-not-synced'],
     timeLimitSeconds: 30,
     failFast: true,
   });
@@ -151,7 +155,7 @@ test('a campaign on real nodes begins with the isolated leader, and keeps runs b
 test('it has only the faults that the user names, and that the target survives', async () => {
   expect((await drawn({}, { nemesis: ['kill'] }))[0]).toMatch(/^trials:kill-leader\+kill-all\+.*no-probe$/);
   const inMemory = { promises: { survivesRestart: false } };
-  for (const request of [{}, { settings: { 'batch-entries': [4] } }])
+  for (const request of [{}, { nemesis: ['trials'] }, { settings: { 'batch-entries': [4] } }])
     expect((await drawn(inMemory, request)).join()).not.toMatch(/kill|disk|power|torn/);
   expect((await drawn(inMemory, { nemesis: ['kill'] }))[0]).toMatch(/kill-all/);
 });

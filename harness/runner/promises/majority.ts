@@ -70,12 +70,32 @@ export class MajorityService {
     if (progress !== undefined && waitOf(op) !== undefined) this.#judgeWait(progress, waitOf(op)?.ms ?? 0);
   }
 
-  #judgeWait(progress: Silence['progress'], waitedMs: number): void {
+  /** Whether a connected majority has accepted no write since the faults last changed. */
+  isSilent(progress: Silence['progress']): boolean {
+    const out = this.#cleanlyOut();
+    return (
+      out !== undefined && this.#majorityWithout(out) !== undefined && progress.writesSince(this.#faultMs, out) === 0
+    );
+  }
+
+  /** Undefined if a fault also disturbs the other nodes. */
+  #cleanlyOut(): readonly NodeId[] | undefined {
     const { nodes } = this.#options.cluster.view();
-    const faults = this.#timeline.active.map(({ event }) => event);
-    const outages = faults.map(({ f, decision = null }) => outageOf({ f, value: decision }, nodes));
-    if (!outages.every(({ isClean }) => isClean)) return;
-    const out = outages.flatMap((one) => one.out);
+    const outages = this.#timeline.active.map(({ event: { f, decision = null } }) =>
+      outageOf({ f, value: decision }, nodes),
+    );
+    return outages.every(({ isClean }) => isClean) ? outages.flatMap(({ out }) => out) : undefined;
+  }
+
+  #majorityWithout(out: readonly NodeId[]): readonly NodeId[] | undefined {
+    const { nodes, members = nodes, up } = this.#options.cluster.view();
+    const left = members.filter((node) => up.includes(node) && !out.includes(node));
+    return this.#hasServed && left.length >= majorityOf(members.length) ? left : undefined;
+  }
+
+  #judgeWait(progress: Silence['progress'], waitedMs: number): void {
+    const [faults, out] = [this.#timeline.active.map(({ event }) => event), this.#cleanlyOut()];
+    if (out === undefined) return;
     const isProbe = faults.length === 1 && faults[0]?.nemesis === PROBE_FAULT;
     const sinceMs = Math.max(this.#faultMs, progress.nowMs - waitedMs - 1);
     this.judge({
@@ -88,12 +108,13 @@ export class MajorityService {
 
   judge({ progress, sinceMs, out, probed }: Silence): void {
     const { findings, cluster, contacts } = this.#options;
-    const { nodes, members = nodes, up } = cluster.view();
-    const majority = members.filter((node) => up.includes(node) && !out.includes(node));
-    if (majority.length < majorityOf(members.length) || !this.#hasServed) return;
+    const [{ nodes, members }, majority] = [cluster.view(), this.#majorityWithout(out)];
+    if (majority === undefined) return;
     if (progress.writesSince(sinceMs, out) > 0) {
+      if (out.length > 0 && members?.length === nodes.length) this.#membersChangedMs = undefined;
       if (out.length > 0) findings.checked('majorityServes');
-      if (majority.length === majorityOf(members.length)) for (const node of majority) this.unproven.delete(node);
+      if (majority.length === majorityOf((members ?? nodes).length))
+        for (const node of majority) this.unproven.delete(node);
       return;
     }
     const ms = Math.round(progress.nowMs - sinceMs);
@@ -131,7 +152,7 @@ export class MajorityService {
     const unasked = nodes.find((node) => !progress.hasFailedSince((sinceMs + progress.nowMs) / 2, node));
     return (
       unasked &&
-      `no request to ${unasked} began and failed in the second half of that time: raise --recovery or --concurrency`
+      `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`
     );
   }
 }

@@ -34,7 +34,7 @@ export class ReportedTerms {
   readonly #leaders = new Map<number, { readonly node: NodeId; readonly sinceNs: number }>();
   #newestLeader: Report | undefined;
   #faultNs = 0;
-  /** A removed member comes back without its data, and a damaged disk may lose a term. */
+  /** A removed member comes back without its data, and a damaged disk may lose a term. That excuses one fall. */
   readonly #emptied = new Set<NodeId>();
 
   constructor(findings: PromiseFindings) {
@@ -65,7 +65,8 @@ export class ReportedTerms {
     if (leads) this.#seeLeader(node, report);
     if (leads && report.sinceNs > (this.#newestLeader?.sinceNs ?? -1)) this.#newestLeader = report;
     const isCalm = nowNs - Math.max(report.sinceNs, this.#faultNs) >= STORED_NS && this.#timeline.active.length === 0;
-    if (!this.#emptied.has(node)) this.#seeTerm(node, report, leads || isCalm);
+    if (term < (this.#stored.get(node)?.term ?? term) && this.#emptied.delete(node)) this.#stored.delete(node);
+    this.#seeTerm(node, report, leads || isCalm);
   }
 
   #seeLeader(node: NodeId, { term, sinceNs }: Report): void {
