@@ -86,7 +86,7 @@ describe('the classics', () => {
 
   test.each<[EntryRequest, readonly string[]]>([
     [{}, ALL],
-    [{ env: ['local'], runs: 12 }, ALL],
+    [{ env: ['local'], runs: 12, 'nemesis-interval': '2' }, ALL],
     [{ nodes: '1' }, ALL.filter((name) => name !== 'leader isolated')],
     [{ nemesis: ['partition', 'pause'] }, ['no fault', 'leader isolated', 'one node away']],
     [{ nemesis: ['kill:one', 'disk:slow-sync'] }, ['no fault', 'one node away']],
@@ -192,13 +192,15 @@ describe('the ways', () => {
     expect(new Set(counts)).toEqual(new Set([0, 1]));
   });
 
-  test('give a third of the runs on real processes to combined faults, with visitors', () => {
-    const plans = plansOf({ target: ['etcd'], workload: ['register'], env: ['local'], runs: 25 }, 25).slice(5);
+  test('give real processes trials, crashes at writes, and combined faults with visitors', () => {
+    const plans = plansOf({ target: ['etcd'], workload: ['register'], env: ['local'], runs: 25 }, 25);
     const combined = plans.filter(
       ({ nemesis, failoverSeconds }) => /^compound@[\d.]+$/.test(nemesis) && failoverSeconds,
     );
-    expect(combined.length).toBeGreaterThan(6);
-    expect(plans.flatMap(nemesesIn).filter((name) => /^(crash|slow|late)/.test(name))).toEqual([]);
+    expect(plans.slice(0, 3).map(({ nemesis }) => nemesis.split(/[:@]/)[0])).toEqual(['trials', 'crash', 'compound']);
+    expect(combined.length).toBeGreaterThanOrEqual(4);
+    const atEvents = plans.flatMap(nemesesIn).filter((name) => /^(crash|slow|late)/.test(name));
+    expect(new Set(atEvents)).toEqual(new Set(['crash:power+write']));
   });
 });
 

@@ -86,8 +86,8 @@ export function workloadOf(target: Target, name: string | undefined = workloadNa
 }
 
 /** The nemeses that can be used with this target, by name: the built-in ones and its own. */
-export const nemesesOf = ({ nemeses, trials }: Target): { readonly [name: string]: NemesisFamily } => ({
+export const nemesesOf = (target: Target): { readonly [name: string]: NemesisFamily } => ({
   ...builtInNemeses,
-  ...nemeses,
-  ...(trials && !Object.hasOwn(nemeses, 'trials') && { trials: trials() }),
+  ...target.nemeses,
+  ...(target.trials && !Object.hasOwn(target.nemeses, 'trials') && { trials: target.trials() }),
 });

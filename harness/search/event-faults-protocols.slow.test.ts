@@ -127,7 +127,9 @@ test('a fault whose event never happens makes the run unknown', async () => {
 test.each(['crash', 'slow', 'late'])(
   '%s is refused outside of the simulation, and campaigns leave it out',
   (nemesis) => {
-    expect(() => planWith({ nemesis, env: 'local' })).toThrow(/which environment local does not support/);
+    expect(() => planWith({ nemesis, env: 'local' })).toThrow(
+      /which (environment local does not support|only the simulation sees)/,
+    );
     expect(drawableNemeses(sim, nemesesOf(targetNamed('raft')))).not.toContain(nemesis);
   },
 );

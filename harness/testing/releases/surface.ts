@@ -73,11 +73,17 @@ export function breaksSince(release: Item, today: Item): string[] {
     const compared = isInput(path) ? inputs : outputs;
     if (compared.get(old)?.has(now)) continue;
     compared.set(old, (compared.get(old) ?? new Set<Item>()).add(now));
+    // The fields of an object that is allowed beside a text concern no file that has the text.
+    const isNewForm =
+      ['string', ''].includes(before.type) &&
+      [...old.members.keys()].every((name) => name.startsWith('"')) &&
+      after.type === 'object | string';
     for (const name of new Set([...old.members.keys(), ...now.members.keys()])) {
       const [member, kept, place] = [old.members.get(name), now.members.get(name), [...path, name]];
       if (kept === undefined) breaks.push(`${place.join(STEP)} is gone`);
       else if (member !== undefined) open.push({ before: member, after: kept, path: place });
-      if (kept?.isRequired && !member?.isRequired && isInput(place)) breaks.push(`${place.join(STEP)} is required now`);
+      if (kept?.isRequired && !member?.isRequired && isInput(place) && !isNewForm)
+        breaks.push(`${place.join(STEP)} is required now`);
     }
   }
   return breaks;
