@@ -56,8 +56,6 @@ interface WaitingCommand<C> {
 interface WaitingRead<O extends ServiceTypes> {
   readonly client: NodeId;
   readonly message: Extract<OrderedRequest<O>, { type: 'read' }>;
-  /** The answer contains everything up to this slot. */
-  readonly slot: number;
   /** A majority has to confirm this round of heartbeats, or a later one. */
   readonly round: number;
 }
@@ -203,8 +201,9 @@ export class Leadership<O extends ServiceTypes> {
   finishReads(): void {
     if (this.#reads.length === 0) return;
     const { log, peers, self } = this.#node;
-    const isReady = ({ slot, round }: WaitingRead<O>): boolean =>
-      slot <= log.chosenUpTo &&
+    const isReady = ({ round }: WaitingRead<O>): boolean =>
+      // Phase 1 may have run again since the read came, and found the writes of another leader.
+      this.#recoveredUpTo <= log.chosenUpTo &&
       this.#isMajority([self, ...peers].filter((node) => (this.#confirmed.get(node) ?? 0) >= round).length);
     const ready = this.#reads.filter(isReady);
     this.#reads = this.#reads.filter((read) => !ready.includes(read));
@@ -313,13 +312,12 @@ export class Leadership<O extends ServiceTypes> {
   // ---- reads and heartbeats
 
   #read(client: NodeId, message: WaitingRead<O>['message']): void {
-    const { answer, log, query, rules } = this.#node;
+    const { answer, query, rules } = this.#node;
     if (!rules.confirmsReads) {
       answer(client, query(message));
       return;
     }
-    const slot = Math.max(this.#recoveredUpTo, log.chosenUpTo);
-    this.#reads.push({ client, message, slot, round: this.#round + 1 });
+    this.#reads.push({ client, message, round: this.#round + 1 });
     if (this.#promises === undefined) this.#confirm();
   }
 

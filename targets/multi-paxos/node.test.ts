@@ -13,7 +13,7 @@ type Message = PeerMessage<Command> | ClientMessage<RegisterTypes>;
 const write = (value: number) => ({ session: 0, sequence: value, command: { f: 'write' as const, key: 0, value } });
 const read = { type: 'read', sequence: 99, query: { key: 0 } } as const;
 
-function startNode({ disk = new ManualDisk(), window = 32 } = {}) {
+function startNode({ disk = new ManualDisk(), window = 32, preparesEach = false } = {}) {
   const codec = new Codec(registers.codec);
   const runtime = new ManualRuntime<Message>({ self: 'n1', peers: ['n2', 'n3'], codec, disk });
   new MultiPaxosNode({
@@ -22,7 +22,7 @@ function startNode({ disk = new ManualDisk(), window = 32 } = {}) {
     machine: new Registers(),
     rules: MULTI_PAXOS_RULES,
     window,
-    preparesEach: false,
+    preparesEach,
   });
   return { runtime, disk };
 }
@@ -103,4 +103,23 @@ test('after a snapshot, the clients of the replaced slots ask again', () => {
   const state = new ReplicatedState(new Registers(), registers.codec).save();
   node.runtime.deliver('n2', { type: 'snapshot', slot: 5, state });
   expect(sentOf(node, 'notLeader')).toMatchObject([{ to: 'c0', sequence: 1 }]);
+});
+
+test('a read waits for the writes that a later phase 1 finds', () => {
+  const node = startNode({ preparesEach: true });
+  const first = elect(node);
+  for (const value of [1, 2]) node.runtime.deliver(`c${value}`, { type: 'command', request: write(value) });
+  node.disk.finishSyncs();
+  node.runtime.deliver('n2', { type: 'accepted', ballot: first, slot: 1 });
+  node.runtime.deliver('c0', read);
+  node.disk.finishSyncs();
+  const ballot = sentOf(node, 'prepare').at(-1)?.ballot ?? first;
+  const reports = [{ slot: 2, ballot: [first[0], 'n3', 0] as const, value: write(3) }];
+  node.runtime.deliver('n2', { type: 'promise', ballot, reports, snapshot: null });
+  node.disk.finishSyncs();
+  const round = sentOf(node, 'lead').at(-1)?.round ?? 0;
+  node.runtime.deliver('n2', { type: 'following', ballot, chosenUpTo: 1, round });
+  expect(sentOf(node, 'result')).toEqual([]);
+  node.runtime.deliver('n2', { type: 'accepted', ballot, slot: 2 });
+  expect(sentOf(node, 'result')).toMatchObject([{ to: 'c0' }]);
 });

@@ -17,9 +17,9 @@ const NODES = ['n1', 'n2', 'n3', 'n4'];
 const READ = { type: 'read', sequence: 1, query: { key: 0 } } as const;
 const OPENING = { type: 'openSession', sequence: 1 } as const;
 
-function backup(disk = new ManualDisk()) {
-  const peers = NODES.filter((node) => node !== 'n2');
-  const runtime = new ManualRuntime({ self: 'n2', peers, codec, disk });
+function backup(disk = new ManualDisk(), self = 'n2') {
+  const peers = NODES.filter((node) => node !== self);
+  const runtime = new ManualRuntime({ self, peers, codec, disk });
   const machine = new Registers();
   const node = new PbftNode({ runtime, service: registers, machine, rules: PBFT_RULES });
   runtime.advance(0);
@@ -205,4 +205,12 @@ describe('a traitor', () => {
     runtime.deliver('n1', { type: 'viewChange', signed: { node: 'n1', bytes: Uint8Array.of(1), signature: '' } });
     expect(said()).toEqual([]);
   });
+});
+
+test('a primary that cannot execute a request leaves its view', () => {
+  const { runtime, node } = backup(new ManualDisk(), 'n1');
+  runtime.deliver('c1', { type: 'request', request: requestOf('c1') });
+  expect(node.status()).toMatchObject({ primary: true, term: 0 });
+  runtime.advance(600);
+  expect(node.status()).toMatchObject({ primary: false, term: 1 });
 });

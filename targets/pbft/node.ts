@@ -32,7 +32,7 @@ import { ViewChanges } from './view-changes.ts';
 const CHECKPOINT_EVERY = 64;
 /** Numbers up to this distance from the stable checkpoint may be in use: the high water mark. */
 const WINDOW = 2 * CHECKPOINT_EVERY;
-/** How long a backup waits for the execution of a request, before it doubles with each view change. */
+/** How long a node waits for the execution of a request, before it doubles with each view change. */
 const PATIENCE_MS = 500;
 /** A longer time-out would keep a healed cluster waiting. */
 const MAX_PATIENCE_MS = 8_000;
@@ -425,11 +425,12 @@ export class PbftNode<O extends ServiceTypes = ServiceTypes> implements RunningN
   /**
    * Leaves the view if the oldest waiting request is not executed in time. After a node has left its view, it waits for
    * the new one only when a quorum has left the old one. So a node that is alone does not run ahead of the others.
+   * The primary leaves, too: if it is stuck and one backup has left, the others can go on with too few correct answers.
    */
   #watch(): void {
     const { isActive, view } = this.#log;
     const [oldest] = this.#waiting.keys();
-    const awaited = isActive ? (this.#isPrimary ? undefined : oldest) : this.#viewChanges.isDue ? 'view' : undefined;
+    const awaited = isActive ? oldest : this.#viewChanges.isDue ? 'view' : undefined;
     const name = awaited && `${view} ${awaited}`;
     if (name === this.#awaited) return;
     this.#timer?.cancel();
