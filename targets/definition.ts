@@ -92,6 +92,8 @@ export interface AnyDefinition extends Deployment, Api {
    * the earlier process. Must return without waiting.
    */
   start?(runtime: Runtime, options: RunOptions): unknown;
+  /** For a protocol in any language, in place of `start` and `open`: a program that answers each event with its effects. */
+  readonly lockstep?: Lockstep | undefined;
   /** Creates a monitor, which checks invariants of the whole cluster after every simulated step. */
   monitor?(): Monitor;
   /**
@@ -594,6 +596,20 @@ export interface Wrapper extends Omit<HttpRequest, 'body'> {
   readonly request: string;
   /** The actions of the nemesis `operator` that this request carries, too: `transfer`, `snapshot`, `changeMembers`. */
   readonly operator?: readonly ('transfer' | 'snapshot' | 'changeMembers')[] | undefined;
+}
+
+/** The field `lockstep`. The program gets the variables of your shell, and those of `environment`. */
+export interface Lockstep {
+  /** Starts the program of one node, in the folder of the target file. */
+  readonly command: CommandLine;
+  /** The version of the protocol that the program speaks. The default is 1, and will stay so. */
+  readonly version?: 1 | undefined;
+  /** The requests of the nemesis `operator` that the program answers: `transfer`, `snapshot`, `changeMembers`. */
+  readonly operator?: Wrapper['operator'];
+  /** Gives each start of a node a new process, for a program that cannot reset its state. This is much slower. */
+  readonly newProcesses?: boolean | undefined;
+  /** The real seconds that one step may take. The default is 10. The first step of a process gets three times as many. */
+  readonly stepSeconds?: number | undefined;
 }
 
 /** The field `operations.read`. */

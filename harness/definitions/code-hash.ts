@@ -3,7 +3,7 @@
  * so it is the same in every checkout.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path';
 import { codeOf } from '../../histories/runs/json-file.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
@@ -21,6 +21,13 @@ import { TARGET_FILES } from './target-files.ts';
 /** The hashes of the programs and other files that the local commands name, by their paths from the target file. */
 export function commandHashes(definition: AnyDefinition, folder: string, settings: Settings): Versions {
   return Object.fromEntries(commandFiles(definition, folder, settings).map(([name, file]) => [name, codeHash(file)]));
+}
+
+/** The same for a command that runs in the folder. A word can list several files, as a class path does. */
+export function hashesOfWords(words: readonly string[], folder: string): Versions {
+  const paths = words.flatMap((word) => word.split(':')).map((word) => resolve(folder, word));
+  const files = paths.filter((path) => existsSync(path) && statSync(path).isFile());
+  return Object.fromEntries(files.map((file) => [relative(folder, file), codeHash(file)]));
 }
 
 /** The files that the local commands name: their paths from the target file, and their absolute paths. */

@@ -12,6 +12,7 @@ import { UserError } from '../core/errors.ts';
 import { shellWord } from '../core/wording.ts';
 import { firstProblem } from './checks.ts';
 import { withoutOpenService } from './deprecated.ts';
+import { lockstepTarget } from './lockstep/target.ts';
 import { maelstromTargetOf } from './maelstrom-file.ts';
 import { secretsOf, type TargetWithSecrets } from './needed-secrets.ts';
 import { errorAt, type Source } from './problems.ts';
@@ -55,6 +56,7 @@ export function checkedTarget(source: DefinitionSource, folder: string): TargetW
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
   const definition = withoutOpenService(checked.definition, source);
+  if (definition.lockstep !== undefined) return lockstepTarget(definition, definition.lockstep, { folder, source });
   const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);
   const needsAddresses = (definition.ports ?? definition.start ?? definition.services) === undefined;

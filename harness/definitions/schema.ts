@@ -209,6 +209,14 @@ const wrapper = strictFields({
     .optional(),
 });
 
+const lockstep = strictFields({
+  command: words,
+  version: z.literal(1, 'expected 1, the only version of the protocol that this release speaks').optional(),
+  operator: wrapper.shape.operator,
+  newProcesses: flag.optional(),
+  stepSeconds: whole(1, 3_600).optional(),
+});
+
 const setting = z.union(
   [
     z.array(nonEmptyText).min(1, 'expected at least one value'),
@@ -498,6 +506,7 @@ export const definitionSchema = strictFields({
   open: code<Code<'open'>>().optional(),
   openService: code<Code<'openService'>>().optional(),
   start: code<Code<'start'>>().optional(),
+  lockstep: lockstep.optional(),
   monitor: code<Code<'monitor'>>().optional(),
   messageName: code<Code<'messageName'>>().optional(),
   decodeMessage: code<Code<'decodeMessage'>>().optional(),

@@ -181,12 +181,12 @@ function mayShareFiles(part: AnyDefinition): boolean {
 }
 
 function settingsOf(
-  { settings = {}, wrapper }: AnyDefinition,
+  { settings = {}, wrapper, lockstep }: AnyDefinition,
   workloads: Target['workloads'],
 ): { readonly [name: string]: Setting } {
   const needed = Object.entries(builtInWorkloads).filter(([workload]) => workloads.includes(workload));
   const own = Object.entries(settings).map(([name, setting]) => [name, settingOf(name, setting)]);
-  const expires = wrapper !== undefined && workloads.some((workload) => rulesOf(workload)?.expires);
+  const expires = (wrapper ?? lockstep) !== undefined && workloads.some((workload) => rulesOf(workload)?.expires);
   return {
     ...(expires && { 'ttl-ms': lockSettings['ttl-ms'] }),
     ...Object.assign({}, ...needed.map(([, workload]) => workload.settings)),

@@ -43,6 +43,8 @@ export interface RunOptions {
 export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn'> {
   /** Ignores `failFast` of the plan. */
   readonly runsToEnd?: boolean;
+  /** The same plan has failed in lockstep processes that were used before. */
+  readonly hasFailedUnconfirmed?: boolean;
 }
 
 /** How far a run has come. */

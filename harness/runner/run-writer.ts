@@ -15,6 +15,7 @@ import {
 } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
 import { mergedLines } from '../../histories/runs/merged-log.ts';
+import { writeNodeEvents } from '../../histories/runs/node-events.ts';
 import { placesOf } from '../../histories/runs/places.ts';
 import { mergedLogFile } from '../../histories/runs/run-directory.ts';
 import { NodeLog } from '../../histories/runs/writers.ts';
@@ -55,6 +56,7 @@ export class RunWriter {
   #hasFailed = false;
   #hasWarned = false;
   #closed = false;
+  #isDiscarded = false;
   #clusterHasStarted = false;
   /** The last lines of each node's log, kept until the cluster has started. */
   readonly #lastLines = new Map<string, readonly string[]>();
@@ -158,6 +160,7 @@ export class RunWriter {
 
   /** Deletes the run's folder, if the run was refused before it began. */
   discard(): void {
+    this.#isDiscarded = true;
     this.close();
     if (this.#directory !== undefined) removeRun(this.#directory.store, this.#directory.path);
   }
@@ -214,6 +217,13 @@ export class RunWriter {
       withBodies ? new BodyRecorder() : undefined,
     );
     return this.#trace;
+  }
+
+  /** Stores what each node in lockstep has read. */
+  writeEvents(eventsOf: (node: NodeId) => readonly string[]): void {
+    const { path } = this;
+    if (path === null || this.#isDiscarded) return;
+    for (const node of nodeNames(this.#plan)) this.#tryTo(() => writeNodeEvents(path, node, eventsOf(node)));
   }
 
   flush(): void {

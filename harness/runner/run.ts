@@ -10,6 +10,7 @@ import { StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
+import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../plan/made-with.ts';
 import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
@@ -21,6 +22,7 @@ import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { isStalled } from './last-statuses.ts';
 import { LiveRun } from './live-run.ts';
+import { afterUnconfirmedFailure, withLockstep } from './lockstep-run.ts';
 import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
@@ -90,6 +92,14 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   options.abandon?.throwIfAborted();
   const startedAt = performance.now();
   const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
+  return withLockstep(test, options, (bound, own, lockstep) => runAndJudge(bound, own, { plan, startedAt, lockstep }));
+}
+
+async function runAndJudge(
+  test: Test,
+  options: LiveOptions,
+  { plan, startedAt, lockstep }: { plan: TestPlan; startedAt: number; lockstep: LockstepRun | undefined },
+): Promise<TestResult> {
   const { warn = warnByNode } = options;
   // Searches make thousands of runs that are not stored, and would hash the same files for each.
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
@@ -111,7 +121,13 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       writer.discard();
       return await runInThisProcess(plan, { ...options, runsToEnd: true });
     }
-    const judged = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
+    if (lockstep !== undefined && !(await lockstep.confirm(part.valid === false))) {
+      writer.discard();
+      return await runInThisProcess(plan, { ...options, hasFailedUnconfirmed: part.valid === false });
+    }
+    const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
+    const judged = options.hasFailedUnconfirmed ? afterUnconfirmedFailure(whole) : whole;
+    const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.pool.warnings) };
     const records = { history: shown.history, states: writer.states };
     const net = netOf(report.counts, judged.operations);
     const result: TestResult = {
@@ -123,7 +139,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
       checkers: plan.env === DEFAULTS.env ? judged.checkers : withLostWrite(judged.checkers, records),
       ops: judged.ops,
       nemesis: judged.nemesis,
-      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges }),
+      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges, warnings }),
       counts: report.counts,
       ...(report.durations && { durations: report.durations }),
       ...(isStalled(judged) && shown.report.nodes && { nodes: shown.report.nodes }),
@@ -148,6 +164,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
     writer.finish(result, shown.history);
     return result;
   } finally {
+    if (lockstep !== undefined) writer.writeEvents((node) => lockstep.eventsOf(node));
     writer.close();
   }
 }

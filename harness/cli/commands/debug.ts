@@ -67,6 +67,12 @@ async function planNamed(reference: string, store: string, session: Session): Pr
   const run = reproduction === undefined ? openRun(reference, store) : undefined;
   const { own, remark } =
     run === undefined ? await loadTargetOfPlan(reproduction ?? {}, reference, cwd) : await loadTargetOfRun(run, cwd);
+  if (own !== undefined && 'lockstep' in own) {
+    const first = run === undefined ? 'replay it, and ' : '';
+    throw new UserError(
+      `${reference} has nodes in lockstep: ${first}give the output of harness export --node NODE to the program under its own debugger`,
+    );
+  }
   if (remark !== undefined) session.warn(remark);
   return run === undefined ? planIn(reproduction ?? {}, reference, own) : planOfRun(run, own);
 }

@@ -29,6 +29,11 @@ export const exportRun: Command = {
       isConfigurable: false,
       values: () => plotNames,
     },
+    node: {
+      group: 'Format:',
+      describe: 'Node in lockstep whose events are written; implies --format events',
+      isConfigurable: false,
+    },
     out: {
       group: 'Format:',
       describe: 'File to write; default: standard output',
@@ -43,6 +48,7 @@ export const exportRun: Command = {
     ['latest --out bug.md', 'Write a bug report, with versions, witness, steps and the replay command'],
     ['latest --format junit', 'Print JUnit XML for CI'],
     ['latest --plot witness --out failure.svg', 'Draw the violation'],
+    ['latest --node n2 --out n2.events', 'Write what a node in lockstep has read, for its own debugger'],
   ],
   async run({ positional = 'latest', values }, session) {
     const out = values.text('out');
@@ -54,7 +60,7 @@ export const exportRun: Command = {
       throw new UserError('--json needs a file for the export: name one with --out');
     if (out !== undefined) assertWritable(resolve(session.io.cwd, out), '--out');
     const run = openRun(positional, storeOf(values));
-    const written = await formats[format].write(run, plot);
+    const written = await formats[format].write(run, plot, values.text('node'));
     if (out === undefined) {
       session.io.stdout.write(String(written));
       return EXIT.valid;
@@ -70,6 +76,10 @@ export const exportRun: Command = {
 function formatOf(values: Values, out: string | undefined): FormatName {
   const known = Object.fromEntries(formatNames.map((name) => [name, name]));
   const named = values.text('format');
+  if (values.text('node') !== undefined) {
+    if (named === undefined || named === 'events') return 'events';
+    throw new UserError(`--node applies only to the format events, not to ${named}`);
+  }
   if (named !== undefined) return lookUp<FormatName>('format', known, named);
   if (out === undefined)
     throw new UserError(

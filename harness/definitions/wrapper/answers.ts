@@ -6,12 +6,15 @@ import type { Invocation } from '../../../histories/op.ts';
 import { serviceShapes } from '../../../histories/service-shapes.ts';
 import * as shape from '../../../histories/shape.ts';
 import { shapes } from '../../../histories/shapes.ts';
+import { DidNotHappen } from '../../../targets/client.ts';
+import type { AnyDefinition } from '../../../targets/definition.ts';
 import { excerptOf } from '../../core/errors.ts';
-import { inexactNumberIn, isObject, type Json, stringifyJson } from '../../core/json.ts';
+import { inexactNumberIn, isObject, type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { callOf } from '../../workloads/described.ts';
 import { builtInWorkload, type WorkloadName } from '../../workloads/index.ts';
 import type * as ready from '../../workloads/ready.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
+import { chosenWorkload, nameOfEntry } from '../chosen-workloads.ts';
 
 type Rule = readonly [fits: shape.Shape, expected: string];
 
@@ -121,10 +124,31 @@ export function rulesOf(workload: string | AnyWorkload): AnswerRules | undefined
   return call && OF_READY[call.ready as keyof typeof ready];
 }
 
+/** The workload whose operations reach the system: for a recipe, the one on which it builds. */
+export interface ServedWorkload {
+  readonly name: string;
+  readonly reads: readonly string[];
+  readonly rules: AnswerRules;
+}
+
+/** Without a name, it is the first one of the definition. */
+export function servedWorkload({ workloads }: AnyDefinition, name: string | undefined): ServedWorkload {
+  const entry = workloads?.find((one) => name === undefined || nameOfEntry(one) === name);
+  const chosen = entry && chosenWorkload(entry);
+  const workload = typeof chosen === 'string' ? builtInWorkload(chosen) : chosen;
+  const rules = chosen && rulesOf(chosen);
+  if (!workload || !rules) throw new TypeError(`the checks did not refuse the workload ${name}`);
+  const reads = (workload.recipe ? builtInWorkload(workload.recipe.on) : workload)?.independent?.reads ?? [];
+  return { name: workload.recipe?.on ?? workload.name, reads, rules };
+}
+
 type Result = { readonly output: Json } | { readonly problem: string };
 
-/** An answer has the fields that the output adds to the input. It may repeat those of the input. */
+/** An answer has the fields that the output adds to the input. It may repeat those of the input. Throws DidNotHappen if a lease is refused. */
 export function outputOf({ f, value }: Invocation, answer: Json | undefined, rules: AnswerRules): Result {
+  if (rules === LEASES && isRefusal(answer, value)) {
+    throw new DidNotHappen(f === 'acquire' || f === 'tryAcquire' ? 'the lock is held' : 'refused');
+  }
   const inexact = inexactNumberIn(answer);
   if (inexact !== undefined) return { problem: `the number ${inexact} is not exact: write all its digits` };
   if (rules.step !== undefined) return stepsOf(value as Steps, answer, rules.step);
@@ -143,6 +167,13 @@ export function outputOf({ f, value }: Invocation, answer: Json | undefined, rul
     misfitIn(added, rules) ?? (fits(output) ? undefined : (fits.complaintAbout?.(output) ?? 'it does not fit'));
   return problem === undefined ? { output } : { problem };
 }
+
+/** Not `{ token: null, error: "timeout" }`, after which the owner may have the lock. */
+const isRefusal = (answer: Json | undefined, input: Json): boolean =>
+  objectOf(answer).token === null &&
+  Object.entries(objectOf(answer)).every(
+    ([name, value]) => name === 'token' || name === 'waitedMs' || value === objectOf(input)[name],
+  );
 
 const isSame = (a: Json = null, b: Json = null): boolean => stringifyJson(a) === stringifyJson(b);
 

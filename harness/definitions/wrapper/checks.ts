@@ -5,25 +5,12 @@ import type { Problem } from '../problems.ts';
 import { rulesOf } from './answers.ts';
 
 export function* wrapperProblems(definition: AnyDefinition, wrapper: Wrapper): Generator<Problem> {
-  const { workloads = [], services, operator } = definition;
+  const { services, operator } = definition;
   for (const field of ['operations', 'open', 'requests'] as const) {
     if (definition[field] === undefined) continue;
     yield { path: ['wrapper'], text: `there are two clients: remove either wrapper or ${field}` };
   }
-  if (workloads.length === 0) {
-    yield { path: ['wrapper'], text: 'add the workloads that it supports, such as workloads: [register, set]' };
-  }
-  const names = workloads.map(nameOfEntry);
-  for (const [i, entry] of workloads.entries()) {
-    const [path, name, rules] = [['workloads', i], nameOfEntry(entry), rulesOf(chosenWorkload(entry))];
-    if (names.indexOf(name) < i) yield { path, text: `workload ${name} is listed twice: remove one` };
-    if (rules === undefined) {
-      yield { path, text: `the answers of your own workload ${name} cannot be checked: use open in place of wrapper` };
-    }
-    if (services !== undefined && rules?.shapes?.whoLeads !== undefined) {
-      yield { path, text: `workload ${name} needs nodes that are all alike: use local in place of services` };
-    }
-  }
+  yield* servedWorkloadProblems(definition, 'wrapper');
   for (const [i, action] of (wrapper.operator ?? []).entries()) {
     const path = ['wrapper', 'operator', i];
     if (services !== undefined) {
@@ -31,5 +18,26 @@ export function* wrapperProblems(definition: AnyDefinition, wrapper: Wrapper): G
     }
     if (operator?.[action] !== undefined)
       yield { path, text: `operator.${action} does this already: remove one of them` };
+  }
+}
+
+export function* servedWorkloadProblems(
+  { workloads = [], services }: AnyDefinition,
+  field: 'wrapper' | 'lockstep',
+): Generator<Problem> {
+  const advice = field === 'wrapper' ? 'use open in place of wrapper' : 'use a built-in one';
+  if (workloads.length === 0) {
+    yield { path: [field], text: 'add the workloads that it supports, such as workloads: [register, set]' };
+  }
+  const names = workloads.map(nameOfEntry);
+  for (const [i, entry] of workloads.entries()) {
+    const [path, name, rules] = [['workloads', i], nameOfEntry(entry), rulesOf(chosenWorkload(entry))];
+    if (names.indexOf(name) < i) yield { path, text: `workload ${name} is listed twice: remove one` };
+    if (rules === undefined) {
+      yield { path, text: `the answers of your own workload ${name} cannot be checked: ${advice}` };
+    }
+    if (services !== undefined && rules?.shapes?.whoLeads !== undefined) {
+      yield { path, text: `workload ${name} needs nodes that are all alike: use local in place of services` };
+    }
   }
 }

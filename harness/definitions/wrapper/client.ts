@@ -10,11 +10,9 @@ import { type Addresses, type AnyClient, DidNotHappen } from '../../../targets/t
 import { headOfAnswer } from '../../core/answer-errors.ts';
 import { ClientMistake, excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { builtInWorkload } from '../../workloads/index.ts';
-import { chosenWorkload, nameOfEntry } from '../chosen-workloads.ts';
 import { type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from '../http-answers.ts';
 import { HttpSender, type SenderOptions } from '../http-sender.ts';
-import { type AnswerRules, LEASES, outputOf, rulesOf } from './answers.ts';
+import { LEASES, outputOf, type ServedWorkload, servedWorkload } from './answers.ts';
 
 /** The placeholders of the path and the headers. */
 export const WRAPPER_NAMES = ['workload', 'f', 'node'];
@@ -43,23 +41,13 @@ export class WrapperClient implements AnyClient {
   readonly #sender: HttpSender;
   readonly #node: NodeId;
   readonly #wrapper: Wrapper;
-  readonly #workload: string;
-  readonly #reads: readonly string[];
-  readonly #rules: AnswerRules;
+  readonly #workload: ServedWorkload;
 
   constructor(endpoints: Pick<Addresses, 'route' | 'nodes'>, node: NodeId, options: WrapperOptions) {
-    const { definition, workload: name } = options;
-    const entry = definition.workloads?.find((one) => name === undefined || nameOfEntry(one) === name);
-    const chosen = entry && chosenWorkload(entry);
-    const workload = typeof chosen === 'string' ? builtInWorkload(chosen) : chosen;
-    const rules = chosen && rulesOf(chosen);
-    if (!workload || !rules) throw new TypeError(`the checks did not refuse the workload ${name}`);
     this.#sender = new HttpSender(endpoints, node, options);
     this.#node = node;
     this.#wrapper = options.wrapper;
-    this.#workload = workload.recipe?.on ?? workload.name;
-    this.#reads = (workload.recipe ? builtInWorkload(workload.recipe.on) : workload)?.independent?.reads ?? [];
-    this.#rules = rules;
+    this.#workload = servedWorkload(options.definition, options.workload);
   }
 
   get answeredBy(): NodeId {
@@ -76,8 +64,9 @@ export class WrapperClient implements AnyClient {
         throw new ClientMistake(`for ${f} of ${excerptOf(value)}, the wrapper${text.slice(UNEXPLAINED.length)}`);
       }
       // The checker `expiry` would take a body such as "database is locked" for a refusal of the lock.
-      if (error instanceof DidNotHappen && this.#rules === LEASES) throw new DidNotHappen(headOfAnswer(text) ?? text);
-      throw this.#reads.includes(f) ? new DidNotHappen(text) : error;
+      if (error instanceof DidNotHappen && this.#workload.rules === LEASES)
+        throw new DidNotHappen(headOfAnswer(text) ?? text);
+      throw this.#workload.reads.includes(f) ? new DidNotHappen(text) : error;
     }
   }
 
@@ -86,23 +75,13 @@ export class WrapperClient implements AnyClient {
 
   async #perform({ f, value }: Invocation): Promise<Json> {
     const asked = f === 'whoLeads' ? String(at(value, 'node')) : undefined;
-    const call = { node: asked ?? this.#node, workload: this.#workload, f, value };
+    const call = { node: asked ?? this.#node, workload: this.#workload.name, f, value };
     const answer = await callWrapper(this.#sender, this.#wrapper, call);
     if (asked !== undefined && asked !== this.answeredBy) {
       throw unexplained(answer, `only after a redirect: ${asked} must answer for itself`);
     }
-    if (this.#rules === LEASES && isRefusal(answer, value)) {
-      throw new DidNotHappen(f === 'acquire' || f === 'tryAcquire' ? 'the lock is held' : 'refused');
-    }
-    const result = outputOf({ f, value }, answer.body, this.#rules);
+    const result = outputOf({ f, value }, answer.body, this.#workload.rules);
     if ('problem' in result) throw unexplained(answer, result.problem);
     return result.output;
   }
 }
-
-/** Not `{ token: null, error: "timeout" }`, after which the owner may have the lock. */
-const isRefusal = ({ body }: HttpAnswer, input: Json): boolean =>
-  at(body, 'token') === null &&
-  Object.keys(Object(body)).every(
-    (name) => name === 'token' || name === 'waitedMs' || at(body, name) === at(input, name),
-  );

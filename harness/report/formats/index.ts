@@ -1,6 +1,7 @@
 /** The formats of `harness export`, by name, each with the file ending that selects it. */
 
 import { encodeEdn, type OpenedRun } from '../../../histories/index.ts';
+import { readNodeEvents } from '../../../histories/runs/node-events.ts';
 import { reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { UserError, warnIfRefused } from '../../core/errors.ts';
 import { objectOf, stringifyJson } from '../../core/json.ts';
@@ -16,7 +17,7 @@ import { markdownOf } from './markdown.ts';
 interface Format {
   readonly summary: string;
   readonly ending: string;
-  write(run: OpenedRun, plot: PlotName): Promise<string | Uint8Array>;
+  write(run: OpenedRun, plot: PlotName, node?: string): Promise<string | Uint8Array>;
 }
 
 export const formats = {
@@ -52,6 +53,11 @@ export const formats = {
         reproduction: reproduction && stringifyJson(reproduction),
       });
     },
+  },
+  events: {
+    summary: 'the standard input of one node in lockstep',
+    ending: '.events',
+    write: async (run, _plot, node?: string) => readNodeEvents(run.path, node),
   },
   svg: { summary: 'a plot', ending: '.svg', write: plotted },
   png: {

@@ -32,10 +32,27 @@ export function usageOf(threadId: number): ThreadUsage {
   }
 }
 
+let ofOthersMs = 0;
+
+/** For processes that work for this one, and that Linux does not count among its ended children. */
+export function addProcessorMs(ms: number): void {
+  ofOthersMs += ms;
+}
+
+/** Of another process. Undefined if it has ended, and on other systems than Linux. */
+export function processorMsOf(pid: number): number | undefined {
+  try {
+    const fields = fieldsIn(`/proc/${pid}/stat`);
+    return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The processor time of this process with all its threads. Linux adds that of its child processes that have ended. */
 export function totalProcessorMs(): number {
   const { user, system } = process.cpuUsage();
-  const ownMs = (user + system) / 1000;
+  const ownMs = (user + system) / 1000 + ofOthersMs;
   try {
     const fields = statusOf(process.pid);
     return ownMs + (Number(fields[13]) + Number(fields[14])) * TICK_MS;
@@ -44,8 +61,10 @@ export function totalProcessorMs(): number {
   }
 }
 
-function statusOf(threadId: number): readonly string[] {
-  const stat = readFileSync(`/proc/self/task/${threadId}/stat`, 'latin1');
+const statusOf = (threadId: number): readonly string[] => fieldsIn(`/proc/self/task/${threadId}/stat`);
+
+function fieldsIn(file: string): readonly string[] {
+  const stat = readFileSync(file, 'latin1');
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 

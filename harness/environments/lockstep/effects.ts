@@ -1,0 +1,116 @@
+/** Reads and checks a line of effects (docs/lockstep-protocol.md). */
+import * as shape from '../../../histories/shape.ts';
+import type { InvariantStatement, NodeId } from '../../../targets/runtime.ts';
+import { excerptOf } from '../../core/errors.ts';
+import { didYouMean, parseJson } from '../../core/input.ts';
+import { isObject, type Json, type JsonObject } from '../../core/json.ts';
+import { ProtocolError, strayOutput } from './process.ts';
+
+interface Fields {
+  send: { to: NodeId; body: JsonObject };
+  timer: { name: string; ms: number };
+  cancel: { name: string };
+  append: { file: string; data: string };
+  write: { file: string; data: string };
+  sync: { file: string; id?: number | null };
+  ok: { id: string; value: Json };
+  fail: { id: string; error?: string | null };
+  redirect: { id: string; to?: NodeId | null };
+  unknown: { id: string; error?: string | null };
+  status: {
+    role: string;
+    primary: boolean;
+    term?: number | null;
+    members?: readonly NodeId[] | null;
+    logLength?: number | null;
+    detail?: JsonObject | null;
+  };
+  invariant: InvariantStatement;
+  log: { text: string };
+  reached: { situation: string };
+  panic: { text: string };
+}
+
+export type Effect<Name extends keyof Fields = keyof Fields> = {
+  [N in Name]: Readonly<{ effect: N } & Fields[N]>;
+}[Name];
+
+export type Answer = Effect<'ok' | 'fail' | 'redirect' | 'unknown'>;
+
+const { boolean, listOf, text } = shape;
+const maybe = (fits: shape.Shape): shape.Shape => shape.optional(shape.orNull(fits));
+const present: shape.Shape = (value) => value !== undefined;
+const number: shape.Shape = (value) => typeof value === 'number';
+
+const FIELDS: { readonly [N in keyof Fields]: { readonly [field in keyof Fields[N]]-?: shape.Shape } } = {
+  send: { to: text, body: isObject },
+  timer: { name: text, ms: number },
+  cancel: { name: text },
+  append: { file: text, data: text },
+  write: { file: text, data: text },
+  sync: { file: text, id: maybe(number) },
+  ok: { id: text, value: present },
+  fail: { id: text, error: maybe(text) },
+  redirect: { id: text, to: maybe(text) },
+  unknown: { id: text, error: maybe(text) },
+  status: {
+    role: text,
+    primary: boolean,
+    term: maybe(number),
+    members: maybe(listOf(text)),
+    logLength: maybe(number),
+    detail: maybe(isObject),
+  },
+  invariant: { name: text, kind: text, value: present, key: maybe(present), isVolatile: maybe(boolean) },
+  log: { text },
+  reached: { situation: text },
+  panic: { text },
+};
+
+const SHAPES = new Map<unknown, shape.Shape>(
+  Object.entries(FIELDS).map(([name, fields]) => [name, shape.object({ effect: text, ...fields })]),
+);
+
+/** Throws ProtocolError. */
+export function effectsIn(line: string): readonly Effect[] {
+  const effects = parsed(line);
+  if (!Array.isArray(effects) || !effects.every(isObject)) throw strayOutput(line);
+  for (const effect of effects) {
+    const fits = SHAPES.get(effect.effect);
+    if (fits?.(effect)) continue;
+    const names = Object.keys(FIELDS);
+    const problem =
+      fits?.complaintAbout?.(effect) ??
+      `the field effect must be one of ${names.join(', ')}${didYouMean(String(effect.effect), names)}`;
+    throw new ProtocolError(`answered ${excerptOf(effect)}: ${problem}`);
+  }
+  return effects as unknown as readonly Effect[];
+}
+
+function parsed(line: string): Json | undefined {
+  try {
+    return parseJson(line);
+  } catch {
+    return undefined;
+  }
+}
+
+const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
+
+/**
+ * The text of the object inside each effect of a checked line, by the position of the effect. For `send` that is the body.
+ * To write it again from its value would turn 1.0 into 1, and sort the keys that are numbers.
+ */
+export function bodiesIn(line: string): readonly (string | undefined)[] {
+  const bodies: (string | undefined)[] = [];
+  for (let at = 0, depth = 0, start = 0; at < line.length; at++) {
+    const code = line.charCodeAt(at);
+    if (code === QUOTE) {
+      while (line.charCodeAt(++at) !== QUOTE) if (line.charCodeAt(at) === BACKSLASH) at++;
+    } else if (code === OPEN) {
+      if (++depth === 1) bodies.push(undefined);
+      else if (depth === 2) start = at;
+    } else if (code === CLOSE && depth-- === 2) bodies[bodies.length - 1] = line.slice(start, at + 1);
+  }
+  return bodies;
+}

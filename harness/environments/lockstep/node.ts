@@ -1,0 +1,238 @@
+/** `Runtime` over a pipe: turns the callbacks of one start of a node into events, and the program's effects into calls. */
+import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
+import type { NodeStatus, RunOptions } from '../../../targets/target.ts';
+import { excerptOf } from '../../core/errors.ts';
+import { type JsonObject, stringifyJson } from '../../core/json.ts';
+import { OutputTail } from '../real/output-tail.ts';
+import type { HostedNode } from '../sim/host.ts';
+import { type Answer, bodiesIn, type Effect, effectsIn } from './effects.ts';
+import { decode, encode, type Request, textOf } from './messages.ts';
+import type { ProcessPool } from './pool.ts';
+import { type LockstepProcess, ProtocolError } from './process.ts';
+import type { Transcript } from './transcripts.ts';
+
+const VERSION = 1;
+const MAX_STEPS_AT_ONE_INSTANT = 100_000;
+/** No run is that long, and a later time may not fit the clock. */
+const MAX_TIMER_MS = 30 * 24 * 3_600_000;
+const MAX_STACK_LINES = 40;
+/** SIGHUP, SIGINT, SIGKILL and SIGTERM come from outside, for example when memory runs out. */
+const KILLED: readonly (number | undefined)[] = [undefined, 129, 130, 137, 143];
+
+/** What the nodes of one run share. */
+export interface RunState {
+  readonly pool: ProcessPool;
+  /** The names of all files that any node has written. */
+  readonly files: Set<string>;
+  /** The client of each operation that has reached a node. */
+  readonly clients: Map<string, NodeId>;
+  readonly isRefused: boolean;
+  transcriptOf(node: NodeId, isNewProcess: boolean): Transcript | undefined;
+  /** Ends the run, because the program has broken the protocol at this event. */
+  refuse(node: NodeId, event: string, problem: string): void;
+}
+
+export class LockstepNode implements HostedNode {
+  readonly #runtime: Runtime;
+  readonly #run: RunState;
+  readonly #nodes: readonly NodeId[];
+  readonly #timers = new Map<string, Timer>();
+  readonly #transcript: Transcript | undefined;
+  #process: LockstepProcess | undefined;
+  #status: NodeStatus = { role: 'node', primary: false };
+  #instantMs = 0;
+  #stepsAtInstant = 0;
+
+  constructor(runtime: Runtime, run: RunState, { workload, settings, bug }: RunOptions) {
+    const { self, peers, disk, network, random } = runtime;
+    this.#runtime = runtime;
+    this.#run = run;
+    this.#nodes = [self, ...peers].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
+    if (run.isRefused) return;
+    this.#process = run.pool.take();
+    this.#transcript = run.transcriptOf(self, this.#process.steps === 0);
+    const files = [...run.files].sort().flatMap((name) => {
+      const bytes = disk.read(name);
+      return bytes === undefined ? [] : [[name, textOf(bytes)]];
+    });
+    network.receive((from, bytes) => this.#receive(from, bytes));
+    const start = { event: 'start', version: VERSION, node: self, nodes: this.#nodes, seed: random.int(2 ** 31) };
+    this.#step(fieldsOf({ ...start, workload, settings, bug: bug ?? null, files: Object.fromEntries(files) }));
+  }
+
+  status(): NodeStatus {
+    return this.#status;
+  }
+
+  async end(): Promise<void> {
+    if (this.#process !== undefined) this.#run.pool.release(this.#process);
+    this.#process = undefined;
+  }
+
+  #receive(from: NodeId, bytes: Uint8Array): void {
+    if (this.#nodes.includes(from)) {
+      this.#step(`"event":"message","from":"${from}","body":${textOf(bytes)}`);
+      return;
+    }
+    const { type: f, id, value } = decode(bytes) as Request;
+    // A connection would deliver a request once, so programs need no sessions.
+    if (this.#run.clients.has(id)) return;
+    this.#run.clients.set(id, from);
+    this.#step(fieldsOf({ event: 'operation', id, f, value }));
+  }
+
+  /** Throws if the node has failed. */
+  #step(fields: string): void {
+    const [program, { clock, self }] = [this.#process, this.#runtime];
+    if (program === undefined || this.#run.isRefused) return;
+    const nowNs = Math.floor(clock.monotonic());
+    const event = `{${fields},"monotonicNs":${nowNs},"wallMs":${Math.floor(clock.wall())}}`;
+    try {
+      this.#countStep(Math.floor(nowNs / 1e6));
+      this.#transcript?.addEvent(event);
+      const line = program.exchange(event);
+      for (const text of linesOf(program.errorOutput)) this.#runtime.log(text);
+      if (line === undefined) throw this.#endOf(program);
+      this.#apply(line);
+      this.#transcript?.addEffects(line);
+    } catch (error) {
+      if (error instanceof ProtocolError) program.close();
+      void this.end();
+      if (!(error instanceof ProtocolError)) throw error;
+      this.#run.refuse(self, event, error.message);
+    }
+  }
+
+  #countStep(nowMs: number): void {
+    this.#stepsAtInstant = nowMs === this.#instantMs ? this.#stepsAtInstant + 1 : 0;
+    this.#instantMs = nowMs;
+    if (this.#stepsAtInstant < MAX_STEPS_AT_ONE_INSTANT) return;
+    throw new ProtocolError(
+      'made 100,000 steps in one millisecond of its clock: look for a timer without a delay, or messages that multiply',
+    );
+  }
+
+  #endOf(program: LockstepProcess): Error {
+    const { exitCode, steps, errorOutput } = program;
+    program.close();
+    if (KILLED.includes(exitCode)) return new ProtocolError('was killed from outside: check that memory suffices');
+    if (exitCode === 0) return new ProtocolError('ended with exit code 0: read events until the input ends');
+    const [lines, tail] = [linesOf(errorOutput), new OutputTail()];
+    for (const line of lines) tail.add(line);
+    const [reason = ''] = tail.text.split('\n', 1);
+    const at = lines.lastIndexOf(reason);
+    // Rust says where it has panicked, and why on the next line.
+    const message = `${reason.endsWith(':') ? lines.slice(at, at + 2).join(' ') : reason} (exit code ${exitCode})`;
+    if (steps === 0 && this.#run.files.size + this.#run.clients.size === 0) {
+      return new ProtocolError(`did not start: ${message}; run lockstep.command by itself, and repair it`);
+    }
+    // The stack follows the message in most languages, and comes before it in Python.
+    return panicOf([message, ...lines.slice(Math.max(0, Math.min(at, lines.length - MAX_STACK_LINES)))]);
+  }
+
+  #apply(line: string): void {
+    let bodies: ReturnType<typeof bodiesIn> | undefined;
+    let position = 0;
+    for (const effect of effectsIn(line)) {
+      if (effect.effect === 'send') {
+        bodies ??= bodiesIn(line);
+        const body = bodies[position];
+        if (body === undefined) throw new Error(`the body of effect ${position} was not found in ${line}`);
+        this.#runtime.network.send(this.#checkedNode(effect.to), Buffer.from(body));
+      } else this.#perform(effect);
+      position++;
+    }
+  }
+
+  #perform(effect: Exclude<Effect, Effect<'send'>>): void {
+    const runtime = this.#runtime;
+    switch (effect.effect) {
+      case 'timer':
+      case 'cancel':
+        this.#setTimer(effect.name, effect.effect === 'timer' ? effect.ms : undefined);
+        return;
+      case 'append':
+      case 'write':
+        this.#run.files.add(effect.file);
+        runtime.disk[effect.effect](effect.file, Buffer.from(effect.data));
+        return;
+      case 'sync':
+        runtime.disk.sync(effect.file, (error) =>
+          this.#step(
+            fieldsOf({ event: 'synced', file: effect.file, id: effect.id ?? null, error: error?.message ?? null }),
+          ),
+        );
+        return;
+      case 'status':
+        for (const member of effect.members ?? []) this.#checkedNode(member);
+        this.#status = statusOf(effect);
+        return;
+      case 'invariant':
+        this.#state(effect);
+        return;
+      case 'log':
+        for (const text of linesOf(effect.text)) runtime.log(text);
+        return;
+      case 'reached':
+        runtime.reached?.(effect.situation);
+        return;
+      case 'panic':
+        throw panicOf(linesOf(effect.text));
+      default:
+        this.#answer(effect);
+    }
+  }
+
+  #setTimer(name: string, ms: number | undefined): void {
+    this.#timers.get(name)?.cancel();
+    this.#timers.delete(name);
+    if (ms === undefined) return;
+    const fire = (): void => {
+      this.#timers.delete(name);
+      this.#step(`"event":"timer","name":${JSON.stringify(name)}`);
+    };
+    this.#timers.set(name, this.#runtime.timers.after(Math.min(ms, MAX_TIMER_MS), fire));
+  }
+
+  #state({ name, kind, key, value, isVolatile }: Effect<'invariant'>): void {
+    try {
+      this.#runtime.invariant?.({ name, kind, key, value, isVolatile });
+    } catch (error) {
+      throw error instanceof TypeError ? new ProtocolError(`stated a malformed ${error.message}`) : error;
+    }
+  }
+
+  #answer({ effect: type, ...fields }: Answer): void {
+    const client = this.#run.clients.get(fields.id);
+    if (client === undefined) {
+      throw new ProtocolError(
+        `answered the id ${excerptOf(fields.id)}, which no operation of this run has: repeat the id of the event, and forget all ids at start`,
+      );
+    }
+    if ('to' in fields && typeof fields.to === 'string') this.#checkedNode(fields.to);
+    this.#runtime.network.send(client, encode({ type, ...fields }));
+  }
+
+  #checkedNode(name: NodeId): NodeId {
+    if (this.#nodes.includes(name)) return name;
+    throw new ProtocolError(`named the unknown node ${excerptOf(name)}: use one of ${this.#nodes.join(', ')}`);
+  }
+}
+
+/** The JSON of an object without its braces. */
+const fieldsOf = (event: JsonObject): string => stringifyJson(event).slice(1, -1);
+
+const linesOf = (text: string): readonly string[] => (text === '' ? [] : text.trimEnd().split(/\r?\n/));
+
+/** An error whose stack is that of the program. */
+const panicOf = (lines: readonly string[]): Error =>
+  Object.assign(new Error(lines[0]), { stack: lines.slice(0, 1 + MAX_STACK_LINES).join('\n') });
+
+const statusOf = ({ role, primary, term, members, logLength, detail }: Effect<'status'>): NodeStatus => ({
+  role,
+  primary,
+  ...(typeof term === 'number' && { term }),
+  ...(typeof logLength === 'number' && { logLength }),
+  ...(members && { members }),
+  ...(detail && { detail }),
+});

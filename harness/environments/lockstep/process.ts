@@ -1,0 +1,220 @@
+/**
+ * One process of a lockstep program, with which lines are exchanged synchronously, because a simulated step cannot
+ * await. This module knows nothing about the content of the lines.
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { closeSync, constants, ftruncateSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codeOf, withStoreError } from '../../../histories/runs/json-file.ts';
+import { excerptOf } from '../../core/errors.ts';
+import { addProcessorMs, processorMsOf } from '../sim/process/thread-time.ts';
+
+export interface Launch {
+  readonly command: readonly string[];
+  readonly folder: string;
+  readonly environment: { readonly [name: string]: string };
+  readonly stepSeconds: number;
+}
+
+/** The program has broken the protocol. The message continues a sentence whose subject is the program. */
+export class ProtocolError extends Error {}
+
+const MAX_MIB = 16;
+const MAX_BYTES = MAX_MIB * 2 ** 20;
+/** The first step includes the start of a virtual machine or a compiler. */
+const FIRST_STEP_FACTOR = 3;
+const [HEARTBEAT, LINE_FEED] = [0, 10];
+
+/**
+ * A blocking read has no time limit, so the loop wakes it each second with a zero byte, which JSON never contains. That
+ * write fails when the harness is gone, even by SIGKILL, and the loop then ends the process group. Descriptor 3 gets the
+ * id of the program, and later its exit code.
+ */
+const GUARD = `
+(trap '' PIPE; while command -p sleep 1 && printf '\\0'; do :; done; kill -9 0) 2>/dev/null &
+/bin/sh -c 'echo $$ >&3; exec "$@" 3>&-' program "$@"
+echo $? >&3
+kill -9 0`;
+
+const buffer = Buffer.allocUnsafe(64 * 1024);
+const neverNotified = new Int32Array(new SharedArrayBuffer(4));
+
+export class LockstepProcess {
+  /** The number of lines that it has answered. */
+  steps = 0;
+  isClosed = false;
+  readonly #files: Descriptors;
+  readonly #stepSeconds: number;
+  /** Undefined once the group has ended, because its id may be given to another one. */
+  #group: number | undefined;
+  #countedMs = 0;
+  #checkedAtMs = 0;
+  #waitedMs = 0;
+  #errorOutput = '';
+
+  constructor({ command, folder, environment, stepSeconds }: Launch) {
+    const { own, ofChild } = withStoreError('create pipes in', tmpdir(), openDescriptors);
+    const child = spawn('/bin/sh', ['-c', GUARD, 'lockstep', ...command], {
+      cwd: folder,
+      env: { ...process.env, ...environment },
+      stdio: [...ofChild, own.errors, own.status],
+      detached: true,
+    });
+    const forget = (): void => {
+      this.#group = undefined;
+    };
+    child.on('error', forget).on('exit', forget).unref();
+    for (const descriptor of ofChild) closeSync(descriptor);
+    this.#files = own;
+    this.#group = child.pid;
+    this.#stepSeconds = stepSeconds;
+  }
+
+  /** Returns the answer to a line, or undefined if the process has ended. Throws ProtocolError. */
+  exchange(line: string): string | undefined {
+    this.#checkedAtMs = performance.now();
+    this.#waitedMs = 0;
+    this.#errorOutput = '';
+    this.#write(Buffer.from(`${line}\n`));
+    const answer = this.#readLine();
+    this.#readErrors();
+    if (answer !== undefined) this.steps++;
+    return answer;
+  }
+
+  /** What the last step has written to the standard error. */
+  get errorOutput(): string {
+    return this.#errorOutput;
+  }
+
+  /** As a shell gives it, with 128 added to the number of a signal. Undefined if the whole group was killed. */
+  get exitCode(): number | undefined {
+    return this.#status()[1];
+  }
+
+  /** Adds the processor time that the program has used since the last call to that of the harness. */
+  countTime(): void {
+    const [pid] = this.#status();
+    const usedMs = (pid === undefined ? undefined : processorMsOf(pid)) ?? this.#countedMs;
+    addProcessorMs(usedMs - this.#countedMs);
+    this.#countedMs = usedMs;
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.countTime();
+    this.isClosed = true;
+    try {
+      if (this.#group !== undefined) process.kill(-this.#group, 'SIGKILL');
+    } catch {
+      // It has ended by itself.
+    }
+    for (const descriptor of Object.values(this.#files)) closeSync(descriptor);
+  }
+
+  #write(bytes: Buffer): void {
+    for (let written = 0; written < bytes.length; ) {
+      try {
+        written += writeSync(this.#files.input, bytes, written);
+      } catch (error) {
+        if (codeOf(error) === 'EPIPE') return;
+        if (codeOf(error) !== 'EAGAIN') throw error;
+        Atomics.wait(neverNotified, 0, 0, 0.2);
+        this.#checkLimits();
+      }
+    }
+  }
+
+  #readLine(): string | undefined {
+    const parts: Uint8Array[] = [];
+    for (let total = 0; total <= MAX_BYTES; this.#checkLimits()) {
+      const size = this.#read();
+      if (size === 0) return undefined;
+      const chunk = buffer.subarray(0, size);
+      const hasHeartbeat = chunk.includes(HEARTBEAT);
+      if (total === 0 && !hasHeartbeat && chunk.includes(LINE_FEED)) return onlyLine(chunk.toString());
+      const part = hasHeartbeat ? chunk.filter((byte) => byte !== HEARTBEAT) : Buffer.from(chunk);
+      total += part.length;
+      parts.push(part);
+      if (total <= MAX_BYTES && part.includes(LINE_FEED)) return onlyLine(Buffer.concat(parts).toString());
+    }
+    throw new ProtocolError(`wrote a line of more than ${MAX_MIB} MiB: send or write less in one step`);
+  }
+
+  #read(): number {
+    try {
+      return readSync(this.#files.output, buffer, 0, buffer.length, null);
+    } catch (error) {
+      if (codeOf(error) === 'EINTR') return this.#read();
+      throw error;
+    }
+  }
+
+  /** A long gap between two heartbeats means that the machine was suspended, and does not count. */
+  #checkLimits(): void {
+    this.#readErrors();
+    const nowMs = performance.now();
+    this.#waitedMs += Math.min(nowMs - this.#checkedAtMs, 2_000);
+    this.#checkedAtMs = nowMs;
+    const seconds = this.#stepSeconds * (this.steps === 0 ? FIRST_STEP_FACTOR : 1);
+    if (this.#waitedMs < seconds * 1_000) return;
+    throw new ProtocolError(
+      `gave no answer within ${seconds} s: end each step with one line and a flush, or raise lockstep.stepSeconds`,
+    );
+  }
+
+  #readErrors(): void {
+    const { errors } = this.#files;
+    const parts: Buffer[] = [];
+    for (let total = 0; this.#errorOutput.length + total <= MAX_BYTES; ) {
+      const size = readSync(errors, buffer, 0, buffer.length, total);
+      if (size === 0 && total === 0) return;
+      if (size === 0) {
+        ftruncateSync(errors);
+        this.#errorOutput += Buffer.concat(parts).toString();
+        return;
+      }
+      total += size;
+      parts.push(Buffer.from(buffer.subarray(0, size)));
+    }
+    throw new ProtocolError(`wrote more than ${MAX_MIB} MiB to its standard error: log less in one step`);
+  }
+
+  #status(): readonly number[] {
+    const size = readSync(this.#files.status, buffer, 0, 64, 0);
+    return (buffer.toString('latin1', 0, size).match(/\d+/g) ?? []).map(Number);
+  }
+}
+
+export const strayOutput = (line: string): ProtocolError =>
+  new ProtocolError(
+    `wrote ${excerptOf(line)}: answer with exactly one line, a JSON list of effects, and print all else to the standard error`,
+  );
+
+function onlyLine(text: string): string {
+  const end = text.indexOf('\n');
+  if (end === text.length - 1) return text.slice(0, end);
+  const [first = '', second = ''] = text.split('\n', 2);
+  throw strayOutput(/^\[\s*[{\]]/.test(first) ? second : first);
+}
+
+type Descriptors = { readonly [name in 'input' | 'output' | 'errors' | 'status']: number };
+
+/** The pipes of `spawn` can only be read asynchronously. The standard error is a file, because a full pipe would block the program. */
+function openDescriptors(): { readonly own: Descriptors; readonly ofChild: readonly number[] } {
+  const folder = mkdtempSync(join(tmpdir(), 'harness-lockstep-'));
+  const open = (name: string, flags: string | number): number => openSync(join(folder, name), flags);
+  try {
+    execFileSync('mkfifo', ['input', 'output'], { cwd: folder });
+    // Without these, opening one end would wait for the other.
+    const bothEnds = [open('input', 'r+'), open('output', 'r+')];
+    const ofChild = [open('input', 'r'), open('output', 'w')];
+    const input = open('input', constants.O_WRONLY | constants.O_NONBLOCK);
+    const own = { input, output: open('output', 'r'), errors: open('errors', 'a+'), status: open('status', 'a+') };
+    for (const descriptor of bothEnds) closeSync(descriptor);
+    return { own, ofChild };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Records what a node has read and answered between a start and its end, and gives the same events to new processes.
+ * If they answer alike, nothing that earlier starts have left in the process had an effect, and the run repeats.
+ */
+import { createHash } from 'node:crypto';
+import { setImmediate as afterEvents } from 'node:timers/promises';
+import type { NodeId } from '../../../targets/runtime.ts';
+import { effectsIn } from './effects.ts';
+import { type Launch, LockstepProcess, ProtocolError } from './process.ts';
+
+export class Transcript {
+  readonly node: NodeId;
+  readonly isNewProcess: boolean;
+  readonly events: string[] = [];
+  /** The last one is missing if the node has failed at that event. */
+  readonly effects: string[] = [];
+  readonly #budget: { characters: number };
+
+  /** All transcripts of a run share the budget, and end when it is spent. */
+  constructor(node: NodeId, isNewProcess: boolean, budget: { characters: number }) {
+    this.node = node;
+    this.isNewProcess = isNewProcess;
+    this.#budget = budget;
+  }
+
+  addEvent(line: string): void {
+    this.#budget.characters -= line.length;
+    if (this.#budget.characters >= 0) this.events.push(line);
+  }
+
+  addEffects(line: string): void {
+    if (this.effects.length === this.events.length) return;
+    this.#budget.characters -= line.length;
+    this.effects.push(line);
+  }
+
+  hash(): string {
+    const hash = createHash('sha256');
+    for (const lines of [this.events, this.effects]) hash.update(lines.join('\n'));
+    return hash.digest('base64');
+  }
+}
+
+export interface Difference {
+  /** The position of the first event with other effects. */
+  readonly position: number;
+  /** Undefined stands for a failure of the node. */
+  readonly effects: readonly [recorded: string | undefined, repeated: string | undefined];
+  /** New processes agree with each other, so the cause is state from before the start. */
+  readonly isLeak: boolean;
+}
+
+/** A program that draws one of two answers by itself looks like one that leaks with a chance of 1 in 128. */
+const AGREEING_PROCESSES = 8;
+const YIELD_EVENTS = 2_000;
+
+export async function differenceIn(transcript: Transcript, launch: Launch): Promise<Difference | undefined> {
+  const { events, effects, isNewProcess } = transcript;
+  const repeated = await replay(events, launch);
+  const position = events.findIndex((_, at) => repeated[at] !== effects[at]);
+  if (position < 0) return undefined;
+  let isLeak = !isNewProcess;
+  for (let agreeing = 1; isLeak && agreeing < AGREEING_PROCESSES; agreeing++) {
+    const again = await replay(events.slice(0, position + 1), launch);
+    isLeak = again.join('\n') === repeated.slice(0, position + 1).join('\n');
+  }
+  return { position, effects: [effects[position], repeated[position]], isLeak };
+}
+
+/** The answers of a new process, up to its failure. Failures are not compared, because stacks contain addresses. */
+async function replay(events: readonly string[], launch: Launch): Promise<readonly string[]> {
+  const program = new LockstepProcess(launch);
+  const answers: string[] = [];
+  try {
+    for (const event of events) {
+      const line = program.exchange(event);
+      if (line === undefined || effectsIn(line).some(({ effect }) => effect === 'panic')) break;
+      if (answers.push(line) % YIELD_EVENTS === 0) await afterEvents();
+    }
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    answers.push(`it ${error.message}`);
+  } finally {
+    program.close();
+  }
+  return answers;
+}
