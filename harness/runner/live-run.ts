@@ -286,7 +286,7 @@ export class LiveRun {
       return {
         ...report,
         notReached,
-        warnings,
+        warnings: { ...report.warnings, ...warnings },
         lostMachines,
         logs,
         loggedErrors,

@@ -34,6 +34,9 @@ import { timingFaults } from './timing-faults.ts';
 /** The index of the observer, which no node or client has. */
 const HIDDEN_INDEX = 1_000_000;
 
+const STORM_WARNING =
+  'More than 200,000 messages were sent within 20 ms, so the network lost all messages for a second. Look for messages that multiply.';
+
 /** Parts that a cluster with other times, or with named services, brings itself. */
 interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
   readonly scheduler?: Scheduler | undefined;
@@ -175,6 +178,7 @@ export class SimCluster implements Cluster {
       counts: { ...this.#context.counts, ...(powerFailures > 0 && { powerFailures }), ...this.#invariants?.counts() },
       violations: [...(this.#invariants?.violations ?? [])],
       crashes: [...this.#crashes],
+      ...(this.#context.network.wasFlooded && { warnings: { 'message-storm': STORM_WARNING } }),
     };
   }
 

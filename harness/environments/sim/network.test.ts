@@ -65,6 +65,19 @@ describe('network', () => {
     expect(seen).toEqual(['1,2,3', '1,2,3']);
   });
 
+  it('ends a storm of messages that multiply, and warns of it', async () => {
+    const cluster = await deploy(
+      programOf(({ network, peers }) =>
+        network.receive((_from, message) => {
+          for (const peer of peers) network.send(peer, message);
+        }),
+      ),
+    );
+    cluster.client('c1').network.send('n1', Uint8Array.of(1));
+    await cluster.drive(sleepOf(cluster)(2_000));
+    expect(cluster.report().warnings).toHaveProperty('message-storm');
+  });
+
   it('refuses invalid probabilities and duplicate client names', async () => {
     const cluster = await deploy(idle);
     const links = [{ from: 'n1', to: 'n2', loss: 1.5 }];

@@ -57,6 +57,9 @@ export interface NetworkHooks {
   readonly causes?: CausalRecorder | undefined;
 }
 
+/** Messages that multiply would stop the virtual time. After so many within one window, the network loses all for a while. */
+const STORM = { messages: 200_000, windowNs: 20_000_000, lossNs: 1_000_000_000 };
+
 export class SimNetwork {
   readonly links = new Links();
   readonly #scheduler: Scheduler;
@@ -72,6 +75,8 @@ export class SimNetwork {
   readonly #hosts = new Map<NodeId, NetworkHost>();
   /** Nodes that run twice, and the peers that talk to the second copy. */
   readonly #copies = new Map<NodeId, { readonly host: NetworkHost; readonly peers: ReadonlySet<NodeId> }>();
+  #floodedUntilNs = 0;
+  #window = { firstMessage: 0, endNs: 0 };
 
   constructor(
     scheduler: Scheduler,
@@ -88,6 +93,10 @@ export class SimNetwork {
     this.#attemptOf = attemptOf;
     this.#timing = timing;
     this.#latencyOf = latencyOf;
+  }
+
+  get wasFlooded(): boolean {
+    return this.#floodedUntilNs > 0;
   }
 
   attach(host: NetworkHost): void {
@@ -116,6 +125,10 @@ export class SimNetwork {
       this.dropped(number, 'nobody');
       return;
     }
+    if (this.#isFlooded(number)) {
+      this.dropped(number, 'loss');
+      return;
+    }
     const path = this.links.between(from.id, toId);
     const isCut = path?.some(({ link }) => link.cut) === true;
     let fate = this.#overrides?.fateOf(this.#scheduler.now, from.id, toId, message);
@@ -124,6 +137,13 @@ export class SimNetwork {
     fate?.keep?.(this.#repeaterOf({ from, to, message: new Uint8Array(message), number }, !isCut));
     if (path === undefined && fate === undefined) this.#dispatch(from, to, message, number, sendingNs);
     else this.#sendThrough(path ?? [], fate, { from, to, message, number, sendingNs });
+  }
+
+  #isFlooded(message: number): boolean {
+    const { now } = this.#scheduler;
+    if (now >= this.#window.endNs) this.#window = { firstMessage: message, endNs: now + STORM.windowNs };
+    if (message - this.#window.firstMessage === STORM.messages) this.#floodedUntilNs = now + STORM.lossNs;
+    return now < this.#floodedUntilNs;
   }
 
   /** A copy draws no latency, so it changes the times of no other message. */
