@@ -8,6 +8,7 @@ import { relative } from 'node:path';
 import { levelSentences } from '../../checkers/isolation/index.ts';
 import { isHealing } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
+import { nodesWithEvents } from '../../histories/runs/node-events.ts';
 import { nodesIn } from '../../histories/states.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
@@ -132,6 +133,7 @@ function nextSteps(
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
   const canShrink = isBad && run.plan.env === 'sim' && !isReproduction;
+  const [inLockstep] = nodesWithEvents(run.path);
   const page = { what: 'Open the report in a browser', command: `npx harness report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
@@ -139,7 +141,15 @@ function nextSteps(
     { what: 'Replay this run', command: `npx harness replay ${path}` },
     ...(replay === undefined ? [] : [{ what: rerunText(isReproduction), command: replay }]),
     ...(canShrink ? [{ what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }] : []),
-    ...(isBad && run.plan.env === 'sim'
+    ...(isBad && inLockstep !== undefined
+      ? [
+          {
+            what: 'Export the events of a node, for its own debugger',
+            command: `npx harness export ${path} --node ${inLockstep} --out ${inLockstep}.events`,
+          },
+        ]
+      : []),
+    ...(isBad && run.plan.env === 'sim' && inLockstep === undefined
       ? [
           {
             what: 'Step through its code (debugger)',

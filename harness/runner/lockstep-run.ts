@@ -20,8 +20,8 @@ export async function withLockstep<T>(
     isStored: options.store !== null,
     onMistake: (error) => ending.abort(error),
   });
-  const workload = test.workload.recipe?.on ?? test.workload.name;
-  const bound: Target = { ...target, run: (chosen) => lockstep.program({ ...chosen, workload }) };
+  const ofRun = { lockstep, workload: test.workload.recipe?.on ?? test.workload.name };
+  const bound: Target = { ...target, run: (chosen) => target.run({ ...chosen, ...ofRun }) };
   const abandon = (): void => ending.abort(options.abandon?.reason);
   options.abandon?.addEventListener('abort', abandon);
   try {

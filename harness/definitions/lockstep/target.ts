@@ -1,6 +1,6 @@
 /** Turns a definition with `lockstep` into the target of a protocol, with the harness's own client and operator. */
 import type { AnyDefinition, Lockstep } from '../../../targets/definition.ts';
-import type { Target } from '../../../targets/target.ts';
+import type { RunOptions, Target } from '../../../targets/target.ts';
 import { decode, messageName } from '../../environments/lockstep/messages.ts';
 import { ProcessPool } from '../../environments/lockstep/pool.ts';
 import { type InLockstep, LockstepRun } from '../../environments/lockstep/run.ts';
@@ -43,6 +43,8 @@ export function lockstepTarget(
   return {
     ...target,
     hasWrapper: true,
+    run: (options: RunOptions & { readonly lockstep?: LockstepRun }) =>
+      options.lockstep?.program(options) ?? target.run(options),
     open: (opening) => new LockstepClient(opening, servedWorkload(definition, opening.workload)),
     commandHashes: () => hashesOfWords(command, folder),
     refuse: (settings, plan) =>

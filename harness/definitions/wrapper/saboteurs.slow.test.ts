@@ -1,8 +1,10 @@
-/** The table of saboteurs for `wrapper`: each operation and each answer of a row passes its client as JSON. */
+/** The table of saboteurs for `wrapper` and `lockstep`: each operation and each answer of a row passes its client as JSON. */
 import { describe, expect, test } from 'vitest';
 import type { Invocation } from '../../../histories/op.ts';
 import type { WorkloadRef } from '../../../targets/definition.ts';
+import type { Network } from '../../../targets/runtime.ts';
 import { type AnyClient, DidNotHappen, type ExchangeRequest } from '../../../targets/target.ts';
+import { decode, encode, type Request } from '../../environments/lockstep/messages.ts';
 import { inGate } from '../../testing/rows.ts';
 import {
   builtInRows,
@@ -14,6 +16,8 @@ import {
 } from '../../testing/workloads/saboteur-table.ts';
 import type { Saboteur } from '../../testing/workloads/saboteurs.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
+import { LockstepClient } from '../lockstep/client.ts';
+import { servedWorkload } from './answers.ts';
 import { WrapperClient } from './client.ts';
 
 const wrapper = { request: 'POST /invoke', fail: 503 };
@@ -47,12 +51,34 @@ const wrapped = (row: Row): Row => ({
   },
 });
 
+const inLockstep = (row: Row): Row => ({
+  ...row,
+  through(system, opening) {
+    let deliver: Parameters<Network['receive']>[0];
+    const network: Network = {
+      receive(on) {
+        deliver = on;
+      },
+      send(node, bytes) {
+        const { type: f, id, value } = decode(bytes) as Request;
+        system.invoke({ f, value }).then(
+          (output) => deliver(node, encode({ type: 'ok', id, value: output })),
+          (error) => deliver(node, encode({ type: error instanceof DidNotHappen ? 'fail' : 'unknown', id })),
+        );
+      },
+    };
+    const workload = servedWorkload({ name: 'stepped', workloads: [row.workload] as WorkloadRef[] }, undefined);
+    return new LockstepClient({ ...opening, runtime: opening.runtime && { ...opening.runtime, network } }, workload);
+  },
+});
+
 const strict = [...transactionRows.short, ...transactionRows.rest].filter(
   ({ level }) => level === 'strict-serializable',
 );
 const rows = [...readyRows, ...strict, ...builtInRows].map(wrapped);
 
 testRows([...readyRows, ...strict].map(wrapped), inGate(6));
+describe('in lockstep', () => testRows([...readyRows, ...strict].map(inLockstep), inGate(3)));
 
 test.each(builtInRows.map(wrapped))('$name is valid through a wrapper', inGate(1), async (row) => {
   const { result } = await runCell(row, () => (operation, send) => send(operation));

@@ -14,7 +14,7 @@ export interface LockstepOptions {
   onMistake(error: UserError): void;
 }
 
-/** A target whose nodes run in lockstep. Its `run` is not used. */
+/** A target whose nodes run in lockstep. Its `run` needs the result of this function, as the option `lockstep`. */
 export interface InLockstep {
   lockstep?(options: LockstepOptions): LockstepRun;
 }

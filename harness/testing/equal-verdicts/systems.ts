@@ -198,6 +198,17 @@ const notebook = (answer: string, count: string) => ({
   }),`,
 });
 
+const inLockstep = (flaw: string) => ({
+  seconds: 3,
+  hasMessages: true as const,
+  data: {
+    nodes: [1, 1],
+    workloads: ['rw-register'],
+    lockstep: { command: ['python3', `${import.meta.dirname}/../lockstep-node.py`] },
+    environment: { FLAW: flaw },
+  },
+});
+
 const setWithOutage = (isKept: string) =>
   inMemory(
     'workloads.set({ reads: 0.2 })',
@@ -326,6 +337,9 @@ export const SYSTEMS: readonly System[] = [
   { name: 'protocol', ...notebook('held', 'writes') },
   { name: 'protocol-that-forgets', fails: 'linearizable', ...notebook("f === 'read' ? null : held", 'writes') },
   { name: 'protocol-whose-count-falls', fails: 'invariants', ...notebook('held', 'writes % 8') },
+  { name: 'lockstep', ...inLockstep('none') },
+  { name: 'lockstep-that-forgets', fails: 'linearizable', ...inLockstep('forgets') },
+  { name: 'lockstep-that-panics', fails: 'nodes', ...inLockstep('raise') },
   { name: 'node-that-dies', fails: 'nodes', ...registers('dies') },
   {
     name: 'refused-but-stored',

@@ -1,0 +1,127 @@
+/** Targets with `lockstep`, from the command line: good programs, bad ones, and the examples. */
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa, execaSync } from 'execa';
+import { expect, test, vi } from 'vitest';
+import { Sandbox } from '../testing/cli.ts';
+import { inGate } from '../testing/rows.ts';
+
+const sandbox = new Sandbox();
+const ROOT = join(import.meta.dirname, '../..');
+const NODE = join(ROOT, 'harness/testing/lockstep-node.py');
+const SHORT = '--seed 1 --time-limit 3 --rate 20 --key-count 1 --op-timeout 0.2';
+
+function targetWith(flaw: string, lockstep = {}, fields = {}) {
+  const definition = {
+    name: 'notebook',
+    nodes: [1, 1],
+    workloads: ['rw-register'],
+    lockstep: { command: ['python3', '-X', 'utf8', NODE], ...lockstep },
+    environment: { FLAW: flaw, PIDS: '{{folder}}/pids' },
+    ...fields,
+  };
+  return `test ${SHORT} --target ${sandbox.write('target.json', JSON.stringify(definition, null, 1))}`;
+}
+
+const read = (name: string) => readFileSync(sandbox.path(name), 'utf8');
+const pids = () => read('pids').trim().split('\n');
+const isAlive = (pid: string) => /^[^Z]/.test(execaSync('ps', ['-o', 'stat=', pid], { reject: false }).stdout);
+const allHaveEnded = () => vi.waitFor(() => expect(pids().filter(isAlive)).toEqual([]), 60_000);
+
+test.each([false, true])('restarts need new processes only with newProcesses: %s', async (newProcesses) => {
+  const { result } = await sandbox.json(`${targetWith('none', { newProcesses })} --nemesis kill@0.2`);
+  expect([result.valid, result.tested?.warnings]).toEqual([true, undefined]);
+  expect(result.counts.starts).toBeGreaterThan(4);
+  // The others only repeat events.
+  expect(pids().length).toBe(newProcesses ? Number(result.counts.starts) + 2 : 4);
+});
+
+test('a body arrives byte for byte, and the standard error is the log', async () => {
+  expect((await sandbox.run(targetWith('bytes'))).code).toBe(0);
+  expect(read('store/latest/nodes/n1.log')).toMatch(/started\n.* intact: True/);
+});
+
+test.each([
+  ['print', 'wrote "hello"'],
+  ['two-lines', 'exactly one line'],
+  ['field', 'the field "millis" does not belong'],
+  ['effect', 'did you mean send?'],
+  ['node', 'unknown node "n9"'],
+  ['id', 'answered the id "x"'],
+  ['invariant', 'the kind rises'],
+  ['exit', 'ended with exit code 0'],
+  ['no-start', "No module named 'missing_library'"],
+  ['long', 'more than 16 MiB'],
+  ['noisy', 'to its standard error'],
+  ['hang', 'no answer within 10 s'],
+  ['spin', '100,000 steps'],
+])('the mistake %s gets one sentence with the event', inGate(/mistake (?!spin|noisy)/), async (flaw, text) => {
+  const { code, err } = await sandbox.run(targetWith(flaw));
+  expect(err).toMatch(/^[^\n]*at the event \{"event":[^\n]*\n$/);
+  expect([code, err]).toEqual([254, expect.stringContaining(text)]);
+  await allHaveEnded();
+});
+
+test.each([
+  ['answer', {}, {}, 'the field "result" does not belong'],
+  ['none', { command: './absent' }, {}, 'build it first'],
+  ['none', { command: 'python3 {{node}}' }, {}, 'cannot have {{node}}'],
+  ['none', { version: 2 }, {}, 'expected 1'],
+  ['none', {}, { ports: 80 }, 'cannot have ports'],
+  ['none', {}, { workloads: undefined }, 'add the workloads'],
+])('refuses %s with %j and %j', async (flaw, lockstep, fields, text) => {
+  const { code, err } = await sandbox.run(targetWith(flaw, lockstep, fields));
+  expect([code, err]).toEqual([254, expect.stringContaining(text)]);
+});
+
+test('a program in an endless step ends when the harness is killed', async () => {
+  const words = targetWith('hang', { stepSeconds: 600 }).split(' ');
+  const harness = execa('node', [join(ROOT, 'bin/harness.js'), ...words], { cwd: sandbox.path(), reject: false });
+  await vi.waitFor(() => expect(pids().length).toBe(2), 100_000);
+  harness.kill('SIGKILL');
+  await harness;
+  await allHaveEnded();
+});
+
+test.each([
+  ['panic', /: index out of range\nlog.go:12/],
+  ['raise', /: KeyError: 'lost entry'.*in misbehave/s],
+])('%s is a finding with its stack, and the exported events repeat it', async (flaw, stack) => {
+  const { result } = await sandbox.json(targetWith(flaw));
+  expect(result.checkers.nodes).toMatchObject({ valid: false, because: expect.stringMatching(stack) });
+  const { out: input } = await sandbox.run(`export ${result.run} --node n1`);
+  const { all } = await execa('python3', [NODE], { input, env: { FLAW: flaw }, all: true, reject: false });
+  expect(all).toMatch(/index out of range|lost entry/);
+});
+
+test.each([
+  ['forgets', false, []],
+  ['random', true, ['does-not-repeat']],
+  ['random-and-forgets', false, ['does-not-repeat']],
+  ['leak', 'unknown', ['leaked-state']],
+  ['no-disk', false, ['leaked-state']],
+])('a program with the flaw %s has the verdict %s', async (flaw, valid, kinds) => {
+  const { result } = await sandbox.json(`${targetWith(flaw)} --nemesis kill@0.3`);
+  const warnings = result.tested?.warnings ?? {};
+  expect([result.valid, Object.keys(warnings)]).toEqual([valid, kinds]);
+  for (const text of Object.values(warnings)) expect(text).toMatch(/effects of n1 are at its event \d+, \{"event":/);
+});
+
+test.for([
+  ['python', 'python3 --version'],
+  ['go', 'go build -o node .'],
+  ['rust', 'cargo build --release'],
+  ['java', 'mvn -q package'],
+])('the example in %s is valid, and its bug is found', { ...inGate(/in (python|go) /), timeout: 900_000 }, async ([language = '', build = ''], { skip }) => {
+  const [tool = '', ...words] = build.split(' ');
+  const isMissing = execaSync('sh', ['-c', `command -v ${tool}`], { reject: false }).failed;
+  skip(isMissing && !process.env.HARNESS_REQUIRE?.includes('servers'), `${tool} is not installed`);
+  cpSync(join(ROOT, 'examples/lockstep', language), sandbox.path(), { recursive: true });
+  await execa(tool, words, { cwd: sandbox.path() });
+  const line = `test --target ${sandbox.path('target.yaml')} --nodes 3 ${SHORT.replace('limit 3', 'limit 15')}`;
+  const faults = `partition@2,kill@2,pause@2,clock@2,disk@2,packet@2${language === 'python' ? '' : ',operator@1'}`;
+  const { result } = await sandbox.json(`${line} --nemesis ${faults}`);
+  expect([result.valid, result.tested?.warnings]).toEqual([true, undefined]);
+  const { code } = await sandbox.run(`${line} --bug no-sync --nemesis adversary:power+disk+steps=2000 --test-count 30 --jobs 1 --fail-fast`);
+  expect(code).toBe(1);
+});

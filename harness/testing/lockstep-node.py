@@ -1,0 +1,68 @@
+"""One node with registers on its disk, for tests of lockstep. The variable FLAW chooses a mistake."""
+import json, os, sys, time
+
+flaw = os.environ.get("FLAW")
+pids = open(os.environ.get("PIDS", os.devnull), "a")
+print(os.getpid(), file=pids, flush=True)
+if flaw == "no-start":
+    import missing_library
+
+BODY = '{"type":"own","big":18446744073709551615,"real":1.0,"map":{"2":"\\"}","1":"é"},"long":"%s"}' % ("x" * 200000)
+WRONG = {
+    "print": "hello\n[]",
+    "two-lines": "[]\n[]",
+    "field": '[{"effect":"timer","name":"t","millis":1}]',
+    "effect": '[{"effect":"sned"}]',
+    "node": '[{"effect":"send","to":"n9","body":{}}]',
+    "id": '[{"effect":"fail","id":"x"}]',
+    "invariant": '[{"effect":"invariant","name":"x","kind":"rises","value":1}]',
+    "panic": '[{"effect":"panic","text":"index out of range\\nlog.go:12"}]',
+    "spin": '[{"effect":"timer","name":"spin","ms":0}]',
+}
+starts = 0
+
+
+def misbehave():
+    if flaw == "raise":
+        raise KeyError("lost entry")
+    if flaw == "exit":
+        sys.exit(0)
+    if flaw == "hang":
+        print(os.getpid(), file=pids, flush=True)  # The second line says that the endless step has begun.
+    while flaw in ("hang", "long", "noisy"):
+        (sys.stderr if flaw == "noisy" else sys.stdout).write("" if flaw == "hang" else "x" * 1000000)
+        time.sleep(0.01)
+
+
+def step(event, line):
+    global starts, values, answers
+    if event["event"] == "start":
+        starts += 1
+        if flaw != "no-disk" or starts == 1:
+            values = json.loads(event["files"].get("state", "{}"))
+        answers = []
+        print("started", file=sys.stderr)
+        return '[{"effect":"send","body":%s,"to":"n1"}]' % BODY if flaw == "bytes" else []
+    if event["event"] == "message":
+        return [{"effect": "log", "text": f"intact: {BODY in line}"}]
+    if flaw in WRONG:
+        return WRONG[flaw]
+    misbehave()
+    if event["event"] == "synced":
+        return [] if event["error"] else [answers[event["id"]]]
+    key = str(event["value"]["key"])
+    if event["f"] == "write":
+        values[key] = event["value"]["value"]
+    forgets = flaw in ("forgets", "random-and-forgets") or (flaw == "leak" and starts > 1)
+    answer = {"value": None if forgets else values.get(key)} if event["f"] == "read" else {}
+    answers.append({"effect": "ok", "id": event["id"], "value": {"result": 1} if flaw == "answer" else answer})
+    return [
+        {"effect": "log", "text": os.urandom(8).hex() if "random" in flaw else ""},
+        {"effect": "write", "file": "state", "data": json.dumps({} if flaw == "no-disk" else values)},
+        {"effect": "sync", "file": "state", "id": len(answers) - 1},
+    ]
+
+
+for line in sys.stdin:
+    effects = step(json.loads(line), line)
+    print(effects if isinstance(effects, str) else json.dumps(effects), flush=True)
