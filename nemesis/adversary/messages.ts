@@ -8,6 +8,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { numberOf } from '../decision.ts';
 import type { FaultOp } from '../nemesis.ts';
 import type { MessageAim, NodeStep, Repeat, SentMessage, Steps } from '../steps.ts';
+import { OldExchanges } from './old-exchanges.ts';
 import { OldMessages, type Stream } from './old-messages.ts';
 import { kindOfStep, Rules } from './step-kinds.ts';
 import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
@@ -51,6 +52,7 @@ export class AimedMessages implements MessageAim {
   readonly #hitsClients: boolean;
   readonly #random: Random;
   readonly #old = new OldMessages();
+  readonly #exchanges = new OldExchanges();
   readonly #copyRules: Rules<CopyRule>;
   readonly #holdRules: Rules<HoldRule | undefined>;
   /** How often each node has changed its role or term, or restarted. */
@@ -101,6 +103,7 @@ export class AimedMessages implements MessageAim {
     }
     if (this.keep === undefined) return;
     this.#learnAnswers(step);
+    this.#noteExchange(step);
     if (hasChanged || step.sent.length > 0) this.#repeatAfter(step);
     this.#cutOff = [];
   }
@@ -112,6 +115,9 @@ export class AimedMessages implements MessageAim {
     // A node that reaches nobody would give up, unless old answers keep it going.
     const isAlone = 2 * new Set(this.#cutOff).size >= this.#steps.nodes.length;
     const isCritical = step.cause === 'start' || (step.isPrimary && isAlone);
+    // The old exchange may confirm what a client has just asked for. The client limits how often this happens.
+    if (from !== undefined && this.#senderOf(from) === CLIENTS && (isAlone || (rule.requests && nth === 1)))
+      this.#send(this.#exchanges.draw(node, random));
     const isNewLeader = step.isPrimary && step.hasChanged;
     if (this.#copiesLeft < (isNewLeader ? -COPIES.burst : isCritical ? 1 : COPIES.reserved)) return;
     for (const { to, kind } of sent) {
@@ -151,9 +157,17 @@ export class AimedMessages implements MessageAim {
     if (!this.#mayHit(from, to)) return;
     this.#copiesLeft = Math.min(COPIES.burst, this.#copiesLeft + COPIES.share);
     if (isCut && this.#unanswered.has(from)) this.#cutOff.push(to);
+    if (!isCut && this.#unanswered.has(from)) this.#exchanges.add(to, repeat);
     // Most of what a partition drops is the same retry, and would replace the messages from before.
     if (isCut && !this.#random.chance(0.15)) return;
     this.#old.stream(this.#senderOf(from), to, kind).add(repeat, this.#changesOf(from, to));
+  }
+
+  #noteExchange({ node, from, cause, sent, hasChanged }: NodeStep): void {
+    if (from === undefined || hasChanged || sent.length < 2 || !this.#unanswered.has(from)) return;
+    const asked = sent.filter(({ to }) => this.#unanswered.has(to) && !this.#cutOff.includes(to)).length;
+    if (asked === 0 || [...this.#answerKinds.values()].includes(cause)) return;
+    this.#exchanges.begin(node, this.#old.stream(from, node, cause).latest, asked);
   }
 
   /** An answer is the next message back, even if a sync lies in between. */
