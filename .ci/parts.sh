@@ -10,13 +10,21 @@ packages_of() {
   case $1 in
     readme | package | soak) echo "$faults" ;;
     versions) echo "$faults $databases" ;;
-    suites) echo "$faults $servers $databases openssh-server openssl sudo" ;;
+    suites) echo "$faults $servers $databases openssh-server openssl sudo" && toolchains ;;
     processes) echo "$faults $servers" ;;
     # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
     containers) echo "$faults curl" && { has_engine || echo docker.io; } ;;
     browser) has_chromium || echo chromium ;;
     simulation) echo "$databases" ;;
   esac
+}
+
+# For the examples in lockstep. Go fetches the version of itself that an example names.
+toolchains() {
+  command -v go >/dev/null || echo golang-go
+  is_full || return 0
+  command -v cargo >/dev/null || echo cargo
+  command -v mvn >/dev/null || echo maven default-jdk-headless
 }
 
 # The checkout may belong to another user than root.

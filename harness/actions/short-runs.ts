@@ -7,7 +7,7 @@ import { isService, type Target } from '../../targets/target.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
 import { doubtsIn } from '../campaign/record.ts';
 import { shortPlans } from '../campaign/short-plans.ts';
-import { UserError } from '../core/errors.ts';
+import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ShortRuns, TestResult } from '../runner/result.ts';
 import { runMany, type Task } from '../search/engine.ts';
@@ -45,6 +45,9 @@ export async function makeShortRuns(
   try {
     for await (const finished of runMany(tasksOf(first.plan, options), { pool, signal, lookahead: 2 * pool.jobs })) {
       const { task, outcome } = finished;
+      if (outcome === undefined && finished.error instanceof ProgramMistake) {
+        throw new ProgramMistake(`${finished.error.message}; in the run ${options.replayOf(task.plan)}`);
+      }
       // A drawn cluster that does not start, for example, shows nothing about the one that the user has asked for.
       if (outcome === undefined && !(finished.error instanceof UserError)) {
         throw options.crashOf?.(finished.error, task.plan) ?? finished.error;

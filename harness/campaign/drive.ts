@@ -3,7 +3,7 @@
  * time have a core of their own beside the simulated ones, and real-lane.ts makes them.
  */
 
-import { StartFailure, UserError } from '../core/errors.ts';
+import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { START } from '../runner/start-collision.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
@@ -231,6 +231,8 @@ class CampaignDriver {
     // One cluster that does not start must not end a night of runs.
     else if (error instanceof StartFailure && runNumber.lane === 'real' && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome(START, error.message)));
+    } else if (error instanceof ProgramMistake && this.#hasRunOf(drawn.entry)) {
+      this.#record(recordOf(done, unjudgedOutcome('lockstep', error.message)));
     } else this.#refuse(drawn.plan.env, error);
   }
 

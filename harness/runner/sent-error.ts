@@ -1,5 +1,5 @@
 /** Carries the error of a run from the process that made it. An error loses its class on the way, so the message names it. */
-import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
+import { ClientMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { ImpossibleNemeses } from './impossible.ts';
 
 export interface SentError {
@@ -11,6 +11,7 @@ export interface SentError {
 const ERRORS = {
   impossible: { of: ImpossibleNemeses, create: () => new ImpossibleNemeses([]) },
   start: { of: StartFailure, create: () => new StartFailure('') },
+  program: { of: ProgramMistake, create: () => new ProgramMistake() },
   client: { of: ClientMistake, create: () => new ClientMistake() },
   user: { of: UserError, create: () => new UserError() },
 };

@@ -28,6 +28,9 @@ interface SearchOptions extends Trying {
 /** The cost limit of a candidate with all its seeds, in events of the simulation. One seed is always tried. */
 const CANDIDATE_BUDGET = 60_000;
 const MAX_SEEDS = 12;
+/** Such an event takes about ten times as long, but a tenth of the candidates would leave most failures large. */
+const LOCKSTEP_EVENT_COST = 3;
+
 /** What a Node.js service costs, in events of a program: it loads its modules for each run, and its events take longer. */
 const SERVICE_COST = { run: 10_000, event: 10, module: 500, modulesOfRun: 600 } as const;
 
@@ -177,7 +180,9 @@ type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' |
 
 /** What a run has cost, in events of a program. */
 export function costOf(target: Target, { counts: { events = 0 } }: Pick<TestResult, 'counts'>): number {
-  return isService(target) ? SERVICE_COST.run + SERVICE_COST.event * events : events;
+  return isService(target)
+    ? SERVICE_COST.run + SERVICE_COST.event * events
+    : events * ('lockstep' in target ? LOCKSTEP_EVENT_COST : 1);
 }
 
 /** What a run of a large application costs beside that, if its processes load so many modules together. */

@@ -1,7 +1,7 @@
 /** One run of a lockstep program: what its nodes share, and the comparison with new processes after its end. */
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Program, RunOptions } from '../../../targets/target.ts';
-import { shortened, UserError } from '../../core/errors.ts';
+import { ProgramMistake, shortened } from '../../core/errors.ts';
 import { decode, messageName } from './messages.ts';
 import { LockstepNode, type RunState } from './node.ts';
 import type { ProcessPool } from './pool.ts';
@@ -11,7 +11,7 @@ export interface LockstepOptions {
   /** A run that is not recorded is not confirmed either. */
   readonly isRecorded: boolean;
   readonly isStored: boolean;
-  onMistake(error: UserError): void;
+  onMistake(error: ProgramMistake): void;
 }
 
 /** A target whose nodes run in lockstep. Its `run` needs the result of this function, as the option `lockstep`. */
@@ -54,7 +54,7 @@ export class LockstepRun implements RunState {
 
   refuse(node: NodeId, event: string, problem: string): void {
     this.isRefused = true;
-    this.#options.onMistake(new UserError(`${this.#file}: at the event ${shown(event)}, ${node} ${problem}`));
+    this.#options.onMistake(new ProgramMistake(`${this.#file}: at the event ${shown(event)}, ${node} ${problem}`));
   }
 
   /** All that the node has read, over all its starts. */
