@@ -84,7 +84,7 @@ test('a program in an endless step ends when the harness is killed', async () =>
 });
 
 test.each([
-  ['panic', /: index out of range\nlog.go:12/],
+  ['panic', /: panic: index out of range\nlog.go:12/],
   ['raise', /: KeyError: 'lost entry'.*in misbehave/s],
 ])('%s is a finding with its stack, and the exported events repeat it', async (flaw, stack) => {
   const { result } = await sandbox.json(targetWith(flaw));

@@ -16,8 +16,8 @@ export interface ErrorSite {
 const FRAMES = 2;
 const LONGEST_ERROR = 300;
 
-/** How Rust, Go, and JavaScript or Java print an error. Its frames follow. */
-const ERRORS = [/panicked at \S+\n(.*)/, /\b(?:panic|fatal error): (.*)/, /^(.*)\n\s+at /m];
+/** How nodes in lockstep, Rust, Go, and JavaScript or Java print an error. Its frames follow. */
+const ERRORS = [/^panic: (.*)/, /panicked at \S+\n(.*)/, /\b(?:panic|fatal error): (.*)/, /^(.*)\n\s+at /m];
 const FRAME = /(?<![^\s("])([^\s("]+\.[a-z]\w*)(?::|", line )(\d+)/g;
 const OF_RUNTIME = /^node:|\/src\/runtime\//;
 /** The frames from here on differ with the fault that has started the node. */

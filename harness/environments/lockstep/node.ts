@@ -224,9 +224,11 @@ const fieldsOf = (event: JsonObject): string => stringifyJson(event).slice(1, -1
 
 const linesOf = (text: string): readonly string[] => (text === '' ? [] : text.trimEnd().split(/\r?\n/));
 
-/** An error whose stack is that of the program. */
-const panicOf = (lines: readonly string[]): Error =>
-  Object.assign(new Error(lines[0]), { stack: lines.slice(0, 1 + MAX_STACK_LINES).join('\n') });
+/** An error whose stack is that of the program. By its first word, campaigns find the message in any language. */
+function panicOf([message = '', ...stack]: readonly string[]): Error {
+  const lines = [message.replace(/^(?:panic: )?/, 'panic: '), ...stack.slice(0, MAX_STACK_LINES)];
+  return Object.assign(new Error(message), { stack: lines.join('\n') });
+}
 
 const statusOf = ({ role, primary, term, members, logLength, detail }: Effect<'status'>): NodeStatus => ({
   role,
