@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]*$/);
-const version = z.string().regex(/^v?\d+(?:\.\d+)+(?:-[\w.]+)?$/, 'expected an exact version');
+const version = z.string().regex(/^v?\d+(?:\.\d+)+(?:[-+][\w.+-]+|\.[A-Z]\w+)?$/, 'expected an exact version');
 const versions = z.record(z.string().regex(/^[@\w][\w./-]*$/), version);
 
 /** The software under test: what to install, and how to set it up. */
@@ -15,6 +15,11 @@ const release = z.strictObject({
   debian: versions.default({}),
   /** For each name of a program, its main package: `PATH@VERSION`. */
   go: z.record(name, z.string().regex(/^\w[\w./-]*@v[\w.-]+$/)).default({}),
+  /** These four are the libraries of a wrapper in the folder. */
+  pip: versions.default({}),
+  maven: z.record(z.string().regex(/^[\w.-]+:[\w.-]+$/), version).default({}),
+  cargo: versions.default({}),
+  goModules: versions.default({}),
   settings: z.record(name, z.string()).default({}),
 });
 
@@ -23,19 +28,23 @@ const target = z.string().regex(/^\w[\w.-]*$/);
 
 const bug = z.strictObject({
   name,
-  /** These three replace those of the folder. */
+  /** These four replace those of the folder. */
   system: z.string().min(1).exactOptional(),
   target: target.exactOptional(),
   nodes: z.int().positive().exactOptional(),
+  replicated: z.boolean().exactOptional(),
   summary: z.string().min(1),
   source: z.url({ protocol: /^https$/ }),
+  /** What shows that the affected version has the bug, apart from the campaign. */
+  evidence: z.string().min(1).exactOptional(),
   /** Whether the author of the target knew only what the system promises, and not how the bug is triggered. */
   fromPromise: z.boolean(),
   /** Checkers or kinds of finding. A failure shows this bug if it has one of them. */
   findings: z.array(z.string().min(1)).min(1),
   workload: name.optional(),
   affected: release,
-  repaired: release,
+  /** Left out if no release repairs the bug. */
+  repaired: release.exactOptional(),
 });
 
 /** There is no place for flags, so that no row can tell the campaign which fault it needs. */
@@ -46,6 +55,8 @@ const packageFile = z.object({
     target,
     env: z.enum(['sim', 'local']),
     nodes: z.int().positive().exactOptional(),
+    /** The table has replicated systems apart from backends and drivers. */
+    replicated: z.boolean().default(false),
     /** Packages that do not work without their install scripts. */
     installScripts: z.array(z.string()).default([]),
     bugs: z.array(bug).min(1),
@@ -60,6 +71,14 @@ export type Bug = z.infer<typeof bug> &
 
 export const SIDES = ['affected', 'repaired'] as const;
 export type Side = (typeof SIDES)[number];
+
+export const sidesOf = (bug: Bug): Side[] => SIDES.filter((side) => bug[side] !== undefined);
+
+export function releaseOf(bug: Bug, side: Side): Release {
+  const found = bug[side];
+  if (found === undefined) throw new Error(`${bug.name} has no ${side} version`);
+  return found;
+}
 
 export function readBugs(suite: string): Bug[] {
   return readdirSync(suite, { withFileTypes: true })
@@ -79,11 +98,12 @@ export function bugsIn(json: unknown, folder: string): Bug[] {
 
 /** Says in which versions and settings one side of a bug differs from the other, such as `1.6.10` or `sync=always`. */
 export function labelOf(bug: Bug, side: Side): string {
-  const partsOf = ({ npm, conda, debian, go, settings }: Release): string[] => [
-    ...[npm, conda, debian].flatMap((packages) => Object.values(packages)),
+  const partsOf = ({ go, settings, ...registries }: Release): string[] => [
+    ...Object.values(registries).flatMap((packages) => Object.values(packages).map((one) => one.replace(/^v/, ''))),
     ...Object.values(go).map((path) => path.replace(/.*@v/, '')),
     ...Object.entries(settings).map(([setting, value]) => `${setting}=${value}`),
   ];
-  const others = partsOf(bug[side === 'affected' ? 'repaired' : 'affected']);
-  return [...new Set(partsOf(bug[side]))].filter((part) => !others.includes(part)).join(', ');
+  if (bug.repaired === undefined) return side === 'repaired' ? 'none' : (partsOf(bug.affected)[0] ?? '');
+  const others = partsOf(side === 'affected' ? bug.repaired : bug.affected);
+  return [...new Set(partsOf(releaseOf(bug, side)))].filter((part) => !others.includes(part)).join(', ');
 }

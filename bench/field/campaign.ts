@@ -1,6 +1,6 @@
 /**
  * Runs the default campaign on one side of a bug with the command line, as a user does. It reads the campaign's journal
- * meanwhile, and interrupts the campaign at its first finding.
+ * meanwhile, and interrupts the campaign at its first finding of the published kind.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -9,16 +9,19 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { Finding } from '../../harness/campaign/findings.ts';
 import type { Cause, RunRecord } from '../../harness/campaign/record.ts';
-import type { Bug, Side } from './bugs.ts';
+import { type Bug, releaseOf, type Side } from './bugs.ts';
 import type { Installed } from './install.ts';
 
 export interface Search {
-  /** Until the end of the run with the finding, or else of the last run. */
+  /** Until the end of the run with the published finding, or else of the last run. */
   readonly seconds: number;
   readonly runs: number;
   /** The runs that had a verdict. */
   readonly judged: number;
+  /** The first one of the published kind, or else the first one. */
   readonly finding?: Cause;
+  /** A finding of another kind that came before it. */
+  readonly earlier?: Cause;
   /** Why the campaign failed, or why none of its runs had a verdict. */
   readonly problem?: string;
 }
@@ -29,7 +32,10 @@ export interface Place extends Installed {
   readonly store: string;
 }
 
+type Kinds = Pick<Bug, 'findings'>;
+
 interface SearchOptions {
+  readonly bug: Kinds;
   readonly seed: number;
   readonly minutes: number;
   /** Ends the campaign early, when it has reached both. */
@@ -48,32 +54,41 @@ export function flagsOf(bug: Bug, side: Side): string[] {
     ...['--target', bug.target, '--env', bug.env],
     ...(bug.nodes === undefined ? [] : ['--nodes', String(bug.nodes)]),
     ...(bug.workload === undefined ? [] : ['--workload', bug.workload]),
-    ...Object.entries(bug[side].settings).flatMap(([name, value]) => ['--setting', `${name}=${value}`]),
+    ...Object.entries(releaseOf(bug, side).settings).flatMap(([name, value]) => ['--setting', `${name}=${value}`]),
   ];
 }
 
-export async function search(flags: string[], place: Place, { seed, minutes, enough }: SearchOptions): Promise<Search> {
+export async function search(
+  flags: string[],
+  place: Place,
+  { bug, seed, minutes, enough }: SearchOptions,
+): Promise<Search> {
   rmSync(place.store, { recursive: true, force: true });
   const limits = ['--seed', String(seed), '--minutes', String(minutes), '--name', NAME, '--most-kept', '0'];
   const campaign = harness(['campaign', ...flags, ...limits], place, minutes * 60_000 + GRACE_MS);
   const ended = campaign.then(() => true);
   while (!(await Promise.race([ended, sleep(POLL_MS, false)]))) {
-    const { finding, seconds, runs, judged } = searchOf(recordsIn(place));
+    const { finding, seconds, runs, judged } = searchOf(recordsIn(place), bug);
     const isEnough = enough !== undefined && judged > 0 && seconds >= enough.seconds && runs >= enough.runs;
-    if (finding === undefined && !isEnough) continue;
+    if (!isPublished(bug, finding) && !isEnough) continue;
     campaign.kill('SIGINT');
     await ended;
-    return searchOf(recordsIn(place));
+    return searchOf(recordsIn(place), bug);
   }
   const { exitCode, stderr, timedOut } = await campaign;
-  const found = searchOf(recordsIn(place));
+  const found = searchOf(recordsIn(place), bug);
   if (timedOut) return { ...found, problem: 'the campaign did not end' };
   if (exitCode !== undefined && exitCode <= LAST_VERDICT_CODE) return found;
   return { ...found, problem: `exit code ${exitCode}: ${stderr.trim().split('\n', 1)[0] || found.problem || ''}` };
 }
 
-export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' | 'atMs'>[]): Search {
-  const first = records.findIndex(({ outcome }) => outcome === 'invalid');
+export const isPublished = ({ findings }: Kinds, finding: Cause | null | undefined): boolean =>
+  findings.some((kind) => kind === finding?.checker || kind === finding?.shape);
+
+export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' | 'atMs'>[], bug: Kinds): Search {
+  const first = records.findIndex(({ outcome, cause }) => outcome === 'invalid' && isPublished(bug, cause));
+  const earliest = records.find(({ outcome }) => outcome === 'invalid')?.cause;
+  const finding = records[first]?.cause ?? earliest;
   const counted = first < 0 ? records : records.slice(0, first + 1);
   const judged = counted.filter(({ outcome }) => outcome === 'valid' || outcome === 'invalid').length;
   const last = counted.at(-1);
@@ -81,7 +96,8 @@ export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' |
     seconds: (last?.atMs ?? 0) / 1_000,
     runs: counted.length,
     judged,
-    ...(first >= 0 && last?.cause && { finding: last.cause }),
+    ...(finding && { finding }),
+    ...(earliest && earliest !== finding && { earlier: earliest }),
     ...(judged === 0 && { problem: last?.cause?.because.split('\n', 1)[0] ?? 'no run had a verdict' }),
   };
 }

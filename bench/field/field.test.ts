@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { bugsIn, labelOf, readBugs, SIDES } from './bugs.ts';
 import { flagsOf, searchOf } from './campaign.ts';
-import { tableOf } from './table.ts';
+import { tableOf, tablesOf } from './table.ts';
 
 const bug = (name: string, more: object = {}) => ({
   name,
@@ -31,13 +31,14 @@ describe('the data files', () => {
     if (!one.target.includes('.')) return;
     expect(existsSync(join(one.folder, one.target))).toBe(true);
     const text = readFileSync(join(one.folder, one.target), 'utf8');
-    for (const side of SIDES) for (const name of Object.keys(one[side].settings)) expect(text).toContain(name);
+    for (const side of SIDES) for (const name of Object.keys(one[side]?.settings ?? {})) expect(text).toContain(name);
   });
 
   test.each([
     [{ flags: ['--nemesis', 'kill'] }, 'flags'],
     [{ affected: { npm: { queue: '^1.0.0' } } }, 'exact version'],
     [{ repaired: { go: { queue: 'example.org/queue@latest' } } }, 'repaired.go.queue'],
+    [{ affected: { maven: { queue: '1.0.Final' } } }, 'affected.maven'],
     [{ source: 'issue 1' }, 'source'],
     [{ findings: [] }, 'findings'],
   ])('refuse %j', (wrong, message) => {
@@ -57,10 +58,11 @@ test('the table counts only the published kind, and shows every row', () => {
   const valid = { outcome: 'valid', cause: null, atMs: 1_000 } as const;
   const failure = (outcome: 'invalid' | 'unknown', shape: string, atMs: number) =>
     ({ outcome, cause: { checker: 'set', shape, because: `It is ${shape}.\nMore.` }, atMs }) as const;
-  const lost = searchOf([valid, failure('invalid', 'lost-element', 2_500), failure('invalid', 'later', 9_000)]);
-  const twice = searchOf([failure('invalid', 'duplicate-element', 3_000)]);
-  const clean = searchOf([valid, failure('unknown', 'slow', 5_000)]);
-  const unjudged = searchOf([failure('unknown', 'slow', 4_000)]);
+  const searched = (records: Parameters<typeof searchOf>[0]) => searchOf(records, { findings: ['lost-element'] });
+  const lost = searched([valid, failure('invalid', 'lost-element', 2_500), failure('invalid', 'later', 9_000)]);
+  const twice = searched([failure('invalid', 'duplicate-element', 3_000)]);
+  const clean = searched([valid, failure('unknown', 'slow', 5_000)]);
+  const unjudged = searched([failure('unknown', 'slow', 4_000)]);
   const measured = 'Monday';
   const bugs = bugsOf(bug('a', { fromPromise: true }), ...['b', 'c', 'd', 'e', 'f'].map((name) => bug(name)));
   const table = tableOf(bugs, {
@@ -70,15 +72,20 @@ test('the table counts only the published kind, and shows every row', () => {
     d: { measured, affected: unjudged, repaired: clean },
     e: { measured, notInstalled: 'needs go in the PATH' },
   });
+  const late = searched([failure('invalid', 'other', 1_000), failure('invalid', 'lost-element', 7_000)]);
+  const { repaired: _, ...unrepaired } = bug('r', { replicated: true, affected: { maven: { 'a:b': '1.0.Final' } } });
+  expect(tablesOf(bugsOf(bug('a'), unrepaired), { r: { measured, affected: late } }).replaceAll(/ +/g, ' ')).toMatch(
+    /Replicated.*\| r \| 1.0.Final \| none \| no \| yes \| 7.0 .*found 1 of 1.*It is other.*Backends.*\| a \|.*found 0 of 1/s,
+  );
   const both = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, repaired: lost } });
   expect(both).toMatch(/\| in both \|.*All: found 0 of 1/s);
   const skipped = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, explained: 'not measured' } });
   expect(skipped).toMatch(/\| not measured \|.*explained 0 of 0/s);
   expect(table.replaceAll(/ +/g, ' ').split('\n').slice(2)).toEqual([
-    '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | yes | no (1 of 2 runs judged) |',
+    '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | yes | no (1 of 2 runs judged, 5 s) |',
     '| b | 1.0.0 | 1.0.1 | no | another kind | 3.0 | set: duplicate-element | yes | YES, set: duplicate-element |',
     '| c | 1.0.0 | 1.0.1 | no | no (1 of 2 runs judged) | 5.0 | | | no verdict |',
-    '| d | 1.0.0 | 1.0.1 | no | no verdict | 4.0 | | | no (1 of 2 runs judged) |',
+    '| d | 1.0.0 | 1.0.1 | no | no verdict | 4.0 | | | no (1 of 2 runs judged, 5 s) |',
     '| e | 1.0.0 | 1.0.1 | no | not installed | | | | |',
     '| f | 1.0.0 | 1.0.1 | no | not run | | | | |',
     '',

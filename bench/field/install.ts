@@ -4,14 +4,14 @@
  * installing them needs root and starts their servers.
  */
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
-import type { Bug, Side } from './bugs.ts';
+import { type Bug, type Release, releaseOf, type Side } from './bugs.ts';
 
 export interface Installed {
-  /** A copy of the bug's folder, with its node_modules. */
+  /** A copy of the bug's folder, with its node_modules, and with the libraries and the built wrapper in `lib`. */
   readonly project: string;
   /** Folders to put in front of the PATH. */
   readonly programs: readonly string[];
@@ -22,7 +22,7 @@ const INSTALL_LIMIT_MS = 30 * 60_000;
 const COMPLETE = '.installed';
 
 export async function install(bug: Bug, side: Side, cache: string): Promise<Installed> {
-  const { npm, conda, debian, go } = bug[side];
+  const { npm, conda, debian, go, settings: _, ...libraries } = releaseOf(bug, side);
   for (const [name, version] of Object.entries(debian)) await requireDebian(name, version);
   const programs: string[] = [];
   for (const [name, path] of Object.entries(go)) {
@@ -42,13 +42,59 @@ export async function install(bug: Bug, side: Side, cache: string): Promise<Inst
   }
   const { installScripts } = bug;
   const dependencies = { ...bug.dependencies, ...npm };
-  const project = await once(folderFor(cache, basename(bug.folder), [dependencies, installScripts]), async (cwd) => {
+  const hasWrapper = Object.values(libraries).some(hasAny);
+  const content = [dependencies, installScripts, ...(hasWrapper ? [libraries, compiledSources(bug.folder)] : [])];
+  const copyTo = (folder: string): void =>
+    cpSync(bug.folder, folder, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+  const project = await once(folderFor(cache, basename(bug.folder), content), async (cwd) => {
+    copyTo(cwd);
+    await buildWrapper(cwd, libraries, cache);
+    if (!hasAny(dependencies)) return;
     writeFileSync(join(cwd, 'package.json'), JSON.stringify({ private: true, dependencies }));
     await run(cwd, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', '--no-update-notifier');
     if (installScripts.length > 0) await run(cwd, 'npm', 'rebuild', ...installScripts);
   });
-  cpSync(bug.folder, project, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+  copyTo(project);
   return { project, programs };
+}
+
+type Libraries = Pick<Release, 'pip' | 'maven' | 'cargo' | 'goModules'>;
+
+const hasAny = (packages: object): boolean => Object.keys(packages).length > 0;
+const pinned = (packages: Release['pip'], sign: string): string[] =>
+  Object.entries(packages).map((one) => one.join(sign));
+const filesIn = (folder: string, pattern: RegExp): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => pattern.test(path))
+    .sort();
+const compiledSources = (folder: string): string[] =>
+  filesIn(folder, /\.(?:go|java|rs|toml)$/).map((path) => readFileSync(join(folder, path), 'utf8'));
+
+async function buildWrapper(cwd: string, { pip, maven, cargo, goModules }: Libraries, cache: string): Promise<void> {
+  if (hasAny(pip))
+    await run(cwd, 'pip', 'install', '--disable-pip-version-check', '--target', 'lib', ...pinned(pip, '=='));
+  if (hasAny(maven)) {
+    writeFileSync(join(cwd, 'pom.xml'), pomOf(maven));
+    await run(cwd, 'mvn', 'dependency:copy-dependencies', '--batch-mode', '--quiet', '-DoutputDirectory=lib');
+    const sources = filesIn(cwd, /\.java$/);
+    if (sources.length > 0) await run(cwd, 'javac', '-proc:none', '-cp', 'lib/*', '-d', 'lib', ...sources);
+  }
+  if (hasAny(cargo)) {
+    await run(cwd, 'cargo', 'add', '--quiet', ...pinned(cargo, '@='));
+    await run(cwd, 'cargo', 'install', '--quiet', '--path', '.', '--root', 'lib', '--target-dir', join(cache, 'cargo'));
+  }
+  if (hasAny(goModules)) {
+    await run(cwd, 'go', 'mod', 'init', 'wrapper');
+    await run(cwd, 'go', 'get', ...pinned(goModules, '@'), '.');
+    await run(cwd, 'go', 'build', '-o', join('lib', 'bin', 'wrapper'), '.');
+  }
+}
+
+function pomOf(artifacts: Release['maven']): string {
+  const xmlOf = (coordinates: string): string =>
+    coordinates.replace(/(.*):(.*):(.*)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>');
+  const dependencies = pinned(artifacts, ':').map((one) => `<dependency>${xmlOf(one)}</dependency>`);
+  return `<project><modelVersion>4.0.0</modelVersion>${xmlOf('field:wrapper:1')}<dependencies>${dependencies.join('')}</dependencies></project>`;
 }
 
 const CONDA_FORGE_ONLY = ['--override-channels', '-c', 'conda-forge'];
@@ -81,6 +127,9 @@ async function run(cwd: string, program: string, ...words: string[]): Promise<vo
   const result = await execa(program, words, { cwd, env, reject: false, timeout: INSTALL_LIMIT_MS });
   if (!result.failed) return;
   if (result.code === 'ENOENT') throw new Error(`needs ${program} in the PATH`);
-  const lines = result.stderr.split('\n').filter((line) => !/^(?:npm warn|go: downloading|$)/.test(line));
+  // Maven writes its errors to stdout.
+  const lines = `${result.stderr}\n${result.stdout}`
+    .split('\n')
+    .filter((line) => !/^(?:npm warn|go: downloading|$)/.test(line));
   throw new Error(`${program} ${words[0]} failed: ${lines.slice(0, 2).join(' ') || result.shortMessage}`);
 }
