@@ -53,12 +53,23 @@ export function explanationOf(found: Found, states: readonly StateChange[] = [])
   return { kind, headline, sentences, witness: [...witness, ...nodeMarks(found.finding, states)], tried, dependencies };
 }
 
+const NODE_MARKS: { readonly [kind: string]: string } = {
+  standstill: 'accepts no write',
+  'replica-left-behind': 'does not count again',
+  'term-never-falls': 'reports a lower term',
+  'election-safety': 'leads in the same term',
+};
+
 /** For a finding about nodes: who led in its terms, and a mark for each of its nodes at its time. */
-function nodeMarks({ nodes, timeNs, facts }: Finding, states: readonly StateChange[]): readonly WitnessOperation[] {
+function nodeMarks(
+  { kind, nodes, timeNs, facts }: Finding,
+  states: readonly StateChange[],
+): readonly WitnessOperation[] {
   if (timeNs === undefined) return [];
   const leaders = leadersIn(states, listOf(facts.terms), timeNs);
   const [first] = nodes;
-  const what = facts.invariant === undefined ? 'fails' : `breaks ${printable(String(facts.invariant))}`;
+  const what =
+    facts.invariant === undefined ? (NODE_MARKS[kind] ?? 'fails') : `breaks ${printable(String(facts.invariant))}`;
   const marks = nodes
     .filter((node) => !leaders.some(({ process, isCulprit }) => process === node && (isCulprit || node !== first)))
     .map((node) => {

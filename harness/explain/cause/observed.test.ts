@@ -255,3 +255,24 @@ test('a leader whose term has fallen in an outage is not blamed for the loss', (
   const states = [...restarts, ...leaders].sort((a, b) => a.time - b.time);
   expect(causeFrom([...write(1, 1.1, 'n1'), ...outage, ...read(9, 9.1, 'n2')], states)?.cause).toMatch(/^Lost write/);
 });
+
+test('the steps of a replica that is left behind begin with its last fault, and not with the probe', () => {
+  const pause = (from: number, to: number, node: string): Event[] => [
+    ...fault(from, 'start-pause', 'pause', { nemesis: 'pause', nodes: [node] }),
+    ...fault(to, 'stop-pause', 'pause', { nemesis: 'pause', nodes: [node] }),
+  ];
+  const history = historyOf([...pause(1, 2, 'n1'), ...pause(3, 4, 'n1'), ...pause(5, 36, 'n3')]);
+  const witness = [{ id: -1, process: 'n1', fromNs: 35 * S, toNs: 35 * S, text: '', isCulprit: true }];
+  const story = { verdict: false, kind: 'replica-left-behind', headline: 'Left behind.', witness } as const;
+  const cause = observedCause({
+    story,
+    history,
+    states: ['n1', 'n2', 'n3'].map((node) => reports(0, node, 'replica')),
+  });
+  expect(cause?.steps.map(({ timeMs, text }) => `${timeMs} ${text}`)).toEqual([
+    '3000 n1 is paused.',
+    '4000 n1 resumes.',
+    '5000 n3 is paused.',
+    '35000 Left behind.',
+  ]);
+});

@@ -8,6 +8,7 @@ import type { Op } from '../../../histories/op.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import { hasFinished, nodesIn, type StateChange } from '../../../histories/states.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
+import { outageOf } from '../../../nemesis/outage.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { lossOf } from '../../runner/lost-write.ts';
@@ -115,15 +116,26 @@ function causeInLogs(run: Run): Cause | undefined {
   const culprit = story.witness.find(({ isCulprit }) => isCulprit);
   const timeNs = story.checker === 'liveness' ? history.at(-1)?.time : culprit?.fromNs;
   if (timeNs === undefined) return undefined;
-  const [span, seen] = [
-    { fromNs: timeNs, toNs: timeNs },
-    { operations: [], reigns: [], timesNs: [] },
-  ];
   const named = nodes.filter((node) => node === culprit?.process);
+  // The latest fault is only the probe. The story begins with those from which the node has not recovered.
+  const timesNs = story.kind === 'replica-left-behind' ? lastOutageOf(named, run, timeNs) : [];
+  const [span, seen] = [
+    { fromNs: timesNs[0] ?? timeNs, toNs: timeNs },
+    { operations: [], reigns: [], timesNs },
+  ];
   const quoted = quotes(run, span, named);
-  if (quoted.length === 0) return undefined;
+  if (quoted.length === 0 && timesNs.length === 0) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
   return causeOf(run, [...clusterSteps({ ...run, span, seen, lossesNs: [] }), ...quoted, violation], seen, timeNs);
+}
+
+/** When the faults were decided that last took one of these nodes out together. */
+function lastOutageOf(victims: readonly string[], { faults, nodes }: Run, beforeNs: number): readonly number[] {
+  const own = faults.filter(
+    ({ decidedNs, event: { f, decision = null } }) =>
+      decidedNs < beforeNs && outageOf({ f, value: decision }, nodes).out.some((node) => victims.includes(node)),
+  );
+  return own.filter(({ toNs }) => own.every(({ decidedNs }) => decidedNs <= toNs)).map(({ decidedNs }) => decidedNs);
 }
 
 /** From the last fault before the span. Nodes whose messages are known mostly log these, which the steps tell better. */
