@@ -22,6 +22,7 @@ import { outsideTraits } from './outside.ts';
 import { packet } from './packet.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
+import { ROLES } from './roles.ts';
 import { slow } from './slow.ts';
 import { traitorTraits } from './traitor.ts';
 import type { BuiltInFamily, Sentences, Traits } from './traits.ts';
@@ -178,7 +179,15 @@ function throwUnknown(text: string, families: NemesisFamilies): never {
   const wordsOf = (some: string): readonly string[] => some.split('+').map((word) => word.replace(/=.*/, '='));
   const words = shapes.flatMap(wordsOf);
   const wrong = shape.includes('+') ? wordsOf(shape).filter((word) => !words.includes(word) && !/\d$/.test(word)) : [];
-  const nearest = wrong.map((word) => didYouMean(word, words)).find(Boolean) ?? didYouMean(shape, shapes);
+  const roleFor = (word: string): string =>
+    didYouMean(
+      word,
+      ROLES.filter((role) => resolveNemesis(`${name}:${shape.replace(word, role)}`, families)),
+    );
+  const nearest =
+    [...wrong.map((word) => didYouMean(word, words)), didYouMean(shape, shapes)].find(Boolean) ??
+    [...shape.split('+'), ...shape.split(/[+-]/)].map(roleFor).find(Boolean) ??
+    '';
   throw new UserError(
     `unknown nemesis "${text}"${nearest}; use ${name} alone or with one of these shapes: ${shapes.join(', ')}`,
   );

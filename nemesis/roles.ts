@@ -7,7 +7,7 @@ import type { NodeId } from '../targets/runtime.ts';
 import type { Progress } from './waits.ts';
 
 /** A name comes before those that it contains. */
-const ROLES = ['former-leader', 'leader', 'follower', 'victim', 'bystanders'] as const;
+export const ROLES = ['former-leader', 'leader', 'follower', 'victim', 'bystanders'] as const;
 type Role = (typeof ROLES)[number];
 const ROLE = new RegExp(`(?<=^|[:+-])(?:${ROLES.join('|')})(?=$|[+-])`, 'g');
 

@@ -5,6 +5,7 @@ import { isBuiltInName, type NemesisFamilies, nemeses, nodesNamedBy } from '../.
 import { namingServices } from '../../nemesis/named-families.ts';
 import type { TrialsFamily } from '../../nemesis/nemesis.ts';
 import { outsideFamily } from '../../nemesis/outside.ts';
+import { rolesIn } from '../../nemesis/roles.ts';
 import { scenarioFamily } from '../../nemesis/scenario.ts';
 import { StepError } from '../../nemesis/scenario-steps.ts';
 import { trialsFamily } from '../../nemesis/trials.ts';
@@ -54,6 +55,9 @@ export function* scenarioProblems(definition: AnyDefinition): Generator<Problem>
       yield { path: [...path, error.index], text: error.message };
     }
     for (const [index, step] of (services === undefined ? steps : []).entries()) {
+      const isFirst = steps.slice(0, index).every((one) => /^\s*(?:wait|operator)/.test(one));
+      if (isFirst && rolesIn(step.trim().replace(/\s.*/s, '')).includes('victim'))
+        yield { path: [...path, index], text: 'no earlier fault has a victim: name a node, leader or follower' };
       const unknown = nodesNamedBy(step.trim()).find((node) => /^n0/.test(node) || Number(node.slice(1)) > most);
       if (unknown === undefined) continue;
       yield {

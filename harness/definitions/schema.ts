@@ -527,7 +527,7 @@ export const definitionSchema = strictFields({
     .union(
       [
         z.literal('consensus'),
-        z.strictObject({
+        strictFields({
           risingTerms: z.boolean('expected true or false').optional(),
           oneLeaderPerTerm: z.boolean('expected true or false').optional(),
           majorityServes: z.boolean('expected true or false').optional(),

@@ -8,6 +8,7 @@ import type { RunOptions } from '../../targets/target.ts';
 import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import { RealLane, type RealTask } from '../campaign/real-lane.ts';
+import { explanationOf } from '../explain/violation.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
@@ -54,6 +55,7 @@ test('a node that hears no peer after its restart is named', async () => {
   });
   const { nodes } = Object(decisionsIn(history)[0]?.decision);
   expect(result.checkers.majority).toMatchObject({ finding: { kind: 'replica-left-behind', nodes } });
+  expect(explanationOf(Object(result.checkers.majority)).witness).toMatchObject([{ text: 'does not count again' }]);
   expect(result.tested?.trials?.failedIn).toBe('kill-leader');
   started.clear();
   const patient = await run({ ...CONSENSUS, start }, 'trials:kill-leader+rounds=1', {
@@ -116,9 +118,16 @@ test.each([
   ['wait for 0 writes', 'cannot wait for'],
   ['wait for leader within soon', 'within takes seconds'],
   ['partition:leader-bystanders', 'unknown nemesis'],
+  ['kill:folower', 'did you mean follower'],
+  ['partition:leeder-follower', 'did you mean leader'],
   ['operator:add+leader', 'unknown nemesis'],
 ])('refuses the step %s', async (step, message) => {
   await expect(play('kill:n1', step)).rejects.toThrow(message);
+});
+
+test('refuses a victim before any fault, and a misspelt promise', async () => {
+  await expect(play('wait for leader', 'kill:victim')).rejects.toThrow('no earlier fault has a victim');
+  await expect(run({ promises: { risingTerm: true } }, 'none')).rejects.toThrow('did you mean risingTerms');
 });
 
 const sandbox = new Sandbox();
