@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]*$/);
-const version = z.string().regex(/^v?\d+(?:\.\d+)+(?:[-+][\w.+-]+|\.[A-Z]\w+)?$/, 'expected an exact version');
+const version = z.string().regex(/^v?\d+(?:\.\d+)+(?:[-+][\w.+-]+)?$/, 'expected an exact version');
 const versions = z.record(z.string().regex(/^[@\w][\w./-]*$/), version);
 
 /** The software under test: what to install, and how to set it up. */
@@ -17,7 +17,7 @@ const release = z.strictObject({
   go: z.record(name, z.string().regex(/^\w[\w./-]*@v[\w.-]+$/)).default({}),
   /** These four are the libraries of a wrapper in the folder. */
   pip: versions.default({}),
-  maven: z.record(z.string().regex(/^[\w.-]+:[\w.-]+$/), version).default({}),
+  maven: z.record(z.string().regex(/^[\w.-]+:[\w.-]+$/), z.string().regex(/^\d[\w.-]*$/)).default({}),
   cargo: versions.default({}),
   goModules: versions.default({}),
   settings: z.record(name, z.string()).default({}),

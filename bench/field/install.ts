@@ -75,7 +75,8 @@ async function buildWrapper(cwd: string, { pip, maven, cargo, goModules }: Libra
     await run(cwd, 'pip', 'install', '--disable-pip-version-check', '--target', 'lib', ...pinned(pip, '=='));
   if (hasAny(maven)) {
     writeFileSync(join(cwd, 'pom.xml'), pomOf(maven));
-    await run(cwd, 'mvn', 'dependency:copy-dependencies', '--batch-mode', '--quiet', '-DoutputDirectory=lib');
+    writeFileSync(join(cwd, 'central.xml'), CENTRAL_ONLY);
+    await run(cwd, 'mvn', 'dependency:copy-dependencies', '-B', '-q', '-gs', 'central.xml', '-DoutputDirectory=lib');
     const sources = filesIn(cwd, /\.java$/);
     if (sources.length > 0) await run(cwd, 'javac', '-proc:none', '-cp', 'lib/*', '-d', 'lib', ...sources);
   }
@@ -97,6 +98,9 @@ function pomOf(artifacts: Release['maven']): string {
   return `<project><modelVersion>4.0.0</modelVersion>${xmlOf('field:wrapper:1')}<dependencies>${dependencies.join('')}</dependencies></project>`;
 }
 
+/** Otherwise Maven also asks each repository that the POM of a library names. */
+const CENTRAL_ONLY =
+  '<settings><mirrors><mirror><id>central</id><mirrorOf>*</mirrorOf><url>https://repo.maven.apache.org/maven2</url></mirror></mirrors></settings>';
 const CONDA_FORGE_ONLY = ['--override-channels', '-c', 'conda-forge'];
 
 async function requireDebian(name: string, version: string): Promise<void> {
