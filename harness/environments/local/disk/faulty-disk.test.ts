@@ -34,19 +34,23 @@ test('a slow sync is durable only when it ends', async () => {
   await vi.advanceTimersByTimeAsync(999);
   expect(ended).not.toHaveBeenCalled();
   expect(disk.crash('lose').writes).toBe(2);
-  await vi.advanceTimersByTimeAsync(1);
+  await vi.advanceTimersByTimeAsync(100);
   expect(ended).toHaveBeenCalled();
   expect(disk.files.find(ROOT).names.size).toBe(0);
   expect(disk.slowSync(0)).toBe(1);
 });
 
-test('a sync that has begun fails when the power goes off, and so does a later one', async () => {
+test('a sync that has begun and a later one fail after the power goes off, when the node has had time to stop', async () => {
   const { disk, file } = diskWith('text');
   disk.slowSync(1_000);
   const begun = disk.sync(file);
   disk.powerOff();
-  await expect(begun).rejects.toThrow('EIO');
-  await expect(disk.sync(file)).rejects.toThrow('EIO');
+  const codes: string[] = [];
+  for (const sync of [begun, disk.sync(file)]) sync.catch(({ code }) => codes.push(code));
+  await vi.advanceTimersByTimeAsync(99);
+  expect(codes).toEqual([]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(codes).toEqual(['EIO', 'EIO']);
   expect(disk.crash('lose').writes).toBe(2);
   disk.slowSync(0);
   await disk.sync(ROOT);

@@ -7,6 +7,9 @@ import { type CrashKind, type CrashLoss, DiskWithFaults } from '../../disk-fault
 import { DiskFiles, FileError } from './files.ts';
 import { DiskWatch } from './watch.ts';
 
+/** A signal stops the other threads of a process only when the one that got it has run. */
+const STOP_MS = 100;
+
 export class FaultyDisk extends DiskWithFaults {
   readonly watch = new DiskWatch();
   readonly files: DiskFiles = new DiskFiles(Date.now, this, (name) => this.#saw('write', name));
@@ -22,7 +25,7 @@ export class FaultyDisk extends DiskWithFaults {
     const delayMs = this.#isOff ? 0 : this.takeDelayMs();
     if (delayMs > 0) await this.#wait((resume) => setTimeout(resume, delayMs));
     while (this.#holdsSyncs) await this.#held();
-    if (this.#isOff || this.drawFailure(file, file.lastWrite)) throw new FileError('EIO');
+    if (this.#isOff || this.drawFailure(file, file.lastWrite)) return this.#fail();
     file.makeDurable(file.lastWrite);
     this.#saw('sync', file.name);
     await this.watch.hold?.ended;
@@ -58,10 +61,16 @@ export class FaultyDisk extends DiskWithFaults {
     return this.#wait((resume) => this.watch.hold?.ended.then(resume) ?? this.holdSync(resume));
   }
 
+  /** A node without power must not see the error: it could tell its peers, as no real one can. */
+  async #fail(): Promise<never> {
+    if (this.#isOff) await new Promise((resume) => setTimeout(resume, STOP_MS));
+    throw new FileError('EIO');
+  }
+
   /** Rejects if the power fails first. */
   #wait(begin: (resume: () => void) => unknown): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const abort = (): void => reject(new FileError('EIO'));
+    return new Promise((resolve) => {
+      const abort = (): void => resolve(this.#fail());
       this.#waiting.add(abort);
       begin(() => {
         this.#waiting.delete(abort);
