@@ -6,6 +6,7 @@ import { nodesOf, textOf } from './decision.ts';
 import type { AccessFaults } from './faults.ts';
 import type { ClusterView, FaultOp } from './nemesis.ts';
 import { type Operate, type OperatorAction, operatorFamily } from './operator.ts';
+import { rolesOf } from './roles.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const ALL: readonly OperatorAction[] = ['change-members', 'transfer', 'snapshot'];
@@ -27,6 +28,12 @@ const decisions = (shape: string | undefined, members?: readonly NodeId[]): read
   });
 };
 const tasksIn = (drawn: readonly [string, readonly NodeId[]][]) => [...new Set(drawn.map(([task]) => task))].sort();
+
+test('in a scenario, add also undoes a removal that is still under way', () => {
+  const view = { ...viewOf(NODES), roles: rolesOf(viewOf(NODES), { turn: 0, hit: [] }) };
+  const decision = operatorFamily(ALL, refuses).of('add')?.next(view, undefined, randomOf(1));
+  expect(decision?.value).toMatchObject({ task: 'add', nodes: NODES });
+});
 
 describe('draws only what the cluster can do', () => {
   test.each<[string, members: readonly NodeId[] | undefined, tasks: readonly string[]]>([

@@ -142,8 +142,8 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate, sp
         const nodes = TASKS[task].draw({ ...membership, aim }, random);
         return nodes === undefined ? [] : [{ task, nodes }];
       });
-      // If the nodes report no members, an earlier step of a scenario may have removed one.
-      const addsAll = view.roles !== undefined && view.members === undefined && tasks.join() === 'add';
+      // An earlier step of a scenario may have asked for a removal, which the nodes do not report, or not yet.
+      const addsAll = view.roles !== undefined && tasks.join() === 'add';
       const fallback = addsAll ? { task: 'add', nodes: view.nodes } : { task: 'nothing', nodes: [] };
       const { task, nodes } = possible.length === 0 ? fallback : random.pick(possible);
       return { f: 'operator', value: { nemesis: name, task, nodes } };

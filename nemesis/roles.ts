@@ -20,6 +20,8 @@ export interface RoundMemory {
   readonly hit: readonly NodeId[];
   readonly formerLeader?: NodeId | undefined;
   readonly victim?: NodeId | undefined;
+  /** Those that the operator has asked for last. */
+  readonly wantedMembers?: readonly NodeId[] | undefined;
 }
 
 /** A part of `ClusterView`. */

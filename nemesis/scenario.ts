@@ -8,9 +8,10 @@ import type { Random } from '../harness/core/random.ts';
 import { count, duration } from '../harness/core/wording.ts';
 import { LOAD_OVER } from '../histories/faults.ts';
 import { trialEvent, waitEvent } from '../histories/trials.ts';
-import { familyOf, fieldsOf, isStop, textOf } from './decision.ts';
+import { familyOf, fieldsOf, isStop, nodesOf, textOf } from './decision.ts';
 import { type NemesisFamilies, nodesNamedBy } from './index.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily, RoundCounter, Scenario } from './nemesis.ts';
+import { isChangeOfMembers } from './operator.ts';
 import { outageOf } from './outage.ts';
 import { type RoundMemory, rolesIn, rolesOf } from './roles.ts';
 import { type FaultMove, type Move, movesOf, type WaitMove } from './scenario-steps.ts';
@@ -155,6 +156,7 @@ function playFault(
     hit: [...memory.hit, ...out],
     formerLeader: leader ?? memory.formerLeader,
     victim: victim ?? memory.victim,
+    wantedMembers: isChangeOfMembers(op) ? nodesOf(op) : memory.wantedMembers,
   };
   const faultMs = view.progress?.nowMs ?? 0;
   return {
@@ -165,14 +167,16 @@ function playFault(
   };
 }
 
-function playWait(move: WaitMove, state: State, { progress, nodes, primaries }: ClusterView, isTrial: boolean): Played {
+function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: boolean): Played {
+  const { progress, nodes, primaries, members } = view;
   if (progress === undefined) throw new Error('a wait needs the progress of the run');
   const [{ wait }, { waitingSinceMs = progress.nowMs, faultMs, memory }] = [move, state];
   const active = Object.values(state.last).filter(({ f }) => f.startsWith('start-'));
   const out = active.flatMap((op) => outageOf(op, nodes).out);
   const writes = progress.writesSince(waitingSinceMs, out);
   const leaders = primaries.filter((node) => !out.includes(node));
-  const isMet = wait.isMet({ progress, writes, leaders, formerLeader: memory.formerLeader, faultMs });
+  const { formerLeader, wantedMembers } = memory;
+  const isMet = wait.isMet({ progress, writes, leaders, members, formerLeader, wantedMembers, faultMs });
   const ms = Math.round(progress.nowMs - waitingSinceMs);
   const isPatient = !isTrial || active.length === 0 || (progress.majorityServes ?? !state.hasStalled);
   const { limitMs = progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE) } = wait;

@@ -103,7 +103,15 @@ const ALL: { readonly [name: string]: Trial } = {
   },
   members: {
     summary: 'the operator removes a member, and adds a node',
-    steps: ['operator:remove', 'wait 1', 'wait for 30 writes', 'operator:add', 'wait 2'],
+    steps: [
+      'operator:remove',
+      'wait for members within 10',
+      'wait 1',
+      'wait for 30 writes',
+      'operator:add',
+      'wait for members within 20',
+      'wait 2',
+    ],
   },
 };
 

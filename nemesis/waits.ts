@@ -28,6 +28,8 @@ export interface Situation {
   readonly writes: number;
   readonly leaders: readonly NodeId[];
   readonly formerLeader: NodeId | undefined;
+  readonly members: readonly NodeId[] | undefined;
+  readonly wantedMembers: readonly NodeId[] | undefined;
   /** When the latest fault began or ended. */
   readonly faultMs: number;
 }
@@ -51,6 +53,11 @@ const CONDITIONS = new Map<string, Wait['isMet']>([
       progress.hasLeaders ? leaders.some((node) => node !== formerLeader) : writes > 0,
   ],
   [SERVICE, ({ progress, writes }) => writes > 0 && progress.isReadBack],
+  [
+    'members',
+    ({ members, wantedMembers }) =>
+      !members || !wantedMembers || members.toSorted().join() === wantedMembers.toSorted().join(),
+  ],
 ]);
 
 /** Parses what follows `wait for`. Throws UserError. */

@@ -1,7 +1,7 @@
 /** Trials, and scenarios that wait, in whole runs of a Raft that a user might have written. */
 import { expect, test } from 'vitest';
 import { decisionsIn } from '../../histories/faults.ts';
-import { trialsIn } from '../../histories/trials.ts';
+import { trialsIn, waitOf } from '../../histories/trials.ts';
 import { raft } from '../../targets/raft/index.ts';
 import type { Runtime } from '../../targets/runtime.ts';
 import type { RunOptions } from '../../targets/target.ts';
@@ -123,6 +123,13 @@ test.each([
   ['operator:add+leader', 'unknown nemesis'],
 ])('refuses the step %s', async (step, message) => {
   await expect(play('kill:n1', step)).rejects.toThrow(message);
+});
+
+test('a wait for members ends when the change is done', async () => {
+  const { history } = await play('wait for service', 'operator:remove', 'wait for members', 'operator:add');
+  const wait = history.map(waitOf).find((one) => one?.for === 'members');
+  expect(wait?.isMet).toBe(true);
+  expect(wait?.ms).toBeGreaterThan(0);
 });
 
 test('refuses a victim before any fault, and a misspelt promise', async () => {
