@@ -1,0 +1,307 @@
+//! Registers on TiKV's raft-rs. Writes go through the log, and reads use ReadIndex.
+//! One `Ready` is synced at a time. The events that arrive meanwhile make up the next one.
+
+mod lockstep;
+mod store;
+mod wire;
+
+use lockstep::{Effect, Event, Kind, Node, Start, Status, Step};
+use raft::{INVALID_ID, StateRole, prelude::*};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hasher};
+use store::Store;
+
+const FILE: &str = "log";
+const SYNC: Effect = Effect::Sync { file: FILE, id: None };
+const TICK: Effect = Effect::Timer { name: "tick", ms: 40 };
+const ELECTION_TICKS: usize = 6;
+
+fn main() -> std::io::Result<()> {
+    lockstep::run::<Replica>()
+}
+
+struct Replica {
+    raw: RawNode<Store>,
+    start: Start,
+    random: DefaultHasher,
+    /// The number of the `Ready` that is being synced, and the messages that wait for it.
+    syncing: Option<(u64, Vec<Message>)>,
+    must_compact: bool,
+    /// The operations that wait for an answer of this node, by their ids.
+    writes: BTreeSet<String>,
+    reads: BTreeMap<String, Read>,
+    reported: Option<(StateRole, u64, ConfState)>,
+}
+
+struct Read {
+    key: String,
+    /// The leader's commit index, once a quorum has confirmed it.
+    index: Option<u64>,
+}
+
+impl Node for Replica {
+    type Message = wire::Message;
+
+    fn start(start: Start, step: &mut Step) -> Self {
+        let id = start.id_of(&start.node);
+        let store =
+            Store::recover(start.files.get(FILE).map_or("", |text| text), (1..=start.nodes.len() as u64).collect());
+        let config = Config {
+            election_tick: ELECTION_TICKS,
+            heartbeat_tick: 1,
+            applied: store.applied,
+            pre_vote: start.is_on("pre-vote"),
+            check_quorum: start.is_on("check-quorum"),
+            batch_append: start.is_on("batch-append"),
+            skip_bcast_commit: start.is_on("skip-bcast-commit"),
+            max_size_per_msg: start.number("max-size-per-msg"),
+            max_inflight_msgs: start.number("max-inflight-msgs") as usize,
+            priority: if start.is_on("priorities") { id as _ } else { 0 },
+            ..Config::new(id)
+        };
+        let mut replica = Self {
+            raw: RawNode::new(&config, store, &slog::Logger::root(slog::Discard, slog::o!())).unwrap(),
+            start,
+            random: DefaultHasher::new(),
+            syncing: None,
+            // Write and sync the file again: its last lines may be torn, or not yet durable.
+            must_compact: true,
+            writes: BTreeSet::new(),
+            reads: BTreeMap::new(),
+            reported: None,
+        };
+        step.emit(TICK);
+        replica.advance(step);
+        replica
+    }
+
+    fn handle(&mut self, event: Event<wire::Message>, step: &mut Step) {
+        // The library panics if an election begins before a received snapshot is synced.
+        let is_installing = self.raw.raft.raft_log.applied < self.raw.store().compacted;
+        match event {
+            Event::Message { body, .. } if is_installing && body.r#type == "MsgTimeoutNow" => {}
+            Event::Message { from, body } => {
+                match self.raw.step(body.decode(self.start.id_of(&from), self.raw.raft.id)) {
+                    Ok(()) | Err(raft::Error::StepPeerNotFound) => {}
+                    Err(error) => panic!("{error}"),
+                }
+            }
+            Event::Timer { name } if name == "sync" => step.emit(SYNC),
+            Event::Timer { .. } if is_installing => step.emit(TICK),
+            Event::Timer { .. } => self.tick(step),
+            Event::Synced { error: Some(_), .. } => step.emit(Effect::Timer { name: "sync", ms: 20 }),
+            Event::Synced { error: None, .. } => self.finish_ready(step),
+            Event::Operation { id, f, value } => self.operate(id, &f, value, step),
+        }
+        self.advance(step);
+    }
+}
+
+impl Replica {
+    /// The library draws election timeouts from `thread_rng`, which has no seed. So this replaces them before each use.
+    fn tick(&mut self, step: &mut Step) {
+        if self.raw.raft.election_elapsed == 0 {
+            self.random.write_u64(self.start.seed + self.raw.raft.id);
+        }
+        self.raw.raft.set_randomized_election_timeout(ELECTION_TICKS + self.random.finish() as usize % ELECTION_TICKS);
+        self.raw.tick();
+        step.emit(TICK);
+    }
+
+    fn operate(&mut self, id: String, f: &str, value: Value, step: &mut Step) {
+        let raft = &self.raw.raft;
+        let leader = (raft.leader_id != INVALID_ID).then(|| self.start.name_of(raft.leader_id));
+        let is_leader = raft.state == StateRole::Leader;
+        let can_read = is_leader || (self.start.is_on("follower-reads") && leader.is_some() && raft.promotable());
+        match f {
+            "snapshot" => {
+                self.must_compact = true;
+                step.emit(Effect::Ok { id: &id, value: json!({}) });
+            }
+            // The library drops reads silently until the leader has committed an entry of its term.
+            "read" if can_read && !raft.commit_to_current_term() => step.emit(Effect::Redirect { id: &id, to: None }),
+            "read" if can_read => {
+                self.raw.read_index(id.clone().into());
+                self.reads.insert(id, Read { key: value["key"].to_string(), index: None });
+            }
+            // Followers forward no proposals, because a duplicate of that message would be applied twice.
+            _ if !is_leader => step.emit(Effect::Redirect { id: &id, to: leader }),
+            "write" | "cas" => match self.raw.propose(vec![], serde_json::to_vec(&(f, value, &id)).unwrap()) {
+                Ok(()) => _ = self.writes.insert(id),
+                Err(error) => step.emit(Effect::Fail { id: &id, error: &error.to_string() }),
+            },
+            "transfer" => {
+                self.raw.transfer_leader(self.start.id_of(value["node"].as_str().unwrap()));
+                step.emit(Effect::Ok { id: &id, value: json!({}) });
+            }
+            "changeMembers" => match self.change_members(value["members"].as_array().unwrap()) {
+                Ok(done) => step.emit(Effect::Ok { id: &id, value: json!({ "done": done }) }),
+                Err(error) => step.emit(Effect::Fail { id: &id, error: &error.to_string() }),
+            },
+            _ => panic!("unknown operation {f}"),
+        }
+    }
+
+    /// Returns whether these are the members already.
+    fn change_members(&mut self, names: &[Value]) -> raft::Result<bool> {
+        let members = &self.raw.store().members;
+        if self.raw.raft.has_pending_conf() || !members.voters_outgoing.is_empty() {
+            return Ok(false);
+        }
+        let old: BTreeSet<_> = members.voters.iter().copied().collect();
+        let new: BTreeSet<_> = names.iter().map(|name| self.start.id_of(name.as_str().unwrap())).collect();
+        if new != old {
+            let change = wire::Change { add: Vec::from_iter(&new - &old), remove: Vec::from_iter(&old - &new) };
+            self.raw.propose_conf_change(vec![], change.decode())?;
+        }
+        Ok(new == old)
+    }
+
+    fn advance(&mut self, step: &mut Step) {
+        while self.syncing.is_none() && (self.raw.has_ready() || self.must_compact) {
+            self.begin_ready(step);
+        }
+        self.report(step);
+    }
+
+    fn begin_ready(&mut self, step: &mut Step) {
+        let mut ready = self.raw.ready();
+        let (messages, committed) = (ready.take_messages(), ready.take_committed_entries());
+        let (read_states, has_new_leader) = (ready.take_read_states(), ready.ss().is_some());
+        let must_sync = self.save(&ready, step);
+        self.syncing = Some((ready.number(), ready.take_persisted_messages()));
+        self.raw.advance_append_async(ready);
+        self.send(messages, step);
+        for entry in &committed {
+            self.apply(wire::Entry::encode(entry), step);
+        }
+        self.answer_reads(read_states, has_new_leader, step);
+        if must_sync && self.start.bug.as_deref() != Some("no-sync") {
+            step.emit(SYNC);
+        } else {
+            self.finish_ready(step);
+        }
+    }
+
+    /// Returns whether the file needs a sync.
+    fn save(&mut self, ready: &Ready, step: &mut Step) -> bool {
+        let store = self.raw.mut_store();
+        if !ready.snapshot().is_empty() {
+            store.install(ready.snapshot());
+            self.must_compact = true;
+        }
+        store.append(ready.entries().iter().cloned());
+        if let Some(hard_state) = ready.hs() {
+            store.hard_state = hard_state.clone();
+        }
+        if self.must_compact || store.applied - store.compacted >= self.start.number("snapshot-entries") {
+            self.must_compact = false;
+            step.emit(Effect::Write { file: FILE, data: &store.compact() });
+            return true;
+        }
+        if ready.must_sync() || ready.hs().is_some() {
+            step.emit(Effect::Append { file: FILE, data: &store.line(None, ready.entries()) });
+        }
+        ready.must_sync()
+    }
+
+    fn finish_ready(&mut self, step: &mut Step) {
+        let (number, messages) = self.syncing.take().unwrap();
+        self.raw.on_persist_ready(number);
+        self.raw.advance_apply();
+        self.send(messages, step);
+    }
+
+    fn send(&mut self, messages: Vec<Message>, step: &mut Step) {
+        for message in messages {
+            let to = self.start.name_of(message.to);
+            step.send(to, wire::Message::encode(&message, self.raw.raft.id));
+            match message.msg_type {
+                // Without a report, the leader would wait for ever if the snapshot is lost.
+                MessageType::MsgSnapshot => self.raw.report_snapshot(message.to, SnapshotStatus::Finish),
+                MessageType::MsgRequestVoteResponse if !message.reject => {
+                    step.invariant("vote of term", Kind::NeverChanges, message.term, to)
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn apply(&mut self, entry: wire::Entry, step: &mut Step) {
+        step.invariant("applied entry", Kind::Agreed, entry.index, format!("term {} {}", entry.term, entry.data));
+        if let Some(change) = entry.change {
+            self.raw.mut_store().members = self.raw.apply_conf_change(&change.decode()).unwrap();
+            // The library lets a removed leader go on: it refuses writes, and its heartbeats prevent an election.
+            let raft = &mut self.raw.raft;
+            if raft.state == StateRole::Leader && !raft.promotable() && self.start.is_on("step-down") {
+                raft.become_follower(raft.term, INVALID_ID);
+            }
+        } else if !entry.data.is_empty() {
+            let (f, value, id): (&str, Value, String) = serde_json::from_str(&entry.data).unwrap();
+            let register = self.raw.mut_store().registers.entry(value["key"].to_string()).or_default();
+            let (new, answer) = match f {
+                "write" => (&value["value"], json!({})),
+                _ if *register == value["from"] => (&value["to"], json!({ "applied": true })),
+                _ => (&*register, json!({ "applied": false })),
+            };
+            *register = new.clone();
+            if self.writes.remove(&id) {
+                step.emit(Effect::Ok { id: &id, value: answer });
+            }
+        }
+        self.raw.mut_store().applied = entry.index;
+    }
+
+    fn answer_reads(&mut self, confirmed: Vec<ReadState>, has_new_leader: bool, step: &mut Step) {
+        for ReadState { index, request_ctx } in confirmed {
+            self.reads.entry(wire::text(&request_ctx)).and_modify(|read| read.index = Some(index));
+        }
+        let Store { applied, registers, .. } = self.raw.store();
+        self.reads.retain(|id, Read { key, index }| {
+            step.emit(match *index {
+                Some(index) if index <= *applied => Effect::Ok { id, value: json!({ "value": registers.get(key) }) },
+                _ if has_new_leader => Effect::Redirect { id, to: None },
+                _ => return true,
+            });
+            false
+        });
+    }
+
+    fn report(&mut self, step: &mut Step) {
+        let (role, term, members) = (self.raw.raft.state, self.raw.raft.term, &self.raw.store().members);
+        if self.reported.replace((role, term, members.clone())) == self.reported {
+            return;
+        }
+        let primary = role == StateRole::Leader;
+        let voters: BTreeSet<_> = members.voters.iter().chain(&members.voters_outgoing).collect();
+        step.emit(Effect::Status(Status {
+            role: format!("{role:?}").to_lowercase(),
+            primary,
+            term: Some(term),
+            members: Some(voters.into_iter().map(|&id| self.start.name_of(id).into()).collect()),
+            ..Status::default()
+        }));
+        if primary {
+            step.invariant("leader of term", Kind::Agreed, term, self.start.node.as_str());
+        }
+    }
+}
+
+impl Start {
+    fn id_of(&self, name: &str) -> u64 {
+        self.nodes.iter().position(|node| node == name).unwrap() as u64 + 1
+    }
+
+    fn name_of(&self, id: u64) -> &str {
+        &self.nodes[id as usize - 1]
+    }
+
+    fn is_on(&self, setting: &str) -> bool {
+        self.settings[setting] == "on"
+    }
+
+    fn number(&self, setting: &str) -> u64 {
+        self.settings[setting].as_str().unwrap().parse().unwrap()
+    }
+}
