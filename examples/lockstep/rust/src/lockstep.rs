@@ -105,11 +105,7 @@ impl Step {
 /// Answers events until the input ends.
 pub fn run<N: Node>() -> io::Result<()> {
     thread_local!(static PANIC: Cell<String> = Cell::default());
-    panic::set_hook(Box::new(|info| {
-        let text = info.to_string();
-        let (place, message) = text.split_once(":\n").unwrap_or((&text, "panic"));
-        PANIC.set(format!("{message}\n{place}\n{}", Backtrace::force_capture()));
-    }));
+    panic::set_hook(Box::new(|info| PANIC.set(describe(info))));
     let mut node = None;
     let mut output = io::stdout().lock();
     for line in io::stdin().lines() {
@@ -135,4 +131,13 @@ fn dispatch<N: Node>(node: &mut Option<N>, line: &str, step: &mut Step) -> serde
         node.as_mut().expect("the first event must be start").handle(serde_json::from_str(line)?, step);
     }
     Ok(())
+}
+
+/// The message of a panic, its place, and the stack without the frames of Rust's runtime.
+fn describe(info: &panic::PanicHookInfo) -> String {
+    let (text, stack) = (info.to_string(), Backtrace::force_capture().to_string());
+    let (place, message) = text.split_once(":\n").unwrap_or((&text, "panic"));
+    let frames = stack.lines().skip_while(|line| !line.contains("__rust_end_short_backtrace")).skip(1);
+    let frames = frames.take_while(|line| !line.contains("__rust_begin_short_backtrace"));
+    [message, place].into_iter().chain(frames).collect::<Vec<_>>().join("\n")
 }
