@@ -21,6 +21,8 @@ const release = z.strictObject({
   cargo: versions.default({}),
   goModules: versions.default({}),
   settings: z.record(name, z.string()).default({}),
+  /** A file of the folder, which adapts the sources of `base` to this release. */
+  patch: z.string().min(1).exactOptional(),
 });
 
 /** A file of the folder, or the name of a built-in target. */
@@ -53,6 +55,8 @@ const packageFile = z.object({
   field: z.strictObject({
     system: z.string().min(1),
     target,
+    /** An example whose files are copied below those of the folder, as a path from the folder. */
+    base: z.string().min(1).exactOptional(),
     env: z.enum(['sim', 'local']),
     nodes: z.int().positive().exactOptional(),
     /** The table has replicated systems apart from backends and drivers. */
@@ -98,7 +102,7 @@ export function bugsIn(json: unknown, folder: string): Bug[] {
 
 /** Says in which versions and settings one side of a bug differs from the other, such as `1.6.10` or `sync=always`. */
 export function labelOf(bug: Bug, side: Side): string {
-  const partsOf = ({ go, settings, ...registries }: Release): string[] => [
+  const partsOf = ({ go, settings, patch: _, ...registries }: Release): string[] => [
     ...Object.values(registries).flatMap((packages) => Object.values(packages).map((one) => one.replace(/^v/, ''))),
     ...Object.values(go).map((path) => path.replace(/.*@v/, '')),
     ...Object.entries(settings).map(([setting, value]) => `${setting}=${value}`),

@@ -22,7 +22,7 @@ const INSTALL_LIMIT_MS = 30 * 60_000;
 const COMPLETE = '.installed';
 
 export async function install(bug: Bug, side: Side, cache: string): Promise<Installed> {
-  const { npm, conda, debian, go, settings: _, ...libraries } = releaseOf(bug, side);
+  const { npm, conda, debian, go, patch, settings: _, ...libraries } = releaseOf(bug, side);
   for (const [name, version] of Object.entries(debian)) await requireDebian(name, version);
   const programs: string[] = [];
   for (const [name, path] of Object.entries(go)) {
@@ -43,23 +43,26 @@ export async function install(bug: Bug, side: Side, cache: string): Promise<Inst
   const { installScripts } = bug;
   const dependencies = { ...bug.dependencies, ...npm };
   const hasWrapper = Object.values(libraries).some(hasAny);
-  const content = [dependencies, installScripts, ...(hasWrapper ? [libraries, compiledSources(bug.folder)] : [])];
-  const copyTo = (folder: string): void =>
-    cpSync(bug.folder, folder, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+  const folders = bug.base === undefined ? [bug.folder] : [join(bug.folder, bug.base), bug.folder];
+  const wrapper = hasWrapper ? [libraries, folders.flatMap(compiledSources), ...(patch ? [patch] : [])] : [];
+  const content = [dependencies, installScripts, ...wrapper];
   const project = await once(folderFor(cache, basename(bug.folder), content), async (cwd) => {
-    copyTo(cwd);
+    for (const folder of folders) copy(folder, cwd);
+    if (patch !== undefined) await run(cwd, 'patch', '-p1', '-i', patch);
     await buildWrapper(cwd, libraries, cache);
     if (!hasAny(dependencies)) return;
     writeFileSync(join(cwd, 'package.json'), JSON.stringify({ private: true, dependencies }));
     await run(cwd, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', '--no-update-notifier');
     if (installScripts.length > 0) await run(cwd, 'npm', 'rebuild', ...installScripts);
   });
-  copyTo(project);
+  copy(bug.folder, project);
   return { project, programs };
 }
 
 type Libraries = Pick<Release, 'pip' | 'maven' | 'cargo' | 'goModules'>;
 
+const copy = (from: string, to: string): void =>
+  cpSync(from, to, { recursive: true, filter: (path) => !['node_modules', 'target'].includes(basename(path)) });
 const hasAny = (packages: object): boolean => Object.keys(packages).length > 0;
 const pinned = (packages: Release['pip'], sign: string): string[] =>
   Object.entries(packages).map((one) => one.join(sign));
@@ -68,7 +71,7 @@ const filesIn = (folder: string, pattern: RegExp): string[] =>
     .filter((path) => pattern.test(path))
     .sort();
 const compiledSources = (folder: string): string[] =>
-  filesIn(folder, /\.(?:go|java|rs|toml)$/).map((path) => readFileSync(join(folder, path), 'utf8'));
+  filesIn(folder, /^(?!target\/).*\.(?:go|java|rs|toml|patch)$/).map((path) => readFileSync(join(folder, path), 'utf8'));
 
 async function buildWrapper(cwd: string, { pip, maven, cargo, goModules }: Libraries, cache: string): Promise<void> {
   if (hasAny(pip))
