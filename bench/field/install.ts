@@ -71,7 +71,9 @@ const filesIn = (folder: string, pattern: RegExp): string[] =>
     .filter((path) => pattern.test(path))
     .sort();
 const compiledSources = (folder: string): string[] =>
-  filesIn(folder, /^(?!target\/).*\.(?:go|java|rs|toml|patch)$/).map((path) => readFileSync(join(folder, path), 'utf8'));
+  filesIn(folder, /^(?!target\/).*\.(?:go|java|rs|toml|patch)$/).map((path) =>
+    readFileSync(join(folder, path), 'utf8'),
+  );
 
 async function buildWrapper(cwd: string, { pip, maven, cargo, goModules }: Libraries, cache: string): Promise<void> {
   if (hasAny(pip))
