@@ -1,0 +1,19 @@
+# Build with Java 17 or newer: mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java
+name: microraft
+summary: Registers on MicroRaft, in lockstep
+nodes: [3, 5]
+workloads: [register]
+lockstep:
+  command: java @jvm.options Node
+  operator: [snapshot, transfer, changeMembers]
+forbiddenLogs: [is terminating after a fatal failure]
+settings:
+  snapshot-every: { kind: whole, low: 1, high: 50000, fallback: 100, describe: Commits between two snapshots }
+  batch-size: { kind: whole, low: 1, high: 1000, fallback: 1000, describe: Entries in one append request }
+  snapshots-from: [followers, leader]
+variants:
+  - workloads: [register]
+    settings: { snapshot-every: [5, 100, 50000], batch-size: [10, 1000], snapshots-from: [followers, leader] }
+bugs:
+  - name: no-sync
+    rule: RaftStore.flush must not return before the log is durable.
