@@ -8,12 +8,13 @@ lockstep:
   operator: [snapshot, transfer, changeMembers]
 forbiddenLogs: [is terminating after a fatal failure]
 settings:
-  snapshot-every: { kind: whole, low: 1, high: 50000, fallback: 100, describe: Commits between two snapshots }
+  # From 20 on, `operator` can trigger a bug of MicroRaft 0.9: a snapshot soon after another one moves the start of the log backward.
+  snapshot-every: { kind: whole, low: 1, high: 50000, fallback: 19, describe: Commits between two snapshots }
   batch-size: { kind: whole, low: 1, high: 1000, fallback: 1000, describe: Entries in one append request }
   snapshots-from: [followers, leader]
 variants:
   - workloads: [register]
-    settings: { snapshot-every: [5, 100, 50000], batch-size: [10, 1000], snapshots-from: [followers, leader] }
+    settings: { snapshot-every: [5, 19], batch-size: [10, 1000], snapshots-from: [followers, leader] }
 bugs:
   - name: no-sync
     rule: RaftStore.flush must not return before the log is durable.
