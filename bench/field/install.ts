@@ -62,7 +62,7 @@ export async function install(bug: Bug, side: Side, cache: string): Promise<Inst
 type Libraries = Pick<Release, 'pip' | 'maven' | 'cargo' | 'goModules'>;
 
 const copy = (from: string, to: string): void =>
-  cpSync(from, to, { recursive: true, filter: (path) => !['node_modules', 'target'].includes(basename(path)) });
+  cpSync(from, to, { recursive: true, filter: (path) => !['node_modules', 'target', 'lib'].includes(basename(path)) });
 const hasAny = (packages: object): boolean => Object.keys(packages).length > 0;
 const pinned = (packages: Release['pip'], sign: string): string[] =>
   Object.entries(packages).map((one) => one.join(sign));
