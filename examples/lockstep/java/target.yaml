@@ -12,6 +12,8 @@ settings:
   snapshot-every: { kind: whole, low: 1, high: 50000, fallback: 19, describe: Commits between two snapshots }
   batch-size: { kind: whole, low: 1, high: 1000, fallback: 1000, describe: Entries in one append request }
   snapshots-from: [followers, leader]
+  # With "off", elections can deadlock: see Node.adoptTerm.
+  adopt-term: ["on", "off"]
 variants:
   - workloads: [register]
     settings: { snapshot-every: [5, 19], batch-size: [10, 1000], snapshots-from: [followers, leader] }
