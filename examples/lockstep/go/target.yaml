@@ -1,0 +1,18 @@
+# Build it in this folder, with Go 1.26 or newer: go build -o node .
+name: etcd-raft
+nodes: [3, 5]
+workloads: [register]
+lockstep:
+  command: ./node
+  operator: [snapshot, transfer, changeMembers]
+environment: { GOMAXPROCS: 1, GOGC: 400 }
+settings:
+  pre-vote: ["on", "off"]
+  check-quorum: ["on", "off"]
+  batches: [large, small]
+variants:
+  - workloads: [register]
+    settings: { pre-vote: ["on", "off"], check-quorum: ["on", "off"], batches: [large, small] }
+bugs:
+  - name: no-sync
+    rule: A node syncs its vote and its entries before it acknowledges them.
