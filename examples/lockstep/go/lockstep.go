@@ -6,12 +6,14 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
+	"io"
 	"log"
 	"math"
-	"os"
 	"runtime"
+	"syscall"
+	"unsafe"
 
-	"github.com/goccy/go-json" // encoding/json works too, and a step takes 40% longer.
+	"github.com/goccy/go-json" // encoding/json works too, but is slower.
 )
 
 // Event has the fields of all events. Body is your type of message, and Value your type of argument of operations.
@@ -47,7 +49,7 @@ func Serve[Body, Value any](start func(Start, *Effects) func(*Event[Body, Value]
 	var handle func(*Event[Body, Value])
 	out := &Effects{}
 	out.encoder = json.NewEncoder(&out.line)
-	input := bufio.NewScanner(os.Stdin)
+	input := bufio.NewScanner(pipe(0))
 	input.Buffer(make([]byte, 1<<16), math.MaxInt)
 	for input.Scan() {
 		out.step(func() {
@@ -125,7 +127,7 @@ func (e *Effects) step(run func()) {
 			e.line.WriteByte('}')
 		}
 		e.line.WriteString("]\n")
-		if _, err := e.line.WriteTo(os.Stdout); err != nil {
+		if _, err := e.line.WriteTo(pipe(1)); err != nil {
 			log.Fatal(err)
 		}
 	}()
@@ -172,4 +174,35 @@ func stack() (text string) {
 		}
 		text += fmt.Sprintf("\n%s (%s:%d)", runtime.FuncForPC(counter).Name(), file, line)
 	}
+}
+
+// pipe blocks without telling Go's scheduler. With os.Stdin and os.Stdout, the scheduler hands work to other threads
+// while the node waits, which doubles the processor time of a step.
+type pipe int
+
+func (p pipe) Read(data []byte) (int, error) {
+	size, err := p.call(syscall.SYS_READ, syscall.Read, data)
+	if size == 0 && err == nil {
+		return 0, io.EOF
+	}
+	return size, err
+}
+
+func (p pipe) Write(data []byte) (written int, err error) {
+	for size := 0; written < len(data) && err == nil; written += size {
+		size, err = p.call(syscall.SYS_WRITE, syscall.Write, data[written:])
+	}
+	return written, err
+}
+
+// call leaves errors and other systems to the ordinary function.
+func (p pipe) call(number uintptr, ordinary func(int, []byte) (int, error), data []byte) (int, error) {
+	if runtime.GOOS == "linux" {
+		size, _, errno := syscall.RawSyscall(number, uintptr(p), uintptr(unsafe.Pointer(&data[0])), uintptr(len(data)))
+		if errno == 0 {
+			return int(size), nil
+		}
+	}
+	size, err := ordinary(int(p), data)
+	return max(size, 0), err
 }

@@ -5,7 +5,7 @@ workloads: [register]
 lockstep:
   command: ./node
   operator: [snapshot, transfer, changeMembers]
-environment: { GOMAXPROCS: 1, GOGC: 400 }
+environment: { GOMAXPROCS: 1 }
 settings:
   pre-vote: ["on", "off"]
   check-quorum: ["on", "off"]
