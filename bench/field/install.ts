@@ -90,7 +90,7 @@ async function buildWrapper(cwd: string, { pip, maven, cargo, goModules }: Libra
     await run(cwd, 'cargo', 'install', '--quiet', '--path', '.', '--root', 'lib', '--target-dir', join(cache, 'cargo'));
   }
   if (hasAny(goModules)) {
-    await run(cwd, 'go', 'mod', 'init', 'wrapper');
+    if (!existsSync(join(cwd, 'go.mod'))) await run(cwd, 'go', 'mod', 'init', 'wrapper');
     await run(cwd, 'go', 'get', ...pinned(goModules, '@'), '.');
     await run(cwd, 'go', 'build', '-o', join('lib', 'bin', 'wrapper'), '.');
   }

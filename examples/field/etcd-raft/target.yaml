@@ -1,0 +1,15 @@
+# The target of examples/lockstep/go, with the program that the field suite builds.
+name: etcd-raft
+nodes: [3, 5]
+workloads: [register]
+lockstep:
+  command: ./lib/bin/wrapper
+  operator: [snapshot, transfer, changeMembers]
+environment: { GOMAXPROCS: 1 }
+settings:
+  pre-vote: ["on", "off"]
+  check-quorum: ["on", "off"]
+  batches: [large, small]
+variants:
+  - workloads: [register]
+    settings: { pre-vote: ["on", "off"], check-quorum: ["on", "off"], batches: [large, small] }
