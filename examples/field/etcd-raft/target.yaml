@@ -7,9 +7,10 @@ lockstep:
   operator: [snapshot, transfer, changeMembers]
 environment: { GOMAXPROCS: 1 }
 settings:
+  # Campaigns keep it on. Otherwise a node with old members can stay ahead of the term of the only electable node.
   pre-vote: ["on", "off"]
   check-quorum: ["on", "off"]
   batches: [large, small]
 variants:
   - workloads: [register]
-    settings: { pre-vote: ["on", "off"], check-quorum: ["on", "off"], batches: [large, small] }
+    settings: { check-quorum: ["on", "off"], batches: [large, small] }
