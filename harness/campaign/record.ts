@@ -174,7 +174,17 @@ export function outcomeOf(outcome: RunOutcome, way?: Way): Outcome {
 const MAY_LACK_OCCASION = new Set(['nemesis', 'stats', 'expiry']);
 
 /** These doubts are about the run itself, so a larger run would not remove them. */
-const OF_THE_RUN = new Set(['exceptions', 'liveness', 'simulation', 'machines', 'nodes', 'logs', 'start', LOST_WORKER]);
+const OF_THE_RUN = new Set([
+  'exceptions',
+  'liveness',
+  'simulation',
+  'machines',
+  'nodes',
+  'logs',
+  'start',
+  'lockstep',
+  LOST_WORKER,
+]);
 /** How the built-in checkers say that they had nothing to judge: "No lock was granted", "Nobody has passed a barrier". */
 const NOTHING_TO_JUDGE = /^(No|Nobody|Nothing) /;
 /** With fewer successful operations, any checker of a workload may have had nothing to judge. */

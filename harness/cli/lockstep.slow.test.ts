@@ -98,6 +98,7 @@ test.each([
   ['forgets', false, []],
   ['random', true, ['does-not-repeat']],
   ['random-and-forgets', false, ['does-not-repeat']],
+  ['random-and-no-disk', false, ['does-not-repeat']],
   ['leak', 'unknown', ['leaked-state']],
   ['no-disk', false, ['leaked-state']],
 ])('a program with the flaw %s has the verdict %s', async (flaw, valid, kinds) => {
@@ -111,17 +112,23 @@ test.for([
   ['python', 'python3 --version'],
   ['go', 'go build -o node .'],
   ['rust', 'cargo build --release'],
-  ['java', 'mvn -q package'],
-])('the example in %s is valid, and its bug is found', { ...inGate(/in (python|go) /), timeout: 900_000 }, async ([language = '', build = ''], { skip }) => {
-  const [tool = '', ...words] = build.split(' ');
-  const isMissing = execaSync('sh', ['-c', `command -v ${tool}`], { reject: false }).failed;
-  skip(isMissing && !process.env.HARNESS_REQUIRE?.includes('servers'), `${tool} is not installed`);
-  cpSync(join(ROOT, 'examples/lockstep', language), sandbox.path(), { recursive: true });
-  await execa(tool, words, { cwd: sandbox.path() });
-  const line = `test --target ${sandbox.path('target.yaml')} --nodes 3 ${SHORT.replace('limit 3', 'limit 15')}`;
-  const faults = `partition@2,kill@2,pause@2,clock@2,disk@2,packet@2${language === 'python' ? '' : ',operator@1'}`;
-  const { result } = await sandbox.json(`${line} --nemesis ${faults}`);
-  expect([result.valid, result.tested?.warnings]).toEqual([true, undefined]);
-  const { code } = await sandbox.run(`${line} --bug no-sync --nemesis adversary:power+disk+steps=2000 --test-count 30 --jobs 1 --fail-fast`);
-  expect(code).toBe(1);
-});
+  ['java', "mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java"],
+])(
+  'the example in %s is valid, and its bug is found',
+  { ...inGate(/in (python|go) /), timeout: 900_000 },
+  async ([language = '', build = ''], { skip }) => {
+    const [tool] = build.split(' ');
+    const isMissing = execaSync('sh', ['-c', `command -v ${tool}`], { reject: false }).failed;
+    skip(isMissing && !process.env.HARNESS_REQUIRE?.includes('servers'), `${tool} is not installed`);
+    cpSync(join(ROOT, 'examples/lockstep', language), sandbox.path(), { recursive: true });
+    await execa('sh', ['-c', build], { cwd: sandbox.path() });
+    const line = `test --target ${sandbox.path('target.yaml')} --nodes 3 ${SHORT.replace('limit 3', 'limit 15')}`;
+    const faults = `partition@2,kill@2,pause@2,clock@2,disk@2,packet@2${language === 'python' ? '' : ',operator@1'}`;
+    const { result } = await sandbox.json(`${line} --nemesis ${faults}`);
+    expect([result.valid, result.tested?.warnings]).toEqual([true, undefined]);
+    const { code } = await sandbox.run(
+      `${line} --bug no-sync --nemesis adversary:power+disk+steps=2000 --test-count 30 --jobs 1 --fail-fast`,
+    );
+    expect(code).toBe(1);
+  },
+);

@@ -302,7 +302,8 @@ class NearbySearch {
   async #run(plan: TestPlan): Promise<TestResult | undefined> {
     const judging = checkingOnly(this.#failure);
     const result = await tryRun(plan, this.#options, { isTrial: true, judging });
-    const needsNewThreads = result?.valid === false && isService(this.#options.target);
+    const needsNewThreads =
+      result?.valid === false && (isService(this.#options.target) || 'lockstep' in this.#options.target);
     return needsNewThreads ? tryRun(plan, this.#options, { judging }) : result;
   }
 

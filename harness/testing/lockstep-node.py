@@ -38,7 +38,7 @@ def step(event, line):
     global starts, values, answers
     if event["event"] == "start":
         starts += 1
-        if flaw != "no-disk" or starts == 1:
+        if "no-disk" not in flaw or starts == 1:
             values = json.loads(event["files"].get("state", "{}"))
         answers = []
         print("started", file=sys.stderr)
@@ -58,7 +58,7 @@ def step(event, line):
     answers.append({"effect": "ok", "id": event["id"], "value": {"result": 1} if flaw == "answer" else answer})
     return [
         {"effect": "log", "text": os.urandom(8).hex() if "random" in flaw else ""},
-        {"effect": "write", "file": "state", "data": json.dumps({} if flaw == "no-disk" else values)},
+        {"effect": "write", "file": "state", "data": json.dumps({} if "no-disk" in flaw else values)},
         {"effect": "sync", "file": "state", "id": len(answers) - 1},
     ]
 

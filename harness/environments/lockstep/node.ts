@@ -18,6 +18,7 @@ const MAX_TIMER_MS = 30 * 24 * 3_600_000;
 const MAX_STACK_LINES = 40;
 /** SIGHUP, SIGINT, SIGKILL and SIGTERM come from outside, for example when memory runs out. */
 const KILLED: readonly (number | undefined)[] = [undefined, 129, 130, 137, 143];
+const NOT_EXECUTED: readonly (number | undefined)[] = [126, 127];
 
 /** What the nodes of one run share. */
 export interface RunState {
@@ -40,6 +41,7 @@ export class LockstepNode implements HostedNode {
   readonly #transcript: Transcript | undefined;
   #process: LockstepProcess | undefined;
   #status: NodeStatus = { role: 'node', primary: false };
+  #hasFiles = false;
   #instantMs = 0;
   #stepsAtInstant = 0;
 
@@ -49,12 +51,19 @@ export class LockstepNode implements HostedNode {
     this.#run = run;
     this.#nodes = [self, ...peers].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
     if (run.isRefused) return;
-    this.#process = run.pool.take();
+    try {
+      this.#process = run.pool.take();
+    } catch (error) {
+      // The machine is at fault, and a thrown error would blame the node.
+      run.refuse(self, 'start', `got no process: ${error instanceof Error ? error.message : error}`);
+      return;
+    }
     this.#transcript = run.transcriptOf(self, this.#process.steps === 0);
     const files = [...run.files].sort().flatMap((name) => {
       const bytes = disk.read(name);
       return bytes === undefined ? [] : [[name, textOf(bytes)]];
     });
+    this.#hasFiles = files.length > 0;
     network.receive((from, bytes) => this.#receive(from, bytes));
     const start = { event: 'start', version: VERSION, node: self, nodes: this.#nodes, seed: random.int(2 ** 31) };
     this.#step(fieldsOf({ ...start, workload, settings, bug: bug ?? null, files: Object.fromEntries(files) }));
@@ -123,7 +132,7 @@ export class LockstepNode implements HostedNode {
     const at = lines.lastIndexOf(reason);
     // Rust says where it has panicked, and why on the next line.
     const message = `${reason.endsWith(':') ? lines.slice(at, at + 2).join(' ') : reason} (exit code ${exitCode})`;
-    if (steps === 0 && this.#run.files.size + this.#run.clients.size === 0) {
+    if (steps === 0 && (!this.#hasFiles || NOT_EXECUTED.includes(exitCode))) {
       return new ProtocolError(`did not start: ${message}; run lockstep.command by itself, and repair it`);
     }
     // The stack follows the message in most languages, and comes before it in Python.

@@ -64,7 +64,7 @@ export class LockstepRun implements RunState {
 
   /**
    * Resolves with false if the run says nothing, because its processes were used before. From then on each start gets a
-   * new one. A program that does not repeat only gets a warning, because its history has really happened.
+   * new one. There, a program that does not repeat only gets a warning, because its history has really happened.
    */
   async confirm(hasFailed: boolean): Promise<boolean> {
     const { pool } = this;
@@ -83,9 +83,10 @@ export class LockstepRun implements RunState {
       }
       if (difference !== undefined) {
         pool.warnings['does-not-repeat'] ??=
-          `The program does not repeat, so a replay may differ from its run. A violation stays one. ${this.#describe(transcript, difference)} ` +
+          `The program does not repeat, so a replay may differ from its run. Each start needs a new process, which is slow. ${this.#describe(transcript, difference)} ` +
           'Look for the order of a hash map, random numbers that do not come from seed, the real clock, and threads.';
-        return true;
+        // No comparison can show that such a program drops its state.
+        return used.length === 0 || this.#startAnew();
       }
       if (pool.confirmed.size === MAX_CONFIRMED) pool.confirmed.clear();
       pool.confirmed.add(hash);

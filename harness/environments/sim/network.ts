@@ -142,7 +142,7 @@ export class SimNetwork {
   #isFlooded(message: number): boolean {
     const { now } = this.#scheduler;
     if (now >= this.#window.endNs) this.#window = { firstMessage: message, endNs: now + STORM.windowNs };
-    if (message - this.#window.firstMessage === STORM.messages) this.#floodedUntilNs = now + STORM.lossNs;
+    if (message - this.#window.firstMessage >= STORM.messages) this.#floodedUntilNs = now + STORM.lossNs;
     return now < this.#floodedUntilNs;
   }
 

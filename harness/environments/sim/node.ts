@@ -158,6 +158,11 @@ export class NodeHost extends Host {
     this.reportState();
   }
 
+  stopWithCopy(): void {
+    this.#copy?.stop();
+    this.stop();
+  }
+
   override pause(): boolean {
     this.#copy?.pause();
     const isNew = this.up && super.pause();

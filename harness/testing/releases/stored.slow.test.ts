@@ -64,7 +64,8 @@ describe.each(RELEASES)('stored by %s', (release) => {
     });
 
     test('export, report and serve show it', inGate(4), async () => {
-      for (const format of Object.keys(formats)) {
+      // Only runs in lockstep have events, and no release has made any.
+      for (const format of Object.keys(formats).filter((name) => name !== 'events')) {
         const { file } = await harness(`export ${run} --format ${format} --out ${sandbox.path(`out.${format}`)}`);
         expect(readFileSync(file).length, format).toBeGreaterThan(100);
       }
