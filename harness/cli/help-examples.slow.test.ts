@@ -80,6 +80,10 @@ const SETUPS: { readonly [example: string]: Setup } = {
   'export latest --out bug.md': FAILING,
   'export latest --format junit': FAILING,
   'export latest --plot witness --out failure.svg': FAILING,
+  'export latest --node n2 --out n2.events': {
+    after: `test --target ${join(root, 'examples/lockstep/python/target.yaml')} --time-limit 2`,
+    needs: 'python3',
+  },
   report: FAILING,
   'report latest --out failure.html': FAILING,
   serve: { ...FAILING, flags: '--port PORT', waits: true, prints: /#token=/ },
