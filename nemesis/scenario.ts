@@ -180,7 +180,11 @@ function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: bool
   const ms = Math.round(progress.nowMs - waitingSinceMs);
   const isPatient = !isTrial || active.length === 0 || (progress.majorityServes ?? !state.hasStalled);
   const { limitMs = progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE) } = wait;
-  if (!isMet && ms < limitMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
+  // A silence that began during the wait gets the whole time for recovery, or else it could not be judged.
+  const isExtended = ms >= limitMs && isPatient && wait.limitMs === undefined && progress.majorityServes !== false;
+  const servedMs = isExtended ? (progress.lastWriteMs(waitingSinceMs, out) ?? waitingSinceMs) - waitingSinceMs : 0;
+  const endMs = limitMs + (servedMs < limitMs ? servedMs : 0);
+  if (!isMet && ms < endMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
   // A trial sets a limit of its own where a correct system may stall.
   const hasFailed = !isMet && !(isTrial && wait.limitMs !== undefined);
   const next = {

@@ -19,6 +19,8 @@ export interface Progress {
   termOf(node: NodeId): number | undefined;
   /** The successful writes that were sent since then, to other nodes than these. */
   writesSince(ms: number, except: readonly NodeId[]): number;
+  /** When the last of those writes was answered. */
+  lastWriteMs(sinceMs: number, except: readonly NodeId[]): number | undefined;
   hasLogged(text: string, sinceMs: number): boolean;
 }
 

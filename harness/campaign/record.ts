@@ -177,6 +177,7 @@ const MAY_LACK_OCCASION = new Set(['nemesis', 'stats', 'expiry']);
 const OF_THE_RUN = new Set([
   'exceptions',
   'liveness',
+  'majority',
   'simulation',
   'machines',
   'nodes',

@@ -80,7 +80,11 @@ export class ClusterProgress implements Progress {
   }
 
   writesSince(ms: number, except: readonly NodeId[]): number {
-    return this.#since(ms).filter(({ isOk, isWrite, node }) => isOk && isWrite && !except.includes(node)).length;
+    return this.#writesSince(ms, except).length;
+  }
+
+  lastWriteMs(sinceMs: number, except: readonly NodeId[]): number | undefined {
+    return this.#writesSince(sinceMs, except).at(-1)?.endedMs;
   }
 
   /** Whether this node was sent an operation since then, which did not succeed, or has been open for half of that time. */
@@ -107,6 +111,10 @@ export class ClusterProgress implements Progress {
 
   hasLogged(text: string, sinceMs: number): boolean {
     return (this.#sources.loggedMs?.get(text) ?? -1) >= sinceMs;
+  }
+
+  #writesSince(ms: number, except: readonly NodeId[]): readonly Answer[] {
+    return this.#since(ms).filter(({ isOk, isWrite, node }) => isOk && isWrite && !except.includes(node));
   }
 
   #since(ms: number): readonly Answer[] {

@@ -43,6 +43,24 @@ test.each([
   expect([result.valid, Object.keys(result.tested?.warnings ?? {})]).toEqual([valid, warnings]);
 });
 
+test.each([4, 60])('a standstill after a few writes is found, with a time limit of %i s', async (timeLimitSeconds) => {
+  const start = (runtime: Runtime, options: RunOptions) => {
+    let isMute = false;
+    runtime.timers.after(2_500, () => (isMute = true));
+    const network = {
+      receive: runtime.network.receive.bind(runtime.network),
+      send: (to: string, bytes: Uint8Array) => void (isMute || runtime.network.send(to, bytes)),
+    };
+    return raft.start?.({ ...runtime, network }, options);
+  };
+  const scenarios = { own: ['pause:follower', 'wait for 5000 writes', 'wait 100'] };
+  const { result } = await run({ ...CONSENSUS, start, scenarios }, 'own@1', { timeLimitSeconds, opTimeoutSeconds: 1 });
+  expect(result.checkers.majority).toMatchObject({
+    valid: false,
+    because: expect.stringMatching(/Standstill.* from 2\./),
+  });
+});
+
 test('a node that hears no peer after its restart is named', async () => {
   const started = new Set();
   const start = (runtime: Runtime, options: RunOptions) => {

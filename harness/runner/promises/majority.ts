@@ -20,6 +20,8 @@ import type { PromiseFindings } from './verdict.ts';
 
 /** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
 const MOST_LATENESS_MS = 1_000;
+/** A shorter time without a write is no reason to go on after the time limit. */
+const SILENCE_MS = 1_000;
 
 interface MajorityOptions {
   readonly findings: PromiseFindings;
@@ -30,7 +32,7 @@ interface MajorityOptions {
 
 export interface Silence {
   /** The answers of clients in that time. */
-  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'hasFailedSince'>;
+  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'lastWriteMs' | 'hasFailedSince'>;
   readonly sinceMs: number;
   readonly out: readonly NodeId[];
   /** The former victims for whose sake the nodes of `out` were paused. */
@@ -70,12 +72,12 @@ export class MajorityService {
     if (progress !== undefined && waitOf(op) !== undefined) this.#judgeWait(progress, waitOf(op)?.ms ?? 0);
   }
 
-  /** Whether a connected majority has accepted no write since the faults last changed. */
+  /** Whether a connected majority has accepted no write lately, or none since the faults last changed. */
   isSilent(progress: Silence['progress']): boolean {
     const out = this.#cleanlyOut();
-    return (
-      out !== undefined && this.#majorityWithout(out) !== undefined && progress.writesSince(this.#faultMs, out) === 0
-    );
+    if (out === undefined || this.#majorityWithout(out) === undefined) return false;
+    const writtenMs = progress.lastWriteMs(this.#faultMs, out);
+    return writtenMs === undefined || progress.nowMs - writtenMs > SILENCE_MS;
   }
 
   /** Undefined if a fault also disturbs the other nodes. */
@@ -106,18 +108,21 @@ export class MajorityService {
     });
   }
 
-  judge({ progress, sinceMs, out, probed }: Silence): void {
+  judge({ progress, out, ...wait }: Silence): void {
     const { findings, cluster, contacts } = this.#options;
     const [{ nodes, members }, majority] = [cluster.view(), this.#majorityWithout(out)];
     if (majority === undefined) return;
-    if (progress.writesSince(sinceMs, out) > 0) {
+    const writtenMs = progress.lastWriteMs(wait.sinceMs, out);
+    // One write shows that the former victims count, but excuses no later silence.
+    const { sinceMs, probed } = writtenMs === undefined ? wait : { sinceMs: writtenMs, probed: [] };
+    const ms = Math.round(progress.nowMs - sinceMs);
+    if (writtenMs !== undefined && ms < progress.limitMs) {
       if (out.length > 0 && members?.length === nodes.length) this.#membersChangedMs = undefined;
       if (out.length > 0) findings.checked('majorityServes');
       if (majority.length === majorityOf((members ?? nodes).length))
         for (const node of majority) this.unproven.delete(node);
       return;
     }
-    const ms = Math.round(progress.nowMs - sinceMs);
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
     const silence = `${joinNames(majority)} accepted no write for ${duration(ms)} from ${at(msToNs(sinceMs))} on`;
