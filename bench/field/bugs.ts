@@ -43,6 +43,8 @@ const bug = z.strictObject({
   fromPromise: z.boolean(),
   /** Checkers or kinds of finding. A failure shows this bug if it has one of them. */
   findings: z.array(z.string().min(1)).min(1),
+  /** A text that the finding must contain, because all panics are of one kind. */
+  quote: z.string().min(1).exactOptional(),
   workload: name.optional(),
   affected: release,
   /** Left out if no release repairs the bug. */

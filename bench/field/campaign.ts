@@ -32,7 +32,7 @@ export interface Place extends Installed {
   readonly store: string;
 }
 
-type Kinds = Pick<Bug, 'findings'>;
+type Kinds = Pick<Bug, 'findings' | 'quote'>;
 
 interface SearchOptions {
   readonly bug: Kinds;
@@ -82,8 +82,9 @@ export async function search(
   return { ...found, problem: `exit code ${exitCode}: ${stderr.trim().split('\n', 1)[0] || found.problem || ''}` };
 }
 
-export const isPublished = ({ findings }: Kinds, finding: Cause | null | undefined): boolean =>
-  findings.some((kind) => kind === finding?.checker || kind === finding?.shape);
+export const isPublished = ({ findings, quote }: Kinds, finding: Cause | null | undefined): boolean =>
+  findings.some((kind) => kind === finding?.checker || kind === finding?.shape) &&
+  (quote === undefined || finding?.because.includes(quote) === true);
 
 export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' | 'atMs'>[], bug: Kinds): Search {
   const first = records.findIndex(({ outcome, cause }) => outcome === 'invalid' && isPublished(bug, cause));
