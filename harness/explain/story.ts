@@ -47,7 +47,8 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
       ? explainViolation(run.plan, chosen, records)
       : withoutViolation({ verdict, chosen, verdicts, records });
   const window = windowOf(explanation.witness) ?? (chosen?.valid === false ? recoveryWindow(records) : undefined);
-  const focusNs = explanation.witness.find(({ isCulprit }) => isCulprit)?.fromNs ?? window?.toNs ?? 0;
+  const culprit = explanation.witness.find(({ isCulprit }) => isCulprit);
+  const focusNs = culprit?.fromNs ?? window?.toNs ?? 0;
   const results = objectOf(run.results);
   // The state at the end says nothing about another violation, such as a stale read.
   const isAboutProgress = chosen?.valid === 'unknown' || chosen?.checker === 'liveness';
@@ -71,7 +72,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
         : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
     window,
-    next: nextSteps(run, verdict, { others, focusNs }),
+    next: nextSteps(run, verdict, { others, focusNs, culprit }),
     missing: records.missing,
   };
 }
@@ -123,7 +124,11 @@ function recoveryWindow({ history }: RunRecords): Window | undefined {
 function nextSteps(
   run: OpenedRun,
   verdict: Story['verdict'],
-  { others, focusNs }: { readonly others: readonly StoredVerdict[]; readonly focusNs: number },
+  {
+    others,
+    focusNs,
+    culprit,
+  }: { others: readonly StoredVerdict[]; focusNs: number; culprit: WitnessOperation | undefined },
 ): readonly NextStep[] {
   const path = shellPath(run.path);
   const replay = textOf(objectOf(run.results).replay);
@@ -133,7 +138,8 @@ function nextSteps(
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
   const canShrink = isBad && run.plan.env === 'sim' && !isReproduction;
-  const [inLockstep] = nodesWithEvents(run.path);
+  const withEvents = nodesWithEvents(run.path);
+  const inLockstep = withEvents.find((node) => node === (culprit?.node ?? culprit?.process)) ?? withEvents[0];
   const page = { what: 'Open the report in a browser', command: `npx harness report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];

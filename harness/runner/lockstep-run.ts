@@ -2,6 +2,7 @@
 import type { Target } from '../../targets/target.ts';
 import type { InLockstep, LockstepRun } from '../environments/lockstep/run.ts';
 import type { Test } from '../plan/test.ts';
+import { failureOf } from './failure.ts';
 import type { JudgedRun } from './judge.ts';
 import type { LiveOptions } from './run-options.ts';
 
@@ -9,32 +10,53 @@ import type { LiveOptions } from './run-options.ts';
 export async function withLockstep<T>(
   test: Test,
   options: LiveOptions,
-  run: (test: Test, options: LiveOptions, lockstep?: LockstepRun) => Promise<T>,
+  run: (test: Test, lockstep?: LockstepRun) => Promise<T>,
 ): Promise<T> {
   const target: Target & InLockstep = test.target;
-  if (target.lockstep === undefined) return run(test, options);
-  const ending = new AbortController();
+  if (target.lockstep === undefined) return run(test);
   const lockstep = target.lockstep({
     // Shrinking and tracing repeat a run that was confirmed before.
     isRecorded: !options.isTrial && options.observer === undefined,
     isStored: options.store !== null,
-    onMistake: (error) => ending.abort(error),
+    abandon: options.abandon,
   });
   const ofRun = { lockstep, workload: test.workload.recipe?.on ?? test.workload.name };
   const bound: Target = { ...target, run: (chosen) => target.run({ ...chosen, ...ofRun }) };
-  const abandon = (): void => ending.abort(options.abandon?.reason);
-  options.abandon?.addEventListener('abort', abandon);
+  const interrupt = (): void => lockstep.interruption.abort();
+  if (options.signal?.aborted) interrupt();
+  options.signal?.addEventListener('abort', interrupt);
   try {
-    return await run({ ...test, target: bound }, { ...options, abandon: ending.signal }, lockstep);
+    return await run({ ...test, target: bound }, lockstep);
   } finally {
-    options.abandon?.removeEventListener('abort', abandon);
+    options.signal?.removeEventListener('abort', interrupt);
   }
 }
 
+/** A program that does not repeat gets so many runs to show its failure in new processes. */
+const ATTEMPTS = 10;
+
+/** The options for making the run again in new processes, or undefined if its verdict stands. Throws ProgramMistake. */
+export async function optionsOfRepeat(
+  lockstep: LockstepRun,
+  { valid, checkers }: JudgedRun,
+  options: LiveOptions,
+): Promise<LiveOptions | undefined> {
+  if (lockstep.mistake !== undefined && valid !== false) throw lockstep.mistake;
+  if (!(await lockstep.confirm(valid === false))) {
+    const failure = failureOf(checkers);
+    return { ...options, ...(failure && { unconfirmed: { because: failure.because, attempt: 1 } }) };
+  }
+  const { unconfirmed, signal } = options;
+  const mayStillFail = valid !== false && 'does-not-repeat' in lockstep.warnings && !signal?.aborted;
+  if (unconfirmed === undefined || unconfirmed.attempt === ATTEMPTS || !mayStillFail) return undefined;
+  return { ...options, unconfirmed: { ...unconfirmed, attempt: unconfirmed.attempt + 1 } };
+}
+
 /** Leaked state is the likely cause of the first failure, but a rare random choice of the program looks the same. */
-export function afterUnconfirmedFailure(judged: JudgedRun): JudgedRun {
-  if (judged.valid === false) return judged;
+export function withUnconfirmedFailure(judged: JudgedRun, { unconfirmed }: LiveOptions): JudgedRun {
+  if (unconfirmed === undefined || judged.valid === false) return judged;
   const because =
-    'The run failed in processes that were used before, and not in new ones: reset all state at the event start, or set lockstep.newProcesses.';
+    'The run failed in processes that were used before, and not in new ones: reset all state at the event start, or set lockstep.newProcesses. ' +
+    `The failure was: ${unconfirmed.because}`;
   return { ...judged, valid: 'unknown', checkers: { lockstep: { valid: 'unknown', because }, ...judged.checkers } };
 }

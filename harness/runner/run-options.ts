@@ -44,7 +44,7 @@ export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadRe
   /** Ignores `failFast` of the plan. */
   readonly runsToEnd?: boolean;
   /** The same plan has failed in lockstep processes that were used before. */
-  readonly hasFailedUnconfirmed?: boolean;
+  readonly unconfirmed?: { readonly because: string; readonly attempt: number };
 }
 
 /** How far a run has come. */

@@ -22,7 +22,7 @@ import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { isStalled } from './last-statuses.ts';
 import { LiveRun } from './live-run.ts';
-import { afterUnconfirmedFailure, withLockstep } from './lockstep-run.ts';
+import { optionsOfRepeat, withLockstep, withUnconfirmedFailure } from './lockstep-run.ts';
 import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
@@ -92,7 +92,7 @@ async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<T
   options.abandon?.throwIfAborted();
   const startedAt = performance.now();
   const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
-  return withLockstep(test, options, (bound, own, lockstep) => runAndJudge(bound, own, { plan, startedAt, lockstep }));
+  return withLockstep(test, options, (bound, lockstep) => runAndJudge(bound, options, { plan, startedAt, lockstep }));
 }
 
 async function runAndJudge(
@@ -105,7 +105,11 @@ async function runAndJudge(
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
   const writer = RunWriter.create(plan, options.store, warn, versions, test);
   try {
-    const recorded = await recordRun(test, options, writer);
+    const recorded = await recordRun(
+      test,
+      lockstep ? { ...options, signal: lockstep.interruption.signal } : options,
+      writer,
+    );
     if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
     const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
     options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
@@ -121,13 +125,14 @@ async function runAndJudge(
       writer.discard();
       return await runInThisProcess(plan, { ...options, runsToEnd: true });
     }
-    if (lockstep !== undefined && !(await lockstep.confirm(part.valid === false))) {
+    const repeat = lockstep && (await optionsOfRepeat(lockstep, part, options));
+    if (repeat !== undefined) {
       writer.discard();
-      return await runInThisProcess(plan, { ...options, hasFailedUnconfirmed: part.valid === false });
+      return await runInThisProcess(plan, repeat);
     }
     const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
-    const judged = options.hasFailedUnconfirmed ? afterUnconfirmedFailure(whole) : whole;
-    const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.pool.warnings) };
+    const judged = withUnconfirmedFailure(whole, options);
+    const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.warnings) };
     const records = { history: shown.history, states: writer.states };
     const net = netOf(report.counts, judged.operations);
     const result: TestResult = {

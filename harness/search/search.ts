@@ -8,6 +8,7 @@
 import { isReaction } from '../../nemesis/cue.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
+import { ProgramMistake } from '../core/errors.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import type { Failure, Reproduction } from '../plan/reproduction/reproduction.ts';
@@ -161,14 +162,20 @@ function cutsFinalReads({ reproduction: best, protocol }: ReproductionPlan, cand
   return secondsOf(candidate) < secondsOf(best);
 }
 
+const UNJUDGED: Repeated = { valid: 'unknown', checkers: {}, counts: {}, virtualMs: 0 };
+
 /** Runs a reproduction. A run that the signal has ended says nothing, so it does not count as a failure. */
 export async function repeated(
   plan: ReproductionPlan,
   trying: Trying,
   judging = checkingOptions(plan),
 ): Promise<Repeated> {
-  const result = await tryRun(plan, trying, { isTrial: true, judging });
-  if (result === undefined) return { valid: 'unknown', checkers: {}, counts: {}, virtualMs: 0 };
+  const result = await tryRun(plan, trying, { isTrial: true, judging }).catch((error): Repeated => {
+    if (!(error instanceof ProgramMistake)) throw error;
+    // It may have taken the whole time limit of a step.
+    return { ...UNJUDGED, counts: { events: CANDIDATE_BUDGET } };
+  });
+  if (result === undefined) return UNJUDGED;
   // Shrinking must not slip from one crash into another. The message may have data, which shrinking changes.
   const { failure } = plan.reproduction;
   const [wanted, found] = [failure, failureOf(result.checkers, failure.checker) ?? failure].map(errorSiteOf);

@@ -9,8 +9,6 @@ if flaw == "no-start":
 
 BODY = '{"type":"own","big":18446744073709551615,"real":1.0,"map":{"2":"\\"}","1":"é"},"long":"%s"}' % ("x" * 200000)
 WRONG = {
-    "print": "hello\n[]",
-    "two-lines": "[]\n[]",
     "field": '[{"effect":"timer","name":"t","millis":1}]',
     "effect": '[{"effect":"sned"}]',
     "node": '[{"effect":"send","to":"n9","body":{}}]',
@@ -23,6 +21,8 @@ starts = 0
 
 
 def misbehave():
+    if flaw == "print" or (flaw == "forgets-and-prints" and len(answers) > 30):
+        print("hello")
     if flaw == "raise":
         raise KeyError("lost entry")
     if flaw == "exit":
@@ -50,10 +50,12 @@ def step(event, line):
     misbehave()
     if event["event"] == "synced":
         return [] if event["error"] else [answers[event["id"]]]
+    if event["f"] == "changeMembers":
+        return [{"effect": "ok", "id": event["id"], "value": {}}]
     key = str(event["value"]["key"])
     if event["f"] == "write":
         values[key] = event["value"]["value"]
-    forgets = flaw in ("forgets", "random-and-forgets") or (flaw == "leak" and starts > 1)
+    forgets = "forgets" in flaw or ("leak" in flaw and starts > 1)
     answer = {"value": None if forgets else values.get(key)} if event["f"] == "read" else {}
     answers.append({"effect": "ok", "id": event["id"], "value": {"result": 1} if flaw == "answer" else answer})
     return [
@@ -64,5 +66,10 @@ def step(event, line):
 
 
 for line in sys.stdin:
-    effects = step(json.loads(line), line)
-    print(effects if isinstance(effects, str) else json.dumps(effects), flush=True)
+    event = json.loads(line)
+    if flaw == "late-line" and event["step"] == 3:
+        print(answer, flush=True)
+        continue
+    effects = step(event, line)
+    answer = '{"step":%d,"effects":%s}' % (event["step"], effects if isinstance(effects, str) else json.dumps(effects))
+    print(f"{answer}\n{answer}" if flaw == "two-lines" else answer, flush=True)

@@ -10,6 +10,7 @@ import (
 	"log"
 	"math"
 	"runtime"
+	"strconv"
 	"syscall"
 	"unsafe"
 
@@ -19,6 +20,7 @@ import (
 // Event has the fields of all events. Body is your type of message, and Value your type of argument of operations.
 type Event[Body, Value any] struct {
 	Event       string `json:"event"`
+	Step        int    `json:"step"`
 	MonotonicNs int64  `json:"monotonicNs"`
 	WallMs      int64  `json:"wallMs"`
 	Start
@@ -52,11 +54,11 @@ func Serve[Body, Value any](start func(Start, *Effects) func(*Event[Body, Value]
 	input := bufio.NewScanner(pipe(0))
 	input.Buffer(make([]byte, 1<<16), math.MaxInt)
 	for input.Scan() {
-		out.step(func() {
-			var event Event[Body, Value]
-			if err := json.Unmarshal(input.Bytes(), &event); err != nil {
-				panic(err)
-			}
+		var event Event[Body, Value]
+		if err := json.Unmarshal(input.Bytes(), &event); err != nil {
+			log.Fatal(err)
+		}
+		out.step(event.Step, func() {
 			switch {
 			case event.Event != "start":
 				handle(&event)
@@ -117,27 +119,29 @@ func (e *Effects) Redirect(id, to string) {
 	}
 }
 
+const beforeEffects = `{"effects":[`
+
 // step writes the effects of run as one line. A panic becomes the last effect.
-func (e *Effects) step(run func()) {
+func (e *Effects) step(number int, run func()) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			e.add("panic").set("text", fmt.Sprint(cause)+stack())
 		}
-		if e.line.Len() > 1 {
+		if e.line.Len() > len(beforeEffects) {
 			e.line.WriteByte('}')
 		}
-		e.line.WriteString("]\n")
+		e.line.WriteString(`],"step":` + strconv.Itoa(number) + "}\n")
 		if _, err := e.line.WriteTo(pipe(1)); err != nil {
 			log.Fatal(err)
 		}
 	}()
-	e.line.WriteByte('[')
+	e.line.WriteString(beforeEffects)
 	run()
 }
 
 // add ends the previous effect, and begins another.
 func (e *Effects) add(effect string) *Effects {
-	if e.line.Len() > 1 {
+	if e.line.Len() > len(beforeEffects) {
 		e.line.WriteString("},")
 	}
 	e.line.WriteString(`{"effect":"` + effect + `"`)

@@ -44,8 +44,8 @@ public final class Lockstep {
     Lockstep io = null;
     for (String line; (line = input.readLine()) != null; ) {
       var answer = Json.array();
+      var event = Json.parse(line).asObject();
       try {
-        var event = Json.parse(line).asObject();
         if (text(event, "event").equals("start")) io = new Lockstep(newNode);
         io.step(event, answer);
       } catch (Throwable error) {
@@ -53,7 +53,8 @@ public final class Lockstep {
         error.printStackTrace(new PrintWriter(stack));
         answer.add(effect("panic").add("text", stack.toString()));
       }
-      output.write(answer.toString().concat("\n").getBytes(UTF_8));
+      var reply = Json.object().add("step", event.get("step")).add("effects", answer);
+      output.write(reply.toString().concat("\n").getBytes(UTF_8));
     }
   }
 

@@ -43,6 +43,6 @@ def serve(create_node):
                 node.on_operation(event["id"], event["f"], event["value"])
         except Exception as error:
             runtime.emit("panic", text=f"{type(error).__name__}: {error}\n{traceback.format_exc()}")
-        output.write(f"[{','.join(runtime.effects)}]\n")
+        output.write('{"step":%d,"effects":[%s]}\n' % (event["step"], ",".join(runtime.effects)))
         output.flush()
         runtime.effects.clear()

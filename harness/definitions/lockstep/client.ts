@@ -134,9 +134,7 @@ export function operatorOf(actions: NonNullable<Lockstep['operator']>): Operator
       // Most libraries add or remove one member at a time.
       for (const _step of context.nodes) {
         const answer = await call(context, route, 'changeMembers', { members });
-        const { done } = objectOf(answer);
-        if (done === true) return true;
-        if (done !== false) throw new Error(`the answer ${excerptOf(answer)} to changeMembers lacks the field done`);
+        if (objectOf(answer).done === true) return true;
         await Requests.of(context.runtime).wait(MEMBER_STEP_MS);
       }
       return false;

@@ -71,10 +71,16 @@ const SHAPES = new Map<unknown, shape.Shape>(
   Object.entries(FIELDS).map(([name, fields]) => [name, shape.object({ effect: text, ...fields })]),
 );
 
-/** Throws ProtocolError. */
-export function effectsIn(line: string): readonly Effect[] {
-  const effects = parsed(line);
-  if (!Array.isArray(effects) || !effects.every(isObject)) throw strayOutput(line);
+const ANSWER = shape.object({ step: number, effects: listOf(isObject) });
+
+/** Without the number of the step, one line too many would be taken for the next answer. Throws ProtocolError. */
+export function effectsIn(line: string, step: number): readonly Effect[] {
+  const answer = answerIn(line);
+  if (answer === undefined) throw strayOutput(line);
+  if (answer.step !== step) {
+    throw new ProtocolError(`answered step ${answer.step} in step ${step}: write exactly one line for each event`);
+  }
+  const { effects } = answer;
   for (const effect of effects) {
     const fits = SHAPES.get(effect.effect);
     if (fits?.(effect)) continue;
@@ -87,12 +93,23 @@ export function effectsIn(line: string): readonly Effect[] {
   return effects as unknown as readonly Effect[];
 }
 
-function parsed(line: string): Json | undefined {
+type Line = { readonly step: number; readonly effects: readonly JsonObject[] };
+
+/** Bodies are passed on as text, so their large numbers need no exact parser. */
+function answerIn(line: string): Line | undefined {
   try {
-    return parseJson(line);
+    const answer = JSON.parse(line) as Line;
+    if (!ANSWER(answer)) return undefined;
+    const isRounded = answer.effects.some((effect) => effect.effect !== 'send' && hasLargeNumber(effect));
+    return isRounded ? (parseJson(line) as Line) : answer;
   } catch {
     return undefined;
   }
+}
+
+function hasLargeNumber(value: Json | undefined): boolean {
+  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  return typeof value === 'object' && value !== null && Object.values(value).some(hasLargeNumber);
 }
 
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
@@ -103,7 +120,7 @@ const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
  */
 export function bodiesIn(line: string): readonly (string | undefined)[] {
   const bodies: (string | undefined)[] = [];
-  for (let at = 0, depth = 0, start = 0; at < line.length; at++) {
+  for (let at = line.indexOf('{') + 1, depth = 0, start = 0; at < line.length; at++) {
     const code = line.charCodeAt(at);
     if (code === QUOTE) {
       while (line.charCodeAt(++at) !== QUOTE) if (line.charCodeAt(at) === BACKSLASH) at++;

@@ -2,7 +2,7 @@
 import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
 import type { NodeStatus, RunOptions } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
-import { type JsonObject, stringifyJson } from '../../core/json.ts';
+import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { OutputTail } from '../real/output-tail.ts';
 import type { HostedNode } from '../sim/host.ts';
 import { type Answer, bodiesIn, type Effect, effectsIn } from './effects.ts';
@@ -25,8 +25,8 @@ export interface RunState {
   readonly pool: ProcessPool;
   /** The names of all files that any node has written. */
   readonly files: Set<string>;
-  /** The client of each operation that has reached a node. */
-  readonly clients: Map<string, NodeId>;
+  /** The operations that have reached a node, by their ids. */
+  readonly operations: Map<string, { readonly client: NodeId; readonly f: string }>;
   readonly isRefused: boolean;
   transcriptOf(node: NodeId, isNewProcess: boolean): Transcript | undefined;
   /** Ends the run, because the program has broken the protocol at this event. */
@@ -42,6 +42,7 @@ export class LockstepNode implements HostedNode {
   #process: LockstepProcess | undefined;
   #status: NodeStatus = { role: 'node', primary: false };
   #hasFiles = false;
+  #steps = 0;
   #instantMs = 0;
   #stepsAtInstant = 0;
 
@@ -85,8 +86,8 @@ export class LockstepNode implements HostedNode {
     }
     const { type: f, id, value } = decode(bytes) as Request;
     // A connection would deliver a request once, so programs need no sessions.
-    if (this.#run.clients.has(id)) return;
-    this.#run.clients.set(id, from);
+    if (this.#run.operations.has(id)) return;
+    this.#run.operations.set(id, { client: from, f });
     this.#step(fieldsOf({ event: 'operation', id, f, value }));
   }
 
@@ -94,20 +95,21 @@ export class LockstepNode implements HostedNode {
   #step(fields: string): void {
     const [program, { clock, self }] = [this.#process, this.#runtime];
     if (program === undefined || this.#run.isRefused) return;
-    const nowNs = Math.floor(clock.monotonic());
-    const event = `{${fields},"monotonicNs":${nowNs},"wallMs":${Math.floor(clock.wall())}}`;
+    const [step, nowNs] = [this.#steps++, Math.floor(clock.monotonic())];
+    const event = `{${fields},"step":${step},"monotonicNs":${nowNs},"wallMs":${Math.floor(clock.wall())}}`;
     try {
       this.#countStep(Math.floor(nowNs / 1e6));
       this.#transcript?.addEvent(event);
       const line = program.exchange(event);
       for (const text of linesOf(program.errorOutput)) this.#runtime.log(text);
       if (line === undefined) throw this.#endOf(program);
-      this.#apply(line);
+      this.#apply(line, step);
       this.#transcript?.addEffects(line);
     } catch (error) {
       if (error instanceof ProtocolError) program.close();
       void this.end();
       if (!(error instanceof ProtocolError)) throw error;
+      this.#transcript?.endWithMistake();
       this.#run.refuse(self, event, error.message);
     }
   }
@@ -139,10 +141,10 @@ export class LockstepNode implements HostedNode {
     return panicOf([message, ...lines.slice(Math.max(0, Math.min(at, lines.length - MAX_STACK_LINES)))]);
   }
 
-  #apply(line: string): void {
+  #apply(line: string, step: number): void {
     let bodies: ReturnType<typeof bodiesIn> | undefined;
     let position = 0;
-    for (const effect of effectsIn(line)) {
+    for (const effect of effectsIn(line, step)) {
       if (effect.effect === 'send') {
         bodies ??= bodiesIn(line);
         const body = bodies[position];
@@ -212,11 +214,14 @@ export class LockstepNode implements HostedNode {
   }
 
   #answer({ effect: type, ...fields }: Answer): void {
-    const client = this.#run.clients.get(fields.id);
+    const { client, f } = this.#run.operations.get(fields.id) ?? {};
     if (client === undefined) {
       throw new ProtocolError(
         `answered the id ${excerptOf(fields.id)}, which no operation of this run has: repeat the id of the event, and forget all ids at start`,
       );
+    }
+    if (f === 'changeMembers' && 'value' in fields && typeof objectOf(fields.value).done !== 'boolean') {
+      throw new ProtocolError(`answered ${f} with ${excerptOf(fields.value)}: answer {"done":true} or {"done":false}`);
     }
     if ('to' in fields && typeof fields.to === 'string') this.#checkedNode(fields.to);
     this.#runtime.network.send(client, encode({ type, ...fields }));

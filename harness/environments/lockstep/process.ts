@@ -38,6 +38,7 @@ echo $? >&3
 kill -9 0`;
 
 const buffer = Buffer.allocUnsafe(64 * 1024);
+const outgoing = Buffer.allocUnsafe(64 * 1024);
 const neverNotified = new Int32Array(new SharedArrayBuffer(4));
 
 export class LockstepProcess {
@@ -76,11 +77,17 @@ export class LockstepProcess {
     this.#checkedAtMs = performance.now();
     this.#waitedMs = 0;
     this.#errorOutput = '';
-    this.#write(Buffer.from(`${line}\n`));
-    const answer = this.#readLine();
-    this.#readErrors();
-    if (answer !== undefined) this.steps++;
-    return answer;
+    try {
+      this.#write(`${line}\n`);
+      const answer = this.#readLine();
+      this.#readErrors();
+      if (answer !== undefined) this.steps++;
+      return answer;
+    } catch (error) {
+      // Any other error would count as a failure of the node.
+      if (codeOf(error) === undefined) throw error;
+      throw new ProtocolError(`lost its pipes (${codeOf(error)}): check the memory of this machine, and ${tmpdir()}`);
+    }
   }
 
   /** What the last step has written to the standard error. */
@@ -113,10 +120,12 @@ export class LockstepProcess {
     for (const descriptor of Object.values(this.#files)) closeSync(descriptor);
   }
 
-  #write(bytes: Buffer): void {
-    for (let written = 0; written < bytes.length; ) {
+  #write(text: string): void {
+    // A character has at most three bytes.
+    const bytes = 3 * text.length <= outgoing.length ? outgoing : Buffer.allocUnsafe(Buffer.byteLength(text));
+    for (let written = 0, size = bytes.write(text); written < size; ) {
       try {
-        written += writeSync(this.#files.input, bytes, written);
+        written += writeSync(this.#files.input, bytes, written, size - written);
       } catch (error) {
         if (codeOf(error) === 'EPIPE') return;
         if (codeOf(error) !== 'EAGAIN') throw error;
@@ -131,10 +140,12 @@ export class LockstepProcess {
     for (let total = 0; total <= MAX_BYTES; this.#checkLimits()) {
       const size = this.#read();
       if (size === 0) return undefined;
+      if (total === 0 && buffer[size - 1] === LINE_FEED) {
+        const text = buffer.toString(undefined, 0, size);
+        if (!text.includes('\0')) return onlyLine(text);
+      }
       const chunk = buffer.subarray(0, size);
-      const hasHeartbeat = chunk.includes(HEARTBEAT);
-      if (total === 0 && !hasHeartbeat && chunk.includes(LINE_FEED)) return onlyLine(chunk.toString());
-      const part = hasHeartbeat ? chunk.filter((byte) => byte !== HEARTBEAT) : Buffer.from(chunk);
+      const part = chunk.includes(HEARTBEAT) ? chunk.filter((byte) => byte !== HEARTBEAT) : Buffer.from(chunk);
       total += part.length;
       parts.push(part);
       if (total <= MAX_BYTES && part.includes(LINE_FEED)) return onlyLine(Buffer.concat(parts).toString());
@@ -189,14 +200,14 @@ export class LockstepProcess {
 
 export const strayOutput = (line: string): ProtocolError =>
   new ProtocolError(
-    `wrote ${excerptOf(line)}: answer with exactly one line, a JSON list of effects, and print all else to the standard error`,
+    `wrote ${excerptOf(line)}: answer with exactly one line, such as {"step":0,"effects":[]}, and print all else to the standard error`,
   );
 
 function onlyLine(text: string): string {
   const end = text.indexOf('\n');
   if (end === text.length - 1) return text.slice(0, end);
   const [first = '', second = ''] = text.split('\n', 2);
-  throw strayOutput(/^\[\s*[{\]]/.test(first) ? second : first);
+  throw strayOutput(first.includes('"effects"') ? second : first);
 }
 
 type Descriptors = { readonly [name in 'input' | 'output' | 'errors' | 'status']: number };
@@ -204,7 +215,12 @@ type Descriptors = { readonly [name in 'input' | 'output' | 'errors' | 'status']
 /** The pipes of `spawn` can only be read asynchronously. The standard error is a file, because a full pipe would block the program. */
 function openDescriptors(): { readonly own: Descriptors; readonly ofChild: readonly number[] } {
   const folder = mkdtempSync(join(tmpdir(), 'harness-lockstep-'));
-  const open = (name: string, flags: string | number): number => openSync(join(folder, name), flags);
+  const opened: number[] = [];
+  const open = (name: string, flags: string | number): number => {
+    const descriptor = openSync(join(folder, name), flags);
+    opened.push(descriptor);
+    return descriptor;
+  };
   try {
     execFileSync('mkfifo', ['input', 'output'], { cwd: folder });
     // Without these, opening one end would wait for the other.
@@ -214,6 +230,9 @@ function openDescriptors(): { readonly own: Descriptors; readonly ofChild: reado
     const own = { input, output: open('output', 'r'), errors: open('errors', 'a+'), status: open('status', 'a+') };
     for (const descriptor of bothEnds) closeSync(descriptor);
     return { own, ofChild };
+  } catch (error) {
+    for (const descriptor of opened) closeSync(descriptor);
+    throw error;
   } finally {
     rmSync(folder, { recursive: true });
   }

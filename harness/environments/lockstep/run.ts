@@ -11,7 +11,7 @@ export interface LockstepOptions {
   /** A run that is not recorded is not confirmed either. */
   readonly isRecorded: boolean;
   readonly isStored: boolean;
-  onMistake(error: ProgramMistake): void;
+  readonly abandon: AbortSignal | undefined;
 }
 
 /** A target whose nodes run in lockstep. Its `run` needs the result of this function, as the option `lockstep`. */
@@ -26,8 +26,10 @@ const EVENT_LENGTH = 140;
 export class LockstepRun implements RunState {
   readonly pool: ProcessPool;
   readonly files = new Set<string>();
-  readonly clients = new Map<string, NodeId>();
-  isRefused = false;
+  readonly operations: RunState['operations'] = new Map();
+  /** Ends the run early, as Ctrl+C does, so that its history so far can be judged. */
+  readonly interruption = new AbortController();
+  mistake: ProgramMistake | undefined;
   readonly #file: string;
   readonly #options: LockstepOptions;
   readonly #transcripts: Transcript[] = [];
@@ -53,8 +55,17 @@ export class LockstepRun implements RunState {
   }
 
   refuse(node: NodeId, event: string, problem: string): void {
-    this.isRefused = true;
-    this.#options.onMistake(new ProgramMistake(`${this.#file}: at the event ${shown(event)}, ${node} ${problem}`));
+    this.mistake ??= new ProgramMistake(`${this.#file}: at the event ${shown(event)}, ${node} ${problem}`);
+    this.interruption.abort();
+  }
+
+  get isRefused(): boolean {
+    return this.mistake !== undefined;
+  }
+
+  get warnings(): ProcessPool['warnings'] {
+    const { pool, mistake } = this;
+    return { ...pool.warnings, ...(mistake && { 'broken-protocol': `The run ended early: ${mistake.message}.` }) };
   }
 
   /** All that the node has read, over all its starts. */
@@ -73,7 +84,7 @@ export class LockstepRun implements RunState {
     for (const transcript of new Set([...(hasFailed ? used : []), ...this.#sample(hasFailed, used)])) {
       const hash = transcript.hash();
       if (pool.confirmed.has(hash)) continue;
-      const difference = await differenceIn(transcript, pool.launch);
+      const difference = await differenceIn(transcript, pool.launch, this.#options.abandon);
       pool.keepAlive();
       if (difference?.isLeak) {
         pool.warnings['leaked-state'] ??=
@@ -96,7 +107,7 @@ export class LockstepRun implements RunState {
 
   /** Leaked state can also hide a bug, such as a lost file. So searches compare some valid runs, ever more rarely. */
   #sample(hasFailed: boolean, used: readonly Transcript[]): readonly Transcript[] {
-    if (!this.#options.isRecorded) return [];
+    if (!this.#options.isRecorded || this.interruption.signal.aborted) return [];
     const isTurn = Number.isInteger(Math.log2(++this.pool.runs));
     if (!(hasFailed || isTurn || this.#options.isStored)) return [];
     const longest = (some: readonly Transcript[]) => some.toSorted((a, b) => b.events.length - a.events.length);
@@ -123,4 +134,5 @@ export class LockstepRun implements RunState {
   }
 }
 
-const shown = (event: string): string => shortened(event.replace(/,"monotonicNs":[^{}]*\}$/, '}'), EVENT_LENGTH);
+const shown = (event: string): string =>
+  shortened(event.replace(/,"step":\d+,"monotonicNs":[^{}]*\}$/, '}'), EVENT_LENGTH);

@@ -15,6 +15,7 @@ export class Transcript {
   /** The last one is missing if the node has failed at that event. */
   readonly effects: string[] = [];
   readonly #budget: { characters: number };
+  #hasMistake = false;
 
   /** All transcripts of a run share the budget, and end when it is spent. */
   constructor(node: NodeId, isNewProcess: boolean, budget: { characters: number }) {
@@ -32,6 +33,15 @@ export class Transcript {
     if (this.effects.length === this.events.length) return;
     this.#budget.characters -= line.length;
     this.effects.push(line);
+  }
+
+  endWithMistake(): void {
+    this.#hasMistake = true;
+  }
+
+  /** Without the event at which the program has broken the protocol. */
+  get repeatableEvents(): readonly string[] {
+    return this.#hasMistake ? this.events.slice(0, this.effects.length) : this.events;
   }
 
   hash(): string {
@@ -54,28 +64,33 @@ export interface Difference {
 const AGREEING_PROCESSES = 8;
 const YIELD_EVENTS = 2_000;
 
-export async function differenceIn(transcript: Transcript, launch: Launch): Promise<Difference | undefined> {
-  const { events, effects, isNewProcess } = transcript;
-  const repeated = await replay(events, launch);
+export async function differenceIn(
+  transcript: Transcript,
+  launch: Launch,
+  abandon?: AbortSignal,
+): Promise<Difference | undefined> {
+  const { repeatableEvents: events, effects, isNewProcess } = transcript;
+  const repeated = await replay(events, launch, abandon);
   const position = events.findIndex((_, at) => repeated[at] !== effects[at]);
   if (position < 0) return undefined;
   let isLeak = !isNewProcess;
   for (let agreeing = 1; isLeak && agreeing < AGREEING_PROCESSES; agreeing++) {
-    const again = await replay(events.slice(0, position + 1), launch);
+    const again = await replay(events.slice(0, position + 1), launch, abandon);
     isLeak = again.join('\n') === repeated.slice(0, position + 1).join('\n');
   }
   return { position, effects: [effects[position], repeated[position]], isLeak };
 }
 
 /** The answers of a new process, up to its failure. Failures are not compared, because stacks contain addresses. */
-async function replay(events: readonly string[], launch: Launch): Promise<readonly string[]> {
+async function replay(events: readonly string[], launch: Launch, abandon?: AbortSignal): Promise<readonly string[]> {
   const program = new LockstepProcess(launch);
   const answers: string[] = [];
   try {
     for (const event of events) {
       const line = program.exchange(event);
-      if (line === undefined || effectsIn(line).some(({ effect }) => effect === 'panic')) break;
-      if (answers.push(line) % YIELD_EVENTS === 0) await afterEvents();
+      if (line === undefined || effectsIn(line, answers.length).some(({ effect }) => effect === 'panic')) break;
+      if (answers.push(line) % YIELD_EVENTS === 1) await afterEvents();
+      abandon?.throwIfAborted();
     }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;

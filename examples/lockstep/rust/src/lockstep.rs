@@ -84,6 +84,8 @@ pub struct Step {
     pub monotonic_ns: u64,
     pub wall_ms: i64,
     event: String,
+    #[serde(rename = "step")]
+    number: u64,
     #[serde(skip)]
     effects: Vec<String>,
 }
@@ -115,7 +117,7 @@ pub fn run<N: Node>() -> io::Result<()> {
             Ok(parsed) => parsed?,
             Err(_) => step.emit(Effect::Panic { text: &PANIC.take() }),
         }
-        output.write_all(format!("[{}]\n", step.effects.join(",")).as_bytes())?;
+        output.write_all(format!("{{\"step\":{},\"effects\":[{}]}}\n", step.number, step.effects.join(",")).as_bytes())?;
         output.flush()?;
     }
     Ok(())
