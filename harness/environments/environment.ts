@@ -268,6 +268,8 @@ export interface ClusterReport {
    * unknown.
    */
   readonly undecided?: readonly string[];
+  /** When the network began to lose messages that multiplied. Nobody has asked for that, so the later history is not judged. */
+  readonly stormNs?: number | undefined;
   /**
    * What the run could not test, each as a short clause without a full stop, such as `clock faults do not reach timers
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.

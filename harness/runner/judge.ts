@@ -71,13 +71,16 @@ export async function judgeRun(
     ({ name }) => only === undefined || name === only,
   );
   const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
-  const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, history));
+  const stormNs = report?.stormNs;
+  const beforeStorm = stormNs === undefined ? history : history.filter(({ time }) => time < stormNs);
+  const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, beforeStorm));
   const { verdicts: allVerdicts } = await checkAll(all, judged, signal);
   const verdicts =
     plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const found = {
+    ...(stormNs !== undefined && { simulation: STORM }),
     ...ofCluster,
     ...withRecoveryDoubts(
       withHintAtNodes(test, withHintAtPromises(test, verdicts, history), workloadCheckers),
@@ -114,6 +117,12 @@ export async function judgeRun(
     operations,
   };
 }
+
+const STORM: Verdict = {
+  valid: 'unknown',
+  because:
+    'More than 200,000 messages were sent within 20 ms, so the network lost all for a second, and only the history before that was judged: look for messages that multiply.',
+};
 
 /** Releases up to 0.2.0 stored losses without the healing. In such a reproduction, the last reads stay the final ones. */
 function historyToJudge({ plan: { reproduction, protocol } }: Test, history: readonly Op[]): readonly Op[] {

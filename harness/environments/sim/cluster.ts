@@ -34,8 +34,6 @@ import { timingFaults } from './timing-faults.ts';
 /** The index of the observer, which no node or client has. */
 const HIDDEN_INDEX = 1_000_000;
 
-const STORM = 'More than 200,000 messages were sent within 20 ms, so the network lost all messages for a second';
-
 /** Parts that a cluster with other times, or with named services, brings itself. */
 interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
   readonly scheduler?: Scheduler | undefined;
@@ -177,11 +175,7 @@ export class SimCluster implements Cluster {
       counts: { ...this.#context.counts, ...(powerFailures > 0 && { powerFailures }), ...this.#invariants?.counts() },
       violations: [...(this.#invariants?.violations ?? [])],
       crashes: [...this.#crashes],
-      ...(this.#context.network.wasFlooded && {
-        warnings: { 'message-storm': `${STORM}. Look for messages that multiply.` },
-        // Nobody has asked for this loss, so the history is not judged.
-        undecided: this.#invariants?.violations.length ? [] : [STORM],
-      }),
+      stormNs: this.#context.network.stormNs,
     };
   }
 

@@ -65,7 +65,7 @@ describe('network', () => {
     expect(seen).toEqual(['1,2,3', '1,2,3']);
   });
 
-  it('ends a storm of messages that multiply, and warns of it', async () => {
+  it('ends a storm of messages that multiply, and says when', async () => {
     const cluster = await deploy(
       programOf(({ network, peers }) =>
         network.receive((_from, message) => {
@@ -75,7 +75,7 @@ describe('network', () => {
     );
     cluster.client('c1').network.send('n1', Uint8Array.of(1));
     await cluster.drive(sleepOf(cluster)(2_000));
-    expect(cluster.report().warnings).toHaveProperty('message-storm');
+    expect(cluster.report().stormNs).toBeGreaterThan(0);
   });
 
   it('refuses invalid probabilities and duplicate client names', async () => {

@@ -76,6 +76,8 @@ export class SimNetwork {
   /** Nodes that run twice, and the peers that talk to the second copy. */
   readonly #copies = new Map<NodeId, { readonly host: NetworkHost; readonly peers: ReadonlySet<NodeId> }>();
   #floodedUntilNs = 0;
+  /** When the first storm of messages was ended. */
+  stormNs: number | undefined;
   #window = { firstMessage: 0, endNs: 0 };
 
   constructor(
@@ -93,10 +95,6 @@ export class SimNetwork {
     this.#attemptOf = attemptOf;
     this.#timing = timing;
     this.#latencyOf = latencyOf;
-  }
-
-  get wasFlooded(): boolean {
-    return this.#floodedUntilNs > 0;
   }
 
   attach(host: NetworkHost): void {
@@ -142,7 +140,10 @@ export class SimNetwork {
   #isFlooded(message: number): boolean {
     const { now } = this.#scheduler;
     if (now >= this.#window.endNs) this.#window = { firstMessage: message, endNs: now + STORM.windowNs };
-    if (message - this.#window.firstMessage >= STORM.messages) this.#floodedUntilNs = now + STORM.lossNs;
+    if (message - this.#window.firstMessage >= STORM.messages) {
+      this.stormNs ??= now;
+      this.#floodedUntilNs = now + STORM.lossNs;
+    }
     return now < this.#floodedUntilNs;
   }
 
