@@ -173,7 +173,8 @@ function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: bool
   const [{ wait }, { waitingSinceMs = progress.nowMs, faultMs, memory }] = [move, state];
   const active = Object.values(state.last).filter(({ f }) => f.startsWith('start-'));
   const out = active.flatMap((op) => outageOf(op, nodes).out);
-  const writes = progress.writesSince(waitingSinceMs, out);
+  const writtenMs = progress.writesSince(waitingSinceMs, out);
+  const writes = writtenMs.length;
   const leaders = primaries.filter((node) => !out.includes(node));
   const { formerLeader, wantedMembers } = memory;
   const isMet = wait.isMet({ progress, writes, leaders, members, formerLeader, wantedMembers, faultMs });
@@ -181,8 +182,8 @@ function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: bool
   const isPatient = !isTrial || active.length === 0 || (progress.majorityServes ?? !state.hasStalled);
   const { limitMs = progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE) } = wait;
   // A silence that began during the wait gets the whole time for recovery, or else it could not be judged.
-  const isExtended = ms >= limitMs && isPatient && wait.limitMs === undefined && progress.majorityServes !== false;
-  const servedMs = isExtended ? (progress.lastWriteMs(waitingSinceMs, out) ?? waitingSinceMs) - waitingSinceMs : 0;
+  const isExtended = isPatient && wait.limitMs === undefined && progress.majorityServes !== false;
+  const servedMs = isExtended ? (writtenMs.at(-1) ?? waitingSinceMs) - waitingSinceMs : 0;
   const endMs = limitMs + (servedMs < limitMs ? servedMs : 0);
   if (!isMet && ms < endMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
   // A trial sets a limit of its own where a correct system may stall.

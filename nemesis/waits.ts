@@ -17,10 +17,8 @@ export interface Progress {
   /** The promise `majorityServes` of the target. */
   readonly majorityServes: boolean | undefined;
   termOf(node: NodeId): number | undefined;
-  /** The successful writes that were sent since then, to other nodes than these. */
-  writesSince(ms: number, except: readonly NodeId[]): number;
-  /** When the last of those writes was answered. */
-  lastWriteMs(sinceMs: number, except: readonly NodeId[]): number | undefined;
+  /** When the writes succeeded that were sent since then, and answered by other nodes than these. */
+  writesSince(ms: number, except: readonly NodeId[]): readonly number[];
   hasLogged(text: string, sinceMs: number): boolean;
 }
 

@@ -178,7 +178,7 @@ export class LiveRun {
       readsOf: test.workload.readsOf,
       awaited: test.workload.awaited,
       answerFields: test.workload.answerFields,
-      openClient: (process) => openClient({ test, cluster, companion }, process, recovery.open(process)),
+      openClient: (process) => openClient({ test, cluster, companion, progress }, process, recovery.open(process)),
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);

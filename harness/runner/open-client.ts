@@ -17,6 +17,7 @@ interface ClientContext {
   readonly test: Test;
   readonly cluster: Cluster;
   readonly companion?: Companion | undefined;
+  readonly progress?: { noteServer(process: number, node: NodeId): void } | undefined;
 }
 
 interface ClientChoice {
@@ -30,7 +31,7 @@ interface ClientChoice {
  * cluster, so nemeses no longer pause it.
  */
 export function openClient(
-  { test, cluster, companion }: ClientContext,
+  { test, cluster, companion, progress }: ClientContext,
   process: number,
   { timeoutSeconds, movedTo }: ClientChoice,
 ): AnyClient {
@@ -63,6 +64,7 @@ export function openClient(
       try {
         return await (companion?.invoke(client, invocation) ?? invokeIsolated(cluster.isolation, client, invocation));
       } finally {
+        if (progress && client.answeredBy) progress.noteServer(process, client.answeredBy);
         await host?.resumed?.();
       }
     },

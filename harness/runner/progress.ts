@@ -13,6 +13,7 @@ const UNANSWERED_VISITS = 8;
 
 interface Answer {
   readonly node: NodeId;
+  readonly server: NodeId | undefined;
   readonly invokedMs: number;
   readonly endedMs: number;
   readonly isOk: boolean;
@@ -32,6 +33,7 @@ interface Sources {
 export class ClusterProgress implements Progress {
   readonly #sources: Sources;
   readonly #invokedMs = new Map<number, number>();
+  readonly #servers = new Map<number, NodeId>();
   readonly #answers: Answer[] = [];
   readonly #nextVisitMs = new Map<NodeId, number>();
 
@@ -72,26 +74,34 @@ export class ClusterProgress implements Progress {
       !test.workload.independent?.reads.includes(f),
     ];
     this.#invokedMs.delete(process);
-    this.#answers.push({ node: this.#sources.contactOf(process), invokedMs, endedMs, isOk: type === 'ok', isWrite });
+    const [node, server] = [this.#sources.contactOf(process), this.#servers.get(process)];
+    this.#servers.delete(process);
+    this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite });
   }
 
   termOf(node: NodeId): number | undefined {
     return this.#sources.cluster.status(node)?.term;
   }
 
-  writesSince(ms: number, except: readonly NodeId[]): number {
-    return this.#writesSince(ms, except).length;
+  /** A client may follow redirects, so this can be another node than its contact. Call it before the answer is recorded. */
+  noteServer(process: number, node: NodeId): void {
+    this.#servers.set(process, node);
   }
 
-  lastWriteMs(sinceMs: number, except: readonly NodeId[]): number | undefined {
-    return this.#writesSince(sinceMs, except).at(-1)?.endedMs;
+  writesSince(ms: number, except: readonly NodeId[]): readonly number[] {
+    return this.#since(ms)
+      .filter(({ isOk, isWrite, node, server = node }) => isOk && isWrite && !except.includes(server))
+      .map(({ endedMs }) => endedMs);
   }
 
-  /** Whether this node was sent an operation since then, which did not succeed, or has been open for half of that time. */
-  hasFailedSince(ms: number, node: NodeId): boolean {
-    const open = [...this.#invokedMs].filter(([, atMs]) => atMs >= ms && atMs <= (ms + this.nowMs) / 2);
-    if (open.some(([process]) => this.#sources.contactOf(process) === node)) return true;
-    return this.#since(ms).some((answer) => !answer.isOk && answer.node === node);
+  /** Whether this node was sent an operation in that time, which did not succeed, or was open for its whole second half. */
+  hasFailedBetween(fromMs: number, toMs: number, node: NodeId): boolean {
+    const isEarly = (atMs: number): boolean => atMs >= fromMs && atMs <= (fromMs + toMs) / 2;
+    if ([...this.#invokedMs].some(([process, atMs]) => isEarly(atMs) && this.#sources.contactOf(process) === node))
+      return true;
+    return this.#since(fromMs).some(
+      (answer) => answer.node === node && (answer.endedMs <= toMs ? !answer.isOk : isEarly(answer.invokedMs)),
+    );
   }
 
   /** Call this during a wait. Clients avoid a node that has refused them, and would notice a new leader only seconds later. */
@@ -111,10 +121,6 @@ export class ClusterProgress implements Progress {
 
   hasLogged(text: string, sinceMs: number): boolean {
     return (this.#sources.loggedMs?.get(text) ?? -1) >= sinceMs;
-  }
-
-  #writesSince(ms: number, except: readonly NodeId[]): readonly Answer[] {
-    return this.#since(ms).filter(({ isOk, isWrite, node }) => isOk && isWrite && !except.includes(node));
   }
 
   #since(ms: number): readonly Answer[] {

@@ -43,17 +43,22 @@ test.each([
   expect([result.valid, Object.keys(result.tested?.warnings ?? {})]).toEqual([valid, warnings]);
 });
 
-test.each([4, 60])('a standstill after a few writes is found, with a time limit of %i s', async (timeLimitSeconds) => {
+test.each([
+  [4, '', 900_000],
+  [60, '', 900_000],
+  [16, ' within 13', 10_000],
+])('a standstill after a few writes is found in %i s%s', async (timeLimitSeconds, within, endMs) => {
   const start = (runtime: Runtime, options: RunOptions) => {
     let isMute = false;
     runtime.timers.after(2_500, () => (isMute = true));
+    runtime.timers.after(endMs, () => (isMute = false));
     const network = {
       receive: runtime.network.receive.bind(runtime.network),
       send: (to: string, bytes: Uint8Array) => void (isMute || runtime.network.send(to, bytes)),
     };
     return raft.start?.({ ...runtime, network }, options);
   };
-  const scenarios = { own: ['pause:follower', 'wait for 5000 writes', 'wait 100'] };
+  const scenarios = { own: ['pause:follower', `wait for 5000 writes${within}`, 'wait 100'] };
   const { result } = await run({ ...CONSENSUS, start, scenarios }, 'own@1', { timeLimitSeconds, opTimeoutSeconds: 1 });
   expect(result.checkers.majority).toMatchObject({
     valid: false,

@@ -90,6 +90,7 @@ interface Route {
 }
 
 export class LockstepClient implements AnyClient {
+  answeredBy: NodeId | undefined;
   readonly #requests: Requests;
   readonly #route: Route;
   readonly #timeoutMs: number;
@@ -111,6 +112,7 @@ export class LockstepClient implements AnyClient {
       if (error instanceof DidNotHappen && rules === LEASES) throw new DidNotHappen('not served');
       throw reads.includes(f) ? new DidNotHappen(error.message) : error;
     });
+    this.answeredBy = route.node;
     const result = outputOf(invocation, answer, rules);
     if ('output' in result) return result.output;
     throw new ClientMistake(

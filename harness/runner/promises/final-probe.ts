@@ -78,7 +78,7 @@ async function probe(
     await actOnAll(out, (node) => pause.pause(node));
     const sinceMs = progress.nowMs;
     const load = interpreter.run(clients(stagger(STEP_NS, test.workload.generator(context.load))));
-    const hasWritten = (): boolean => progress.writesSince(sinceMs, out) > 0;
+    const hasWritten = (): boolean => progress.writesSince(sinceMs, out).length > 0;
     while (!hasWritten() && progress.nowMs - sinceMs < progress.limitMs && !context.isInterrupted())
       await new Promise<void>((resolve, reject) => {
         clock.at(clock.now() + STEP_NS, resolve);

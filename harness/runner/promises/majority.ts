@@ -32,7 +32,7 @@ interface MajorityOptions {
 
 export interface Silence {
   /** The answers of clients in that time. */
-  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'lastWriteMs' | 'hasFailedSince'>;
+  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'hasFailedBetween'>;
   readonly sinceMs: number;
   readonly out: readonly NodeId[];
   /** The former victims for whose sake the nodes of `out` were paused. */
@@ -76,7 +76,7 @@ export class MajorityService {
   isSilent(progress: Silence['progress']): boolean {
     const out = this.#cleanlyOut();
     if (out === undefined || this.#majorityWithout(out) === undefined) return false;
-    const writtenMs = progress.lastWriteMs(this.#faultMs, out);
+    const writtenMs = progress.writesSince(this.#faultMs, out).at(-1);
     return writtenMs === undefined || progress.nowMs - writtenMs > SILENCE_MS;
   }
 
@@ -112,11 +112,11 @@ export class MajorityService {
     const { findings, cluster, contacts } = this.#options;
     const [{ nodes, members }, majority] = [cluster.view(), this.#majorityWithout(out)];
     if (majority === undefined) return;
-    const writtenMs = progress.lastWriteMs(wait.sinceMs, out);
-    // One write shows that the former victims count, but excuses no later silence.
-    const { sinceMs, probed } = writtenMs === undefined ? wait : { sinceMs: writtenMs, probed: [] };
-    const ms = Math.round(progress.nowMs - sinceMs);
-    if (writtenMs !== undefined && ms < progress.limitMs) {
+    const writtenMs = progress.writesSince(wait.sinceMs, out);
+    const { sinceMs, untilMs } = longestGapIn([wait.sinceMs, ...writtenMs, progress.nowMs]);
+    // One write shows that the former victims count, but excuses no silence.
+    const [ms, probed] = [Math.round(untilMs - sinceMs), writtenMs.length > 0 ? [] : wait.probed];
+    if (writtenMs.length > 0 && ms < progress.limitMs) {
       if (out.length > 0 && members?.length === nodes.length) this.#membersChangedMs = undefined;
       if (out.length > 0) findings.checked('majorityServes');
       if (majority.length === majorityOf((members ?? nodes).length))
@@ -126,7 +126,8 @@ export class MajorityService {
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
     const silence = `${joinNames(majority)} accepted no write for ${duration(ms)} from ${at(msToNs(sinceMs))} on`;
-    const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(progress.nowMs)) };
+    // The next fault of a scenario can begin at the very end of the silence.
+    const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(untilMs - 1)) };
     const without =
       out.length === 0
         ? 'no fault was active'
@@ -139,25 +140,29 @@ export class MajorityService {
             parts,
           )
         : invalid('standstill', `Standstill: ${silence}, although ${without}.`, parts);
-    const doubt = this.#doubtAbout({ progress, sinceMs }, asked);
+    const doubt = this.#doubtAbout(progress, { sinceMs, untilMs }, asked);
     if (doubt === undefined) findings.broken('majorityServes', violation);
     else findings.undecided('majorityServes', violation, `That proves nothing, because ${doubt}.`);
     this.unproven.clear();
   }
 
-  #doubtAbout(
-    { progress, sinceMs }: Pick<Silence, 'progress' | 'sinceMs'>,
-    nodes: readonly NodeId[],
-  ): string | undefined {
+  #doubtAbout(progress: Silence['progress'], { sinceMs, untilMs }: Gap, nodes: readonly NodeId[]): string | undefined {
     const [{ cluster, latenessMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
     if (changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < progress.limitMs))
       return 'a change of members may not have been finished';
     if (latenessMs() > MOST_LATENESS_MS) return 'this machine was too busy';
-    const unasked = nodes.find((node) => !progress.hasFailedSince((sinceMs + progress.nowMs) / 2, node));
+    const unasked = nodes.find((node) => !progress.hasFailedBetween((sinceMs + untilMs) / 2, untilMs, node));
     return (
       unasked &&
       `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`
     );
   }
 }
+
+type Gap = { readonly sinceMs: number; readonly untilMs: number };
+
+const longestGapIn = (timesMs: readonly number[]): Gap =>
+  timesMs
+    .map((untilMs, at) => ({ sinceMs: timesMs[at - 1] ?? untilMs, untilMs }))
+    .reduce((longest, gap) => (gap.untilMs - gap.sinceMs > longest.untilMs - longest.sinceMs ? gap : longest));
