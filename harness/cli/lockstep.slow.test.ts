@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { expect, test, vi } from 'vitest';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const ROOT = join(import.meta.dirname, '../..');
@@ -60,6 +60,7 @@ test.each([
   const { code, err } = await sandbox.run(targetWith(flaw));
   expect(err).toMatch(/^[^\n]*at the event \{"event":[^\n]*\n$/);
   expect([code, err]).toEqual([254, expect.stringContaining(text)]);
+  expect(JSON.parse(read('store/latest/results.json')).checkers.lockstep.because).toContain(text);
   await allHaveEnded();
 });
 
@@ -87,6 +88,22 @@ test('a violation before a mistake stays one, and is shrunk', async () => {
   expect(result.tested?.warnings).toEqual({ 'broken-protocol': expect.stringContaining('wrote "hello"') });
   await sandbox.run(`shrink ${result.run}`);
   expect(readFileSync(`${result.run}/reproduction.json`, 'utf8')).toContain('stale-read');
+});
+
+test('a reproduction does not rest on state that leaks between candidates', ONLY_IN_FULL_RUN, async () => {
+  const { result } = await sandbox.json(targetWith('tires'));
+  await sandbox.run(`shrink ${result.run}`);
+  expect((await sandbox.run(`replay ${result.run}/reproduction.json --exact --no-shrink`)).code).toBe(1);
+});
+
+test('a redirected write counts for the node that has answered it', async () => {
+  cpSync(join(ROOT, 'examples/lockstep/python'), sandbox.path(), { recursive: true });
+  const file = sandbox.write(
+    'target.yaml',
+    `${read('target.yaml')}scenarios: { own: ["pause:n1", wait for 5 writes] }\n`,
+  );
+  const flags = '--nodes 3 --seed 1 --rate 20 --time-limit 5 --op-timeout 0.3 --concurrency 1 --nemesis own@1';
+  expect((await sandbox.json(`test --target ${file} ${flags}`)).result.valid).toBe(true);
 });
 
 test('a program in an endless step ends when the harness is killed', async () => {

@@ -35,13 +35,13 @@ export async function withLockstep<T>(
 /** A program that does not repeat gets so many runs to show its failure in new processes. */
 const ATTEMPTS = 10;
 
-/** The options for making the run again in new processes, or undefined if its verdict stands. Throws ProgramMistake. */
+/** The options for making the run again in new processes, or undefined if its verdict stands. */
 export async function optionsOfRepeat(
   lockstep: LockstepRun,
   { valid, checkers }: JudgedRun,
   options: LiveOptions,
 ): Promise<LiveOptions | undefined> {
-  if (lockstep.mistake !== undefined && valid !== false) throw lockstep.mistake;
+  if (lockstep.mistake !== undefined && valid !== false) return undefined;
   if (!(await lockstep.confirm(valid === false))) {
     const failure = failureOf(checkers);
     return { ...options, ...(failure && { unconfirmed: { because: failure.because, attempt: 1 } }) };
@@ -52,11 +52,16 @@ export async function optionsOfRepeat(
   return { ...options, unconfirmed: { ...unconfirmed, attempt: unconfirmed.attempt + 1 } };
 }
 
-/** Leaked state is the likely cause of the first failure, but a rare random choice of the program looks the same. */
-export function withUnconfirmedFailure(judged: JudgedRun, { unconfirmed }: LiveOptions): JudgedRun {
-  if (unconfirmed === undefined || judged.valid === false) return judged;
-  const because =
-    'The run failed in processes that were used before, and not in new ones: reset all state at the event start, or set lockstep.newProcesses. ' +
-    `The failure was: ${unconfirmed.because}`;
+/** Leaked state is the likely cause of an unconfirmed failure, but a rare random choice of the program looks the same. */
+export function withLockstepDoubt(
+  judged: JudgedRun,
+  mistake: string | undefined,
+  { unconfirmed }: LiveOptions,
+): JudgedRun {
+  const because = mistake ?? (unconfirmed && `${UNCONFIRMED} The failure was: ${unconfirmed.because}`);
+  if (because === undefined || judged.valid === false) return judged;
   return { ...judged, valid: 'unknown', checkers: { lockstep: { valid: 'unknown', because }, ...judged.checkers } };
 }
+
+const UNCONFIRMED =
+  'The run failed in processes that were used before, and not in new ones: reset all state at the event start, or set lockstep.newProcesses.';

@@ -6,7 +6,7 @@
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
-import { StartFailure, UserError } from '../core/errors.ts';
+import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
@@ -22,7 +22,7 @@ import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
 import { isStalled } from './last-statuses.ts';
 import { LiveRun } from './live-run.ts';
-import { optionsOfRepeat, withLockstep, withUnconfirmedFailure } from './lockstep-run.ts';
+import { optionsOfRepeat, withLockstep, withLockstepDoubt } from './lockstep-run.ts';
 import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
@@ -131,7 +131,8 @@ async function runAndJudge(
       return await runInThisProcess(plan, repeat);
     }
     const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
-    const judged = withUnconfirmedFailure(whole, options);
+    const mistake = hideSecretsIn(lockstep?.mistake);
+    const judged = withLockstepDoubt(whole, mistake, options);
     const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.warnings) };
     const records = { history: shown.history, states: writer.states };
     const net = netOf(report.counts, judged.operations);
@@ -167,6 +168,9 @@ async function runAndJudge(
       plan,
     };
     writer.finish(result, shown.history);
+    if (mistake !== undefined && result.valid !== false) {
+      throw new ProgramMistake(result.run === null ? mistake : `${mistake}; the run is in ${result.run}`);
+    }
     return result;
   } finally {
     if (lockstep !== undefined) writer.writeEvents((node) => lockstep.eventsOf(node));

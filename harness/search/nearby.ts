@@ -28,7 +28,7 @@ import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
-import { checkingOnly, checkingOptions, costOf } from './search.ts';
+import { checkingOnly, checkingOptions, costOf, reusesProcesses } from './search.ts';
 import { type Pace, variationOf } from './variations.ts';
 
 export interface NearbyOptions extends Trying {
@@ -302,8 +302,7 @@ class NearbySearch {
   async #run(plan: TestPlan): Promise<TestResult | undefined> {
     const judging = checkingOnly(this.#failure);
     const result = await tryRun(plan, this.#options, { isTrial: true, judging });
-    const needsNewThreads =
-      result?.valid === false && (isService(this.#options.target) || 'lockstep' in this.#options.target);
+    const needsNewThreads = result?.valid === false && reusesProcesses(this.#options.target);
     return needsNewThreads ? tryRun(plan, this.#options, { judging }) : result;
   }
 

@@ -162,7 +162,12 @@ function cutsFinalReads({ reproduction: best, protocol }: ReproductionPlan, cand
   return secondsOf(candidate) < secondsOf(best);
 }
 
-const UNJUDGED: Repeated = { valid: 'unknown', checkers: {}, counts: {}, virtualMs: 0 };
+/** A program that breaks the lockstep protocol in one candidate must not end the search. That run has no result. */
+export const tryCandidate: typeof tryRun = (...run) =>
+  tryRun(...run).catch((error) => (error instanceof ProgramMistake ? undefined : Promise.reject(error)));
+
+/** Whether state can leak from one trial into the next, so that a failure needs a run that is no trial. */
+export const reusesProcesses = (target: Target): boolean => isService(target) || 'lockstep' in target;
 
 /** Runs a reproduction. A run that the signal has ended says nothing, so it does not count as a failure. */
 export async function repeated(
@@ -170,12 +175,10 @@ export async function repeated(
   trying: Trying,
   judging = checkingOptions(plan),
 ): Promise<Repeated> {
-  const result = await tryRun(plan, trying, { isTrial: true, judging }).catch((error): Repeated => {
-    if (!(error instanceof ProgramMistake)) throw error;
-    // It may have taken the whole time limit of a step.
-    return { ...UNJUDGED, counts: { events: CANDIDATE_BUDGET } };
-  });
-  if (result === undefined) return UNJUDGED;
+  const result = await tryCandidate(plan, trying, { isTrial: true, judging });
+  // A step that never ends costs its whole time limit.
+  if (result === undefined)
+    return { valid: 'unknown', checkers: {}, counts: { events: CANDIDATE_BUDGET }, virtualMs: 0 };
   // Shrinking must not slip from one crash into another. The message may have data, which shrinking changes.
   const { failure } = plan.reproduction;
   const [wanted, found] = [failure, failureOf(result.checkers, failure.checker) ?? failure].map(errorSiteOf);

@@ -8,7 +8,6 @@ import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
 import { decisionsIn, type FaultEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
-import { isService } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { hideReversibly } from '../core/secrets.ts';
 import { type FailedEpisodes, failedEpisodesIn } from '../episodes/reproduction.ts';
@@ -31,7 +30,6 @@ import type { Targeted } from '../plan/test.ts';
 import { contactOf, homeOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
-import { tryRun } from '../runner/run.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { scriptLateMessages } from './passes/late-messages.ts';
@@ -58,7 +56,7 @@ import {
   shortenGaps,
   useConstantLatency,
 } from './passes/schedule.ts';
-import { checkingOptions, Search } from './search.ts';
+import { checkingOptions, reusesProcesses, Search, tryCandidate } from './search.ts';
 
 interface ShrinkOptions {
   /** The cost limit, in events of the simulation. */
@@ -159,7 +157,7 @@ export async function shrink(
     if (partCount(search) >= before) break;
   }
   await runPasses(FINAL_PASSES, search);
-  if (isService(target) && !(await failsInNewThreads(search))) search.restore(first);
+  if (reusesProcesses(target) && !(await failsInNewThreads(search))) search.restore(first);
   return {
     plan: finalPlan(search),
     before: sizeOf(complete.reproduction),
@@ -173,20 +171,20 @@ export async function shrink(
 
 /** The search has used the threads of a service many times. A replay has new ones. An abort keeps the result unconfirmed. */
 async function failsInNewThreads(search: Search): Promise<boolean> {
-  const result = await tryRun(search.best, search, { judging: checkingOptions(search.best) });
-  return result === undefined || result.reproduction?.failed === true;
+  const result = await tryCandidate(search.best, search, { judging: checkingOptions(search.best) });
+  return search.signal?.aborted === true || result?.reproduction?.failed === true;
 }
 
 /** The runs of the search check only one rule, so their databases get fewer queries than those of a replay. */
 async function answersOfReplay(search: Search): Promise<Shrunk['answers']> {
   if (search.result.answers === undefined) return undefined;
-  const result = await tryRun(finalPlan(search), search);
+  const result = await tryCandidate(finalPlan(search), search);
   return result?.interrupted === false ? result.answers : undefined;
 }
 
 /** Judges with all checkers, because a reproduction that fails without the bug is of no use. */
 async function passesWithoutBug(search: Search): Promise<boolean | undefined> {
-  const result = await tryRun({ ...search.best, bug: null }, search);
+  const result = await tryCandidate({ ...search.best, bug: null }, search);
   return result && result.valid !== false;
 }
 

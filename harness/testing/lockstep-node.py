@@ -17,7 +17,7 @@ WRONG = {
     "panic": '[{"effect":"panic","text":"index out of range\\nlog.go:12"}]',
     "spin": '[{"effect":"timer","name":"spin","ms":0}]',
 }
-starts = 0
+starts = operations = 0
 
 
 def misbehave():
@@ -35,7 +35,7 @@ def misbehave():
 
 
 def step(event, line):
-    global starts, values, answers
+    global starts, operations, values, answers
     if event["event"] == "start":
         starts += 1
         if "no-disk" not in flaw or starts == 1:
@@ -55,7 +55,8 @@ def step(event, line):
     key = str(event["value"]["key"])
     if event["f"] == "write":
         values[key] = event["value"]["value"]
-    forgets = "forgets" in flaw or ("leak" in flaw and starts > 1)
+    operations += 1
+    forgets = "forgets" in flaw or (flaw == "tires" and operations > 8) or ("leak" in flaw and starts > 1)
     answer = {"value": None if forgets else values.get(key)} if event["f"] == "read" else {}
     answers.append({"effect": "ok", "id": event["id"], "value": {"result": 1} if flaw == "answer" else answer})
     return [

@@ -13,7 +13,7 @@ public final class Lockstep {
   public interface Handler {
     void onMessage(String from, JsonObject body);
 
-    void onOperation(String id, String f, JsonObject value);
+    void onOperation(String id, String f, JsonValue value);
   }
 
   /** {@code bug} is null without --bug. */
@@ -131,7 +131,7 @@ public final class Lockstep {
           text(event, "node"), strings(event.get("nodes")), event.get("seed").asInt(), text(event, "workload"),
           event.get("settings").asObject(), text(event, "bug"), event.get("files").asObject()));
       case "message" -> node.onMessage(text(event, "from"), event.get("body").asObject());
-      case "operation" -> node.onOperation(text(event, "id"), text(event, "f"), event.get("value").asObject());
+      case "operation" -> node.onOperation(text(event, "id"), text(event, "f"), event.get("value"));
       case "timer" -> {
         // The node may have cancelled the timer while this event waited for a sync.
         var task = timers.remove(text(event, "name"));

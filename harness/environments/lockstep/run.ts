@@ -1,7 +1,7 @@
 /** One run of a lockstep program: what its nodes share, and the comparison with new processes after its end. */
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Program, RunOptions } from '../../../targets/target.ts';
-import { ProgramMistake, shortened } from '../../core/errors.ts';
+import { shortened } from '../../core/errors.ts';
 import { decode, messageName } from './messages.ts';
 import { LockstepNode, type RunState } from './node.ts';
 import type { ProcessPool } from './pool.ts';
@@ -29,7 +29,7 @@ export class LockstepRun implements RunState {
   readonly operations: RunState['operations'] = new Map();
   /** Ends the run early, as Ctrl+C does, so that its history so far can be judged. */
   readonly interruption = new AbortController();
-  mistake: ProgramMistake | undefined;
+  mistake: string | undefined;
   readonly #file: string;
   readonly #options: LockstepOptions;
   readonly #transcripts: Transcript[] = [];
@@ -55,7 +55,7 @@ export class LockstepRun implements RunState {
   }
 
   refuse(node: NodeId, event: string, problem: string): void {
-    this.mistake ??= new ProgramMistake(`${this.#file}: at the event ${shown(event)}, ${node} ${problem}`);
+    this.mistake ??= `${this.#file}: at the event ${shown(event)}, ${node} ${problem}`;
     this.interruption.abort();
   }
 
@@ -65,7 +65,7 @@ export class LockstepRun implements RunState {
 
   get warnings(): ProcessPool['warnings'] {
     const { pool, mistake } = this;
-    return { ...pool.warnings, ...(mistake && { 'broken-protocol': `The run ended early: ${mistake.message}.` }) };
+    return { ...pool.warnings, ...(mistake && { 'broken-protocol': `The run ended early: ${mistake}.` }) };
   }
 
   /** All that the node has read, over all its starts. */
@@ -134,5 +134,4 @@ export class LockstepRun implements RunState {
   }
 }
 
-const shown = (event: string): string =>
-  shortened(event.replace(/,"step":\d+,"monotonicNs":[^{}]*\}$/, '}'), EVENT_LENGTH);
+const shown = (event: string): string => shortened(event.replace(/,"monotonicNs":[^{}]*\}$/, '}'), EVENT_LENGTH);

@@ -14,8 +14,7 @@ import {
   nsOf,
   type ScriptedFault,
 } from '../../plan/reproduction/reproduction.ts';
-import { tryRun } from '../../runner/run.ts';
-import type { Search } from '../search.ts';
+import { type Search, tryCandidate } from '../search.ts';
 
 /** With more, the pass waits until other passes have made the run shorter. */
 const MAX_LATE_MESSAGES = 2_000;
@@ -42,7 +41,7 @@ async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
   /** The messages of the present instant that have no event. */
   let sent: Address[] = [];
   const addresses = new Addresses();
-  await tryRun(best, search, {
+  await tryCandidate(best, search, {
     isTrial: true,
     judging: { only: 'none' },
     observer: {

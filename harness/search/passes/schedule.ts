@@ -21,9 +21,8 @@ import {
   type ScriptedFault,
   type Timing,
 } from '../../plan/reproduction/reproduction.ts';
-import { tryRun } from '../../runner/run.ts';
 import { LATENCY_NS } from '../../runner/script.ts';
-import type { Search } from '../search.ts';
+import { type Search, tryCandidate } from '../search.ts';
 
 /** Time that remains after the failure in the first rounds, because a changed run may fail a little later. */
 export const SLACK_MS = 500;
@@ -326,7 +325,7 @@ async function fatesIn(plan: ReproductionPlan, search: Search): Promise<MessageE
   const program = search.target.run({ bug: plan.bug ?? undefined, settings: plan.settings });
   const nameOf = messageNameOf(program);
   const sent: SentMessage[] = [];
-  await tryRun(plan, search, {
+  await tryCandidate(plan, search, {
     observer: {
       sent(timeNs, number, from, to, bytes) {
         const name = nameOf(bytes);
