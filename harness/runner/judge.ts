@@ -72,7 +72,7 @@ export async function judgeRun(
   );
   const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
   const stormNs = report?.stormNs;
-  const beforeStorm = stormNs === undefined ? history : history.filter(({ time }) => time < stormNs);
+  const beforeStorm = stormNs === undefined ? history : asStopped(history.filter(({ time }) => time < stormNs));
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, beforeStorm));
   const { verdicts: allVerdicts } = await checkAll(all, judged, signal);
   const verdicts =
@@ -88,7 +88,7 @@ export async function judgeRun(
     ),
     ...unansweredVerdicts(history),
     ...withLikelyReasons(verdicts, report),
-    ...(report === undefined || plan.limits === undefined
+    ...(report === undefined || plan.limits === undefined || stormNs !== undefined
       ? {}
       : {
           limits: judgeLimits(plan.limits, {

@@ -138,6 +138,7 @@ export class LiveRun {
             cluster,
             contacts: contactsOf(test),
             latenessMs: () => nsToMs(this.#latenessNs),
+            hadStorm: () => plan.env === DEFAULTS.env && cluster.report().stormNs !== undefined,
           })
         : undefined;
     const judgesWaits = target.promises?.majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);

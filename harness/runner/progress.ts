@@ -100,7 +100,9 @@ export class ClusterProgress implements Progress {
     if ([...this.#invokedMs].some(([process, atMs]) => isEarly(atMs) && this.#sources.contactOf(process) === node))
       return true;
     return this.#since(fromMs).some(
-      (answer) => answer.node === node && (answer.endedMs <= toMs ? !answer.isOk : isEarly(answer.invokedMs)),
+      (answer) =>
+        answer.node === node &&
+        ((answer.endedMs <= toMs && !answer.isOk) || (answer.endedMs >= toMs && isEarly(answer.invokedMs))),
     );
   }
 
@@ -110,7 +112,7 @@ export class ClusterProgress implements Progress {
     const { up, paused } = cluster.view();
     const busy = this.#since(nowMs - VISIT_EVERY_MS)
       .filter(({ isOk, isWrite }) => isOk && isWrite)
-      .map(({ node }) => node);
+      .map(({ node, server }) => server ?? node);
     for (const node of contactsOf(test)) {
       const isIdle = up.includes(node) && !paused.includes(node) && !busy.includes(node);
       if (!isIdle || nowMs < (this.#nextVisitMs.get(node) ?? 0)) continue;

@@ -127,8 +127,8 @@ export class Search {
 
   async #passesWithoutBug(plan: ReproductionPlan): Promise<boolean> {
     if (plan.bug === null) return true;
-    const { valid } = await this.#run({ ...plan, bug: null });
-    return valid !== false && this.#options.signal?.aborted !== true;
+    const { valid, reproduction } = await this.#run({ ...plan, bug: null });
+    return valid !== false && reproduction !== undefined && this.#options.signal?.aborted !== true;
   }
 
   async #run(plan: ReproductionPlan): Promise<Repeated> {

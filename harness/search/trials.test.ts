@@ -10,6 +10,7 @@ import { entriesOf } from '../campaign/entries.ts';
 import { RealLane, type RealTask } from '../campaign/real-lane.ts';
 import { explanationOf } from '../explain/violation.ts';
 import { Sandbox } from '../testing/cli.ts';
+import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -64,6 +65,25 @@ test.each([
     valid: false,
     because: expect.stringMatching(/Standstill.* from 2\./),
   });
+});
+
+test.each([
+  [[], 'unknown'],
+  [['write'], false],
+])('a storm of messages, with a client that drops %j, gives %s', ONLY_IN_FULL_RUN, async (dropped: string[], valid) => {
+  const start = (runtime: Runtime, options: RunOptions) => {
+    runtime.timers.after(3_000, () => {
+      if (runtime.self === 'n1') for (let sent = 0; sent < 210_000; sent++) runtime.network.send('n3', Uint8Array.of());
+    });
+    return raft.start?.(runtime, options);
+  };
+  const open: typeof raft.open = (opening) => {
+    const client = Object(raft.open?.(opening));
+    return { invoke: async (op) => (dropped.includes(op.f) ? op.value : client.invoke(op)), close: () => {} };
+  };
+  const scenarios = { own: ['kill:n3', 'wait 100'] };
+  const { result } = await run({ start, open, scenarios }, 'own@1', { timeLimitSeconds: 5, opTimeoutSeconds: 0.3 });
+  expect(result).toMatchObject({ valid, checkers: { simulation: { valid: 'unknown' } } });
 });
 
 test('a node that hears no peer after its restart is named', async () => {

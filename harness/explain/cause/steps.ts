@@ -109,7 +109,7 @@ export async function provenCause(traced: Trace, trying: Trying): Promise<Cause 
   const passes = async (change: Partial<Reproduction>): Promise<boolean> => {
     if (signal?.aborted === true) return false;
     const { reproduction } = await repeated({ ...plan, reproduction: { ...plan.reproduction, ...change } }, trying);
-    return reproduction?.failed !== true;
+    return reproduction?.failed === false;
   };
   const cause = await explain(traced, target, passes);
   return signal?.aborted === true ? undefined : withoutSecrets(cause, plan);

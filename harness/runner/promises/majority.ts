@@ -28,6 +28,7 @@ interface MajorityOptions {
   readonly cluster: Pick<Cluster, 'view'>;
   readonly contacts: readonly NodeId[];
   latenessMs(): number;
+  hadStorm(): boolean;
 }
 
 export interface Silence {
@@ -148,6 +149,7 @@ export class MajorityService {
 
   #doubtAbout(progress: Silence['progress'], { sinceMs, untilMs }: Gap, nodes: readonly NodeId[]): string | undefined {
     const [{ cluster, latenessMs }, changedMs] = [this.#options, this.#membersChangedMs];
+    if (this.#options.hadStorm()) return 'the network has lost a storm of messages';
     if (this.#hasDamage) return 'a disk was damaged';
     if (changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < progress.limitMs))
       return 'a change of members may not have been finished';
