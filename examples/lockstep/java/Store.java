@@ -25,7 +25,7 @@ final class Store implements RaftStore {
     // A crash can tear the last line, and the next append must not continue it.
     var whole = text.substring(0, text.lastIndexOf('\n') + 1);
     whole.lines().forEach(line -> remember(Codec.decode(Json.parse(line).asObject())));
-    io.write(FILE, whole);
+    if (!whole.isEmpty()) io.write(FILE, whole);
   }
 
   /** Null if the file is empty. */
@@ -42,7 +42,12 @@ final class Store implements RaftStore {
     return new RestoredRaftState(endpoint, initialMembers, term, snapshotEntry, List.copyOf(entries.values()));
   }
 
-  @Override public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) { appendAndSync(state); }
+  /** A new generation replaces the file in one step. After a crash, an empty file would bring back the founder without its votes. */
+  @Override public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) {
+    if (endpoint == null) io.write(FILE, lines(List.of(state)));
+    appendAndSync(state);
+  }
+
   @Override public void persistAndFlushInitialGroupMembers(RaftGroupMembersView members) { appendAndSync(members); }
   @Override public void persistAndFlushTerm(RaftTermPersistentState state) { appendAndSync(state); }
   @Override public void persistLogEntries(List<LogEntry> added) { append(added); }

@@ -5,6 +5,7 @@ nodes: [3, 5]
 workloads: [register]
 lockstep:
   command: java @jvm.options Node
+  # After changeMembers, MicroRaft 0.9 rarely elects two leaders in one term: a node that was removed counts its own vote.
   operator: [snapshot, transfer, changeMembers]
 forbiddenLogs: [is terminating after a fatal failure]
 settings:
@@ -14,6 +15,8 @@ settings:
   snapshots-from: [followers, leader]
   # With "off", elections can deadlock: see Node.adoptTerm.
   adopt-term: ["on", "off"]
+  # With go-on, the leader can fail: see Node.onOperation.
+  during-transfer: [refuse, go-on]
 variants:
   - workloads: [register]
     settings: { snapshot-every: [5, 19], batch-size: [10, 1000], snapshots-from: [followers, leader] }
