@@ -77,8 +77,18 @@ export type ComparedEpisodes = {
   readonly tooLarge: readonly string[];
   /** The names under `ignore.tables` that fit no table. */
   readonly unknownTables?: readonly string[];
+  /** Each distinct one, those that damage data first. */
   readonly races: readonly SerialRace[];
+  /** The races of the kinds `intermediate` and `record`, which are never violations. */
+  readonly warnings?: readonly SerialRace[];
 };
+
+/**
+ * `data`: rows, keys or calls differ. `error`: only the race gives this error or deadlock. `answer`: only an answer differs.
+ * `intermediate`: an answer shows a state that a request also passes through alone. `record`: only a record of how the
+ * requests went differs, such as the row of a refusal, or a cache.
+ */
+export type RaceKind = 'data' | 'error' | 'answer' | 'intermediate' | 'record';
 
 /** An episode whose result no serial order gives. */
 export type SerialRace = {
@@ -91,6 +101,14 @@ export type SerialRace = {
   readonly differences: readonly SerialDifference[];
   /** How often its order of statements was played. */
   readonly times: number;
+  /** Missing in runs of 0.3.0, as are the fields below. */
+  readonly kind?: RaceKind;
+  /** Equal for the same race in another run: its kind, the names of its requests, and where it differs. */
+  readonly key?: string;
+  /** The episode of `requests`. */
+  readonly episode?: RecordedEpisode;
+  /** What the databases have refused in this episode, in their own words. */
+  readonly errors?: readonly string[];
 };
 
 /** A value that a race gives, and the one that a serial order gives. */
