@@ -64,7 +64,7 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
 }
 
 async function comparisonOn(stage: Stage, referee: Referee, order: readonly EpisodeStep[]) {
-  const survey = new Survey(stage, { of: async () => 'all' });
+  const survey = new Survey(stage, { of: async () => 'all', accessOf: async () => 'all' });
   await survey.watchIdle();
   const host = { referee, habits: habitsFor(order), aftermathMs: () => survey.aftermathMs };
   return stage.serial && new Comparison(stage, stage.serial, host);

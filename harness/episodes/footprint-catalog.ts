@@ -7,6 +7,8 @@ import { type Name, type SqlText, statementsIn } from '../environments/wire/sql-
 /** What a statement may do. Tables are named as in SQL, and all else is in brackets. */
 export class Effects {
   readonly reads = new Set<string>();
+  /** Those of `reads` that it does not only read to check a foreign key. */
+  readonly contents = new Set<string>();
   /** Also has all that it changes. */
   readonly locks = new Set<string>();
   readonly changes = new Set<string>();
@@ -20,8 +22,8 @@ export class Effects {
 export const ADVISORY_LOCKS = '(advisory locks)';
 export const NOTIFICATIONS = '(notifications)';
 
-/** Read, lock, insert, update, delete. */
-type Access = 'r' | 'l' | 'i' | 'u' | 'd';
+/** Read, lock, check of a foreign key, insert, update, delete. */
+type Access = 'r' | 'l' | 'k' | 'i' | 'u' | 'd';
 const ACCESSES = { insert: 'i', update: 'u', delete: 'd' } as const;
 
 interface Relation {
@@ -101,10 +103,10 @@ export const CATALOG_QUERY = String.raw`with
     union select tgrelid, event, 'call', tgfoid::text, null
       from pg_trigger join (values (4, 'i'), (8, 'd'), (16, 'u')) events (flag, event) on tgtype & flag > 0
       where tgfoid ${OWN} or not tgisinternal
-    union select conrelid, 'iu', 'l', confrelid::text, null from pg_constraint where contype = 'f'
-    union select confrelid, 'd', case when confdeltype = 'c' then 'd' when confdeltype in ('n', 'd') then 'u' else 'l' end,
+    union select conrelid, 'iu', 'k', confrelid::text, null from pg_constraint where contype = 'f'
+    union select confrelid, 'd', case when confdeltype = 'c' then 'd' when confdeltype in ('n', 'd') then 'u' else 'k' end,
       conrelid::text, null from pg_constraint where contype = 'f'
-    union select confrelid, 'u', case when confupdtype in ('c', 'n', 'd') then 'u' else 'l' end, conrelid::text,
+    union select confrelid, 'u', case when confupdtype in ('c', 'n', 'd') then 'u' else 'k' end, conrelid::text,
       (select array_agg(attname::text) from pg_attribute where attrelid = confrelid and attnum = any (confkey)
         having bool_and(attgenerated = '') and not exists (select from pg_trigger where tgrelid = confrelid and tgtype & 19 = 19))
       from pg_constraint where contype = 'f'),
@@ -156,6 +158,12 @@ export class Catalog {
     this.#implicit = routines.filter(({ isImplicit }) => isImplicit);
   }
 
+  /** The tables among these names of `Effects`, without quotes and without the schema `public`. */
+  plainNames(names: readonly string[]): ReadonlySet<string> {
+    const tables = [...this.#relations.byOid.values()].filter(({ quoted }) => names.includes(quoted));
+    return new Set(tables.map(({ schema, name }) => (schema === 'public' ? name : `${schema}.${name}`)));
+  }
+
   /** Of a query, an insert, an update, a delete or a merge. */
   effectsOf(text: SqlText): Effects {
     const reach: Reach = { effects: new Effects(), seen: new Set() };
@@ -192,18 +200,19 @@ export class Catalog {
     const key = `${access} ${relation.oid} ${access === 'u' && assigned ? [...assigned] : '*'}`;
     if (seen.has(key)) return;
     seen.add(key);
-    const isChange = access !== 'r' && access !== 'l';
+    const isChange = 'iud'.includes(access);
     effects.defers ||= isChange && relation.defers;
     // A sequence does not wait for a commit, so each use conflicts with each other one.
     if (relation.kind === 'S') effects.locks.add(`(sequence ${relation.quoted})`);
     else if (relation.kind !== 'v') {
       if (access !== 'i') effects.reads.add(relation.quoted);
+      if (access !== 'i' && access !== 'k') effects.contents.add(relation.quoted);
       if (access !== 'r') effects.locks.add(relation.quoted);
       if (isChange) effects.changes.add(relation.quoted);
     }
     for (const { on, does, target, columns } of relation.links) {
       const isUntouched = access === 'u' && assigned !== undefined && columns?.every((one) => !assigned.has(one));
-      if (!on.includes(access) || isUntouched) continue;
+      if (!on.includes(access === 'k' ? 'l' : access) || isUntouched) continue;
       const [routine, other] = [this.#routines.byOid.get(target), this.#relations.byOid.get(target)];
       if (does === 'call') routine && this.#call(routine, reach);
       else if (does === 'opaque' || other === undefined) effects.isOpaque = true;
@@ -228,8 +237,9 @@ export class Catalog {
     } else if (name === 'pg_notify') effects.changes.add(NOTIFICATIONS);
     else if (name === 'nextval' || name === 'setval') {
       for (const one of this.#relations.byOid.values()) if (one.kind === 'S') this.#use(one, 'l', reach);
-    } else if (volatility === 's' && schema !== 'pg_catalog') for (const one of this.tables) effects.reads.add(one);
-    else effects.isOpaque ||= volatility !== 'i' && !HARMLESS.test(name);
+    } else if (volatility === 's' && schema !== 'pg_catalog') {
+      for (const one of this.tables) for (const set of [effects.reads, effects.contents]) set.add(one);
+    } else effects.isOpaque ||= volatility !== 'i' && !HARMLESS.test(name);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Connection, Statement } from '../environments/gate/gate.ts';
 import { type SqlText, statementsIn } from '../environments/wire/sql-text.ts';
-import type { Footprint } from './footprint.ts';
+import type { Access, Footprint } from './footprint.ts';
 import {
   ADVISORY_LOCKS,
   CATALOG_QUERY,
@@ -77,6 +77,17 @@ export class PostgresFootprints {
     if (footprint.locks.has(ADVISORY_LOCKS)) this.#advised.add(connection);
     if (this.#advised.has(connection)) footprint.reads.add(holderOf(ADVISORY_LOCKS));
     return footprint;
+  }
+
+  async accessOf({ commands, connection }: Statement): Promise<Access> {
+    await this.#refresh();
+    const { catalog, parts } = this.#known ?? {};
+    if (catalog === undefined || !isReadable(connection.session.settings.join('\n'), catalog)) return 'all';
+    const own = commands.flatMap((command) => parts?.get(command) ?? partsIn(command, catalog));
+    if (own.some(({ kind, effects }) => kind === 'opaque' || effects.isOpaque)) return 'all';
+    const named = (field: 'contents' | 'changes') =>
+      catalog.plainNames(own.flatMap(({ effects }) => [...effects[field]]));
+    return { reads: named('contents'), writes: named('changes') };
   }
 
   /** Any request may have changed the schema. Between two requests, only an opaque statement can. */

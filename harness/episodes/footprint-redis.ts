@@ -2,7 +2,7 @@
 import type { Json } from '../core/json.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Statement } from '../environments/gate/gate.ts';
-import { type Footprint, together } from './footprint.ts';
+import { type Access, type Footprint, together } from './footprint.ts';
 import type { Stage } from './stage.ts';
 
 /** Each command reads this name, and one that may use any key writes it. */
@@ -12,7 +12,15 @@ const WITHOUT_DATA = /^(?:exec|unwatch|ping|echo|time)$/;
 const WITH_HIDDEN_KEYS = /^(?:eval|fcall|sort|migrate)/;
 
 /** A reply of COMMAND INFO. A negative `last` counts from the end. */
-type Info = readonly [name: string, arity: number, flags: readonly string[], first: number, last: number, step: number];
+type Info = readonly [
+  name: string,
+  arity: number,
+  flags: readonly string[],
+  first: number,
+  last: number,
+  step: number,
+  ...rest: Json[],
+];
 
 export class RedisFootprints {
   readonly #stage: Stage;
@@ -28,6 +36,20 @@ export class RedisFootprints {
     const footprints: Footprint[] = [];
     for (const command of commands) footprints.push(await this.#ofCommand(command));
     return together(footprints);
+  }
+
+  async accessOf({ commands }: Statement): Promise<Access> {
+    const [reads, writes] = [new Set<string>(), new Set<string>()];
+    for (const command of commands) {
+      const footprint = await this.#ofCommand(command);
+      if (footprint === 'all' || footprint.writes.has(ALL_KEYS)) return 'all';
+      const info = this.#infos.get(command[0]?.toLowerCase() ?? '');
+      for (const key of [...footprint.reads].filter((one) => one !== ALL_KEYS)) {
+        if (footprint.writes.has(key)) writes.add(key);
+        if (!info || !isBlind(command, info)) reads.add(key);
+      }
+    }
+    return { reads, writes };
   }
 
   async #ofCommand(command: Command): Promise<Footprint> {
@@ -58,6 +80,13 @@ export class RedisFootprints {
     const reply = await this.#stage.inspector.ask({ kind: 'redis', database: this.#database, words });
     return 'value' in reply && Array.isArray(reply.value) ? reply.value : undefined;
   }
+}
+
+/** Whether it writes without a look at the value. Redis 7 has flags for that, which leave out conditions such as NX. */
+function isBlind(command: Command, info: Info): boolean {
+  if (info[0] === 'set') return !command.slice(3).some((word) => /^(?:nx|xx|get)$/i.test(word));
+  const specs = JSON.stringify(info[8] ?? []);
+  return /"(?:insert|update)"/.test(specs) && !/"(?:access|delete)"/.test(specs) && !info[0].endsWith('nx');
 }
 
 const touching = (reads: readonly string[], writes: readonly string[]): Footprint => ({

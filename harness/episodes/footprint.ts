@@ -12,6 +12,17 @@ export interface Touched {
 /** `all` is for what is not understood. It conflicts with every statement. */
 export type Footprint = Touched | 'all';
 
+/**
+ * The tables and keys whose contents a statement itself reads and changes, and the host that it calls. They are named as
+ * in serial/changes.ts. A plain insert does not read its table.
+ */
+export type Access = { readonly reads: ReadonlySet<string>; readonly writes: ReadonlySet<string> } | 'all';
+
+export const NO_ACCESS: Access = { reads: new Set(), writes: new Set() };
+
+/** Whether they could conflict if they used the same rows. */
+export const mayConflict = (a: Footprint, b: Footprint): boolean => conflict(a, b);
+
 export function conflict(a: Footprint, b: Footprint): boolean {
   if (a === 'all' || b === 'all') return true;
   return disturbs(a, b) || disturbs(b, a) || meet(a.locks, b.locks);

@@ -9,8 +9,8 @@ import type { EpisodeStep } from '../../histories/episodes.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Connection, GateListener, Statement } from '../environments/gate/gate.ts';
-import { type Footprint, together } from './footprint.ts';
-import type { Footprints } from './footprints.ts';
+import { type Access, type Footprint, NO_ACCESS, together } from './footprint.ts';
+import { type Footprints, footprintsOn } from './footprints.ts';
 import { isSentAgain, labelOf } from './labels.ts';
 import type { Step } from './orders.ts';
 import { mayServe, type Request, type Stage, serviceOf, Waiter } from './stage.ts';
@@ -34,10 +34,20 @@ export interface Chooser {
   awaited?(): number | undefined;
 }
 
+export interface RacedStep extends Readonly<Pick<Statement, 'error' | 'isEmpty'>> {
+  /** A place in `requests`. */
+  readonly request: number;
+  readonly access: Access;
+}
+
 export interface Raced {
   /** The indexes of the invocations. */
   readonly requests: readonly number[];
   readonly order: readonly EpisodeStep[];
+  /** One for each entry of `order`. */
+  readonly steps: readonly RacedStep[];
+  /** Why these requests may have orders that the gate cannot choose, as a clause. */
+  readonly doubt?: string;
   /** False if the gate was opened, or a client gave up, before the requests had ended. */
   readonly isWhole: boolean;
   /** A request was neither ready nor waiting for a lock when a step was chosen, so some orders were out of reach. */
@@ -90,7 +100,7 @@ interface Actor {
 export class Race implements GateListener {
   readonly #stage: Stage;
   readonly #habits: Habits;
-  readonly #footprints: Footprints;
+  readonly #footprints: Pick<Footprints, 'of'>;
   readonly #waiter: Waiter;
   readonly #waitMs: (typeof WAIT_MS)['real'];
   readonly #actors: readonly Actor[];
@@ -103,7 +113,11 @@ export class Race implements GateListener {
   #chosen: Step | undefined;
   #hasWaitedElsewhere = false;
 
-  constructor(stage: Stage, known: { habits: Habits; footprints: Footprints }, requests: readonly Request[]) {
+  constructor(
+    stage: Stage,
+    known: { habits: Habits; footprints: Pick<Footprints, 'of'> },
+    requests: readonly Request[],
+  ) {
     this.#stage = stage;
     this.#habits = known.habits;
     this.#footprints = known.footprints;
@@ -135,9 +149,22 @@ export class Race implements GateListener {
     return {
       requests: this.#actors.flatMap(({ index }) => index ?? []),
       order: this.#order,
+      steps: await this.#racedSteps(),
+      ...(this.#hasWaitedElsewhere && { doubt: 'a request waited outside of the databases' }),
       isWhole: isWhole && !this.#hasTimedOut(),
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };
+  }
+
+  async #racedSteps(): Promise<readonly RacedStep[]> {
+    const [passed, steps]: [Statement[], RacedStep[]] = [this.#steps.map(({ pending }) => pending.statement), []];
+    for (const { request, statement: label } of this.#order) {
+      const statement = label === START ? undefined : passed.shift();
+      const access = statement === undefined ? NO_ACCESS : await footprintsOn(this.#stage).accessOf(statement);
+      const { error, isEmpty } = statement ?? {};
+      steps.push({ request, access, ...(error && { error }), ...(isEmpty !== undefined && { isEmpty }) });
+    }
+    return steps;
   }
 
   /** On a busy machine, a request may send its statements only when its client has given up. */

@@ -16,10 +16,14 @@ export interface Cut {
   readonly isSecondHalf?: true;
 }
 
+/** `code` is the SQLSTATE, or the first word of an error of Redis. */
+export type StatementError = { readonly code: string; readonly message: string };
+
 export interface Answer {
   readonly cut: Cut;
   /** No row, nil or 0: what a poll gets if there is no work. */
   readonly isEmpty: boolean;
+  readonly error?: StatementError | undefined;
 }
 
 /** Reads one connection. */

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../../targets/runtime.ts';
 import { CallCutter } from './call-cutter.ts';
-import type { Command, Cut, Cutter } from './cutter.ts';
+import type { Command, Cut, Cutter, StatementError } from './cutter.ts';
 import { PostgresCutter } from './postgres-cutter.ts';
 import { RedisCutter } from './redis-cutter.ts';
 
@@ -27,6 +27,8 @@ export interface Statement extends Cut {
   readonly connection: Connection;
   /** Whether its answer had no row, or was nil or 0. Undefined until it is answered. */
   isEmpty?: boolean;
+  /** Why the server has refused it. The message may quote values. */
+  error?: StatementError;
   /** The index of the invocation for which a race has let it pass. */
   request?: number | undefined;
 }
@@ -112,10 +114,10 @@ export class Connection {
   }
 
   fromServer(bytes: Buffer): void {
-    for (const { cut, isEmpty } of this.#cutter.fromServer(bytes)) {
+    for (const { cut, isEmpty, error } of this.#cutter.fromServer(bytes)) {
       const statement = this.#unanswered.get(cut);
       this.#unanswered.delete(cut);
-      if (statement !== undefined) statement.isEmpty = isEmpty;
+      if (statement !== undefined) Object.assign(statement, { isEmpty }, error && { error });
       if (statement !== undefined && this.#owner.answered(statement)) this.#heldAnswers ??= [];
       const isIdle = !this.#cutter.isInTransaction && [...this.#unanswered.values()].every((one) => this.#waits(one));
       if (isIdle) this.transaction = [];

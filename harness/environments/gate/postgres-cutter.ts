@@ -2,8 +2,16 @@
  * Cuts a connection to PostgreSQL at each message after which the client may wait: a simple query, Sync or Flush. So a
  * pipeline is one cut for each Sync. Drivers send the text of a prepared statement only once, so it is kept by its name.
  */
-import { Fields, type Frame, framesOf, isGreeting, isStartup, verbOf } from '../wire/postgres-frames.ts';
-import { type Answer, type Command, type Cut, type Cutter, joined, withoutStatement } from './cutter.ts';
+import { errorFields, Fields, type Frame, framesOf, isGreeting, isStartup, verbOf } from '../wire/postgres-frames.ts';
+import {
+  type Answer,
+  type Command,
+  type Cut,
+  type Cutter,
+  joined,
+  type StatementError,
+  withoutStatement,
+} from './cutter.ts';
 
 /** Parse, Bind, Describe, Execute and Close get no answer before the next Sync or Flush. */
 const CONTINUES = 'PBDEC';
@@ -22,6 +30,7 @@ interface Awaited {
   /** The server ignores Sync while it waits for the data of COPY. */
   readonly endsWithSync: boolean;
   isEmpty: boolean;
+  error?: StatementError;
 }
 
 export class PostgresCutter implements Cutter {
@@ -143,6 +152,10 @@ export class PostgresCutter implements Cutter {
     const [first] = this.#awaited;
     if (first === undefined) return undefined;
     if (type === 'D' || (type === 'C' && !body.toString().endsWith(' 0\0'))) first.isEmpty = false;
+    if (type === 'E') {
+      const fields = errorFields({ body });
+      first.error ??= { code: fields.get('C') ?? '', message: fields.get('M') ?? '' };
+    }
     if (type === 'G' && !first.endsWithSync && first.executes === undefined) {
       // The client must get this now, although the query is answered only after its data.
       this.#awaited[0] = { ...first, cut: withoutStatement(first.cut.bytes) };

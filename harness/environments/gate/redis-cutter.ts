@@ -47,7 +47,8 @@ export class RedisCutter implements Cutter {
     return values.flatMap((value) => {
       if (value.type === '%' && isHello(this.#awaited[0])) this.#isResp3 = true;
       const cut = value.type === '>' || this.#isMessage(value) ? undefined : this.#awaited.shift();
-      return cut === undefined ? [] : [{ cut, isEmpty: leavesOf(value).every((one) => /^0?$/.test(String(one))) }];
+      const isEmpty = leavesOf(value).every((one) => /^0?$/.test(String(one)));
+      return cut === undefined ? [] : [{ cut, isEmpty, error: errorIn(value) }];
     });
   }
 
@@ -88,6 +89,12 @@ export class RedisCutter implements Cutter {
     if (verb === 'UNWATCH') this.#watched = [];
     return [words];
   }
+}
+
+/** The reply to EXEC has the errors of its commands. */
+function errorIn(reply: RespValue): Answer['error'] {
+  const message = [reply, ...itemsOf(reply)].find(({ type }) => type === '-' || type === '!')?.content?.toString();
+  return message === undefined ? undefined : { code: message.replace(/ .*/s, ''), message };
 }
 
 const isHello = (cut: Cut | undefined): boolean => /^hello$/i.test(cut?.commands[0]?.[0] ?? '');

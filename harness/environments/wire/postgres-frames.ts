@@ -80,7 +80,7 @@ export class Fields {
 }
 
 /** The fields of an error or a notice, by their letters: `C` is the SQLSTATE, and `M` the message. */
-export const errorFields = ({ body }: Frame): ReadonlyMap<string, string> =>
+export const errorFields = ({ body }: Pick<Frame, 'body'>): ReadonlyMap<string, string> =>
   new Map(
     body
       .toString()

@@ -17,7 +17,7 @@ import { postgresCommands, Session } from '../sim/server/postgres-scenarios.ts';
 import { Caller, redisCommands } from '../sim/server/redis-scenarios.ts';
 import { SimulatedWorld, type Wire } from '../sim/server/worlds.ts';
 
-export const WITHOUT_REDUCTION: Footprints = { of: async () => 'all' };
+export const WITHOUT_REDUCTION: Footprints = { of: async () => 'all', accessOf: async () => 'all' };
 const HABITS: Habits = { pauseMs: () => 0, durationMs: () => 100, overlaps: () => true, isBackground: () => false };
 
 export interface Contest {
