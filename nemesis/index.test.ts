@@ -1,7 +1,7 @@
 /** Tests the parser for lists of nemeses and its error messages. */
 import { expect, test } from 'vitest';
 import { UserError } from '../harness/core/errors.ts';
-import { nemesisNames, parseNemeses, resolveNemesis, shapesOf } from './index.ts';
+import { entriesOf, nemeses, nemesisNames, parseNemeses, resolveNemesis, shapesOf } from './index.ts';
 
 test.each([
   ['none', []],
@@ -9,6 +9,8 @@ test.each([
   ['partition, pause', ['partition', 'pause']],
   ['partition:majorities-ring,kill:primaries', ['partition:majorities-ring', 'kill:primaries']],
   ['partition,partition:one', ['partition', 'partition:one']],
+  ['skew', ['clock']],
+  ['kill, clock-skew:bump@2', ['kill', 'clock:bump']],
   ['kill:n1+n3', ['kill:n1+n3']],
   ['partition:one+clients,partition:any+clients', ['partition:one+clients', 'partition:any+clients']],
   ['all', ['partition', 'pause', 'kill', 'clock', 'packet', 'disk']],
@@ -46,6 +48,8 @@ test.each([
   ['kill,pause,kill', '"kill" is listed twice'],
   ['none,kill', 'nemesis "none" cannot be combined with others, got "none,kill"'],
   ['kill,all', 'nemesis "all" cannot be combined with others, got "kill,all"'],
+  ['skew,clock', '"clock" is listed twice'],
+  ['clockskew', '(did you mean clock-skew?)'],
   ['kill@2,kill', '"kill" is listed twice'],
   ['all@0.5', 'nemesis "all" takes no shape and no @: write it alone'],
   ['kil@2', 'unknown nemesis "kil" (did you mean kill?)'],
@@ -80,4 +84,8 @@ test('resolves every listed shape', () => {
     for (const shape of shapesOf(name)) expect(resolveNemesis(`${name}:${shape}`)?.name).toBe(`${name}:${shape}`);
   }
   expect(shapesOf('nobody')).toEqual([]);
+});
+
+test("an alias does not hide a target's own nemesis", () => {
+  expect(entriesOf('skew,clock-skew@2', { ...nemeses, skew: nemeses.pause })).toEqual(['skew', 'clock@2']);
 });

@@ -118,7 +118,7 @@ export function resolveNemesis(text: string, families: NemesisFamilies = nemeses
  * nemesis, in seconds. Throws a UserError.
  */
 export function parseNemeses(text: string, families: NemesisFamilies = nemeses): readonly Nemesis[] {
-  const names = text.split(',').map((name) => name.trim());
+  const names = entriesOf(text, families);
   if (names.includes(''))
     throw new UserError(`the list of nemeses "${text}" has an empty entry: remove the extra comma, or name a nemesis`);
   for (const keyword of ['none', 'all']) {
@@ -136,6 +136,17 @@ export function parseNemeses(text: string, families: NemesisFamilies = nemeses):
   if (duplicate !== undefined)
     throw new UserError(`nemesis "${duplicate.name}" is listed twice in "${text}": remove one of them`);
   return parsed;
+}
+
+const ALIASES: ReadonlyMap<string, NemesisName> = new Map([
+  ['skew', 'clock'],
+  ['clock-skew', 'clock'],
+]);
+
+/** Splits a list of nemeses, and replaces aliases: `skew:bump` becomes `clock:bump`. A target's own `skew` stays. */
+export function entriesOf(text: string, families: NemesisFamilies): readonly string[] {
+  const resolve = (name: string): string => (familyNamed(name, families) ? name : (ALIASES.get(name) ?? name));
+  return text.split(',').map((entry) => entry.trim().replace(/^[^:@+]+/, resolve));
 }
 
 function parseWithInterval(text: string, families: NemesisFamilies): Nemesis {
@@ -170,7 +181,9 @@ function throwUnknown(text: string, families: NemesisFamilies): never {
       throw new UserError(`unknown nemesis "${text}": ${advice}`);
     }
     const known = [...Object.keys(families), 'none', 'all'];
-    throw new UserError(`unknown nemesis "${name}"${didYouMean(name, known)}; available: ${known.join(', ')}`);
+    throw new UserError(
+      `unknown nemesis "${name}"${didYouMean(name, [...known, ...ALIASES.keys()])}; available: ${known.join(', ')}`,
+    );
   }
   const shapes = shapesOf(name, families);
   if (shapes.length === 0) throw new UserError(`unknown nemesis "${text}": ${name} has no shapes, so write it alone`);

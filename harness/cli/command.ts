@@ -14,6 +14,8 @@ export interface Command {
   /** The words after `harness`: `campaign`, or `campaign merge` for a subcommand. */
   readonly name: string;
   readonly summary: string;
+  /** Its heading in `harness --help`, which main.ts sets. */
+  readonly group?: string;
   readonly positional?: Positional;
   readonly subcommands?: readonly Command[];
   readonly flags: Flags;

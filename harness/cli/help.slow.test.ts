@@ -9,34 +9,16 @@ import { commands } from './main.ts';
 const sandbox = new Sandbox();
 
 describe('harness --help', () => {
-  test('lists the commands in their order, and a first example', async () => {
+  test('lists the commands in their groups, and a first example', async () => {
     const { code, out, err } = await sandbox.run('--help');
     expect({ code, err }).toEqual({ code: 0, err: '' });
-    expect([...out.matchAll(/^ {2}harness (\w+)/gm)].map(([, name]) => name)).toEqual([
-      'test',
-      'compare',
-      'init',
-      'check',
-      'replay',
-      'shrink',
-      'inspect',
-      'debug',
-      'diff',
-      'export',
-      'report',
-      'serve',
-      'list',
-      'campaign',
-      'accept',
-      'trends',
-      'maelstrom',
-      'bugs',
-      'verdicts',
-      'doctor',
-      'clean',
-      'completion',
-      // The example at the end.
-      'test',
+    const groups = out.split('\n\n').slice(2, -2);
+    expect(groups.map((text) => text.match(/^\S.+|(?<=^ {2})\w+/gm)?.join(' '))).toEqual([
+      'Find and explain bugs: test inspect replay check init',
+      'Search every night: campaign accept trends',
+      'Study a run: report serve shrink debug diff export',
+      'Study targets: list compare bugs verdicts maelstrom',
+      'Set up this machine: doctor clean completion',
     ]);
     expect(out).toMatch(/To get started:\n {2}harness test --nemesis partition\n$/);
   });
@@ -45,6 +27,11 @@ describe('harness --help', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
     expect(await sandbox.run('--version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
   });
+});
+
+test('the help of harness test begins with target, nemesis and workload', async () => {
+  const { out } = await sandbox.run('test --help');
+  expect(out.match(/(?<=^ {2}--)[\w-]+/gm)?.slice(0, 3)).toEqual(['target', 'nemesis', 'workload']);
 });
 
 const all = commands.flatMap((command) => [command, ...(command.subcommands ?? [])]);

@@ -31,29 +31,18 @@ import { EXIT, exitWhenWritten, processIo } from './io.ts';
 import { parse } from './parser.ts';
 import { runParsed } from './run-parsed.ts';
 
-export const commands: readonly Command[] = [
-  test,
-  compare,
-  init,
-  check,
-  replay,
-  shrink,
-  inspect,
-  debug,
-  diff,
-  exportRun,
-  report,
-  serve,
-  list,
-  campaign,
-  accept,
-  trends,
-  maelstrom,
-  bugs,
-  verdicts,
-  doctor,
-  clean,
-];
+/** In the order of --help: the daily commands come first. */
+const GROUPS = {
+  'Find and explain bugs:': [test, inspect, replay, check, init],
+  'Search every night:': [campaign, accept, trends],
+  'Study a run:': [report, serve, shrink, debug, diff, exportRun],
+  'Study targets:': [list, compare, bugs, verdicts, maelstrom],
+  'Set up this machine:': [doctor, clean],
+};
+
+export const commands: readonly Command[] = Object.entries(GROUPS).flatMap(([group, members]) =>
+  members.map((command) => ({ ...command, group })),
+);
 
 /** Runs one command line and returns its exit code; never rejects. */
 export const main = (words: readonly string[], io: Io): Promise<number> =>

@@ -10,7 +10,7 @@ import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
-import { commandLine } from '../report/layout.ts';
+import { commandLine, paragraph } from '../report/layout.ts';
 import { BUILT_IN_FLAGS, type Command, type Flag, type Flags, type Input } from './command.ts';
 import { type Config, isBlank, loadConfig, type Typed, Values } from './config.ts';
 import type { Io } from './io.ts';
@@ -25,7 +25,10 @@ export type Parsed =
 
 /** The completion script calls the program with this flag to get suggestions. */
 const COMPLETING = '--get-yargs-completions';
-const COMPLETION = 'completion';
+const COMPLETION = {
+  name: 'completion',
+  summary: 'Print a shell completion script; install it with harness completion >> ~/.bashrc',
+};
 
 export async function parse(
   words: readonly string[],
@@ -45,13 +48,13 @@ export async function parse(
       chosen = { command, argv: hasList ? withDashes(argv) : argv };
     });
   }
-  // Added after the commands, because --help lists commands in the order in which they are added.
-  parser.completion(COMPLETION, 'Print a shell completion script; install it with harness completion >> ~/.bashrc');
+  parser.completion(COMPLETION.name, isCompleting && COMPLETION.summary);
+  const withCommands = (help: string): string => help.replace(COMMAND_LIST, () => commandList(commands, drawing.width));
   let text = '';
   const masked = words.map((word) => (hasList && word === '-' ? DASH : word));
   const argv = await parser.parseAsync(masked, {}, (error, _argv, output) => {
     if (error) throw error;
-    text = output;
+    text = withCommands(output);
   });
   // yargs escapes colons in suggestions for every shell, but only zsh understands the escapes.
   const isZsh = /zsh/.test(`${io.env.SHELL} ${io.env.ZSH_NAME}`);
@@ -61,9 +64,9 @@ export async function parse(
   const [name] = argv._;
   if (name === undefined) {
     refuseUnknown(argv, [], 'harness');
-    return { kind: 'nothing', text: await parser.getHelp() };
+    return { kind: 'nothing', text: withCommands(await parser.getHelp()) };
   }
-  const names = [...commands.map((command) => command.name), COMPLETION];
+  const names = [...commands, COMPLETION].map((command) => command.name);
   if (isBlank(String(name))) throw new UserError(`the command is empty; available: ${names.join(', ')}`);
   throw new UserError(`unknown command ${name}${didYouMean(String(name), names)}; available: ${names.join(', ')}`);
 }
@@ -183,7 +186,8 @@ function addCommand(to: Argv, command: Command, drawing: Drawing, onChosen: OnCh
   const usage = usageOf(command).slice(command.name.lastIndexOf(' ') + 1);
   to.command({
     command: usage,
-    describe: command.summary,
+    // `commandList` shows the commands that have a group.
+    describe: (drawing.isCompleting || command.group === undefined) && command.summary,
     builder: (of) => {
       for (const subcommand of command.subcommands ?? []) addCommand(of, subcommand, drawing, onChosen);
       return describeCommand(of, command, drawing);
@@ -203,7 +207,9 @@ interface Drawing {
 function yargsFor(version: string, width: number): Argv {
   return yargs()
     .scriptName('harness')
-    .usage('harness <command> [options]\n\nTests whether a distributed system keeps its promises under faults.')
+    .usage(
+      `harness <command> [options]\n\nTests whether a distributed system keeps its promises under faults.\n${COMMAND_LIST}`,
+    )
     .parserConfiguration({
       'parse-numbers': false,
       'parse-positional-numbers': false,
@@ -221,6 +227,19 @@ function yargsFor(version: string, width: number): Argv {
       throw error ?? new UserError(message);
     })
     .epilogue('Run harness <command> --help for more. To get started:\n  harness test --nemesis partition');
+}
+
+/** Stands for the list in the help, because yargs has only one heading for commands, and removes the indents of a text. */
+const COMMAND_LIST = '{commands}';
+
+function commandList(commands: readonly Command[], width: number): string {
+  const all = [...commands, { ...COMPLETION, group: commands.at(-1)?.group }];
+  const indent = Math.max(...all.map(({ name }) => name.length)) + 4;
+  const lines = all.flatMap(({ name, summary, group }, at) => [
+    ...(group === all[at - 1]?.group ? [] : ['', group]),
+    `  ${name}`.padEnd(indent) + paragraph(summary, width, indent).trimStart(),
+  ]);
+  return lines.join('\n');
 }
 
 export function usageOf({ name, positional }: Command): string {

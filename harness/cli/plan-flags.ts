@@ -10,7 +10,7 @@ import type { Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
 import { UserError } from '../core/errors.ts';
-import { type Field, ROWS } from '../core/options.ts';
+import { type Field, OPTION_GROUPS, ROWS } from '../core/options.ts';
 import { findTarget, loadTargetFile } from '../definitions/loaded.ts';
 import { isBuiltIn, targetNamed, targets } from '../definitions/names.ts';
 import { knownSettings, type OwnedSetting } from '../definitions/settings.ts';
@@ -94,17 +94,25 @@ const WORDS: { readonly [field in Field]?: () => readonly string[] } = {
   level: () => levelNames,
 };
 
-const GROUPS = [...new Set(ROWS.map(({ group }) => group))];
+const FIRST_IN_HELP: readonly Field[] = ['target', 'nemesis', 'workload'];
+
+const ROWS_IN_HELP = new Set([
+  ...FIRST_IN_HELP.flatMap((field) => ROWS.filter((row) => row.field === field)),
+  ...OPTION_GROUPS.flatMap((group) => ROWS.filter((row) => row.group === group)),
+]);
 
 export const PLAN_FLAGS: Flags = Object.assign(
   {},
-  ...GROUPS.flatMap((group) => ROWS.filter((row) => row.group === group)).map((row) => ({
+  ...[...ROWS_IN_HELP].map((row) => ({
     [row.flag]: {
       ...flagOfRow(row),
       ...(row.field in WORDS && { values: WORDS[row.field] }),
-      ...(row.field === 'nemesis' && { describe: `${row.describe}. Built in: ${nemesisNames().join(', ')}` }),
+      ...(row.field === 'nemesis' && {
+        describe: `${row.describe}. Built in: ${nemesisNames().join(', ')}; skew and clock-skew also mean clock`,
+      }),
     },
-    ...(row.field === 'fabric' && { ...environmentFlags({ group: 'What to test:' }), ...SETTING_FLAGS }),
+    ...(row.field === 'nodes' && SETTING_FLAGS),
+    ...(row.field === 'fabric' && environmentFlags({ group: `${row.group}:` })),
   })),
 );
 

@@ -161,6 +161,17 @@ test('the summary of an interrupted run shows how far it came', () => {
   );
 });
 
+test('a run that is not valid ends with its verdict and the next command', () => {
+  const ending = (because: string) =>
+    summary({ ...result, valid: 'unknown', checkers: { stats: { valid: 'unknown', because } } }, canvas(80))
+      .split('\n\n')
+      .at(-1);
+  expect(ending('No read succeeded.\nDetails')).toBe(
+    'Verdict       UNKNOWN (stats): No read succeeded.\nExplain       npx harness inspect',
+  );
+  expect(ending('word '.repeat(500))).toMatch(/^(?:.+\n){4,5}.+ \.\.\.\nExplain .+$/);
+});
+
 describe('a witness', () => {
   test('marks the impossible operation and wraps long texts in their column', () => {
     expect(`\n${operationLines(finding, canvas(80), 0).join('\n')}\n`).toBe(`

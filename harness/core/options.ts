@@ -93,7 +93,7 @@ export interface Option<Value = string | number | boolean> {
   readonly fallbackText?: string;
   /** The value with which a plan or campaign that was stored before the option existed keeps its meaning. */
   readonly inOldPlans?: Value;
-  readonly group: 'What to test' | 'Faults' | 'Load' | 'Time' | 'Repetition';
+  readonly group: (typeof OPTION_GROUPS)[number];
   readonly describe: string;
   /** Its label in the form. Default: `describe`. */
   readonly label?: string;
@@ -107,7 +107,10 @@ export interface Option<Value = string | number | boolean> {
 const QUANTITY: Range = { low: 0.001, high: 1_000_000 };
 const COUNT: Range = { low: 1, high: 1_000_000, isWhole: true };
 
-/** In the order of --help and of replay lines. */
+/** In the order of --help. */
+export const OPTION_GROUPS = ['What to test', 'Faults', 'Load', 'Time', 'Repetition', 'Zones', 'Real systems'] as const;
+
+/** In the order of replay lines. */
 export const RUN_OPTIONS = {
   target: {
     flag: 'target',
@@ -137,7 +140,7 @@ export const RUN_OPTIONS = {
     flag: 'fabric',
     kind: 'text',
     fallbackText: 'auto',
-    group: 'What to test',
+    group: 'Real systems',
     describe: 'Network between real processes (--env local)',
     only: [],
   },
@@ -145,7 +148,7 @@ export const RUN_OPTIONS = {
     flag: 'nemesis',
     kind: 'text',
     fallback: 'none',
-    group: 'Faults',
+    group: 'What to test',
     describe:
       'Faults to inject: none, all, or a list such as partition,kill. Add a shape as in partition:majorities-ring, or an interval in seconds as in kill@0.5',
     only: [],
@@ -187,7 +190,7 @@ export const RUN_OPTIONS = {
   zones: {
     flag: 'zones',
     kind: 'text',
-    group: 'What to test',
+    group: 'Zones',
     describe:
       'Spread nodes and clients over zones, such as data centers: a number of zones, or the nodes in each, as 3-2-2 or eu:3,us:2,asia:2',
     only: ['hunts'],
@@ -195,7 +198,7 @@ export const RUN_OPTIONS = {
   rttMs: {
     flag: 'rtt',
     kind: 'text',
-    group: 'What to test',
+    group: 'Zones',
     describe: 'Milliseconds of a round trip between zones: 80, or eu-us:80,eu-asia:160,us-asia:120',
     only: ['hunts'],
   },

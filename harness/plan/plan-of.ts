@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import { RUN_VERSION } from '../../histories/store.ts';
-import { nodesNamedBy, parseNemeses } from '../../nemesis/index.ts';
+import { entriesOf, nodesNamedBy, parseNemeses } from '../../nemesis/index.ts';
 import { KILL } from '../../nemesis/kill.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { needsZones } from '../../nemesis/victims.ts';
@@ -185,10 +185,7 @@ function checkedNemeses({ target, environment, options }: Parts): string {
   }
   for (const nemesis of nemeses) refuseNemesis(nemesis, { target, environment, options });
   // Without spaces, because the list is one word of the replay line.
-  return listed
-    .split(',')
-    .map((name) => name.trim())
-    .join(',');
+  return entriesOf(listed, nemesesOf(target)).join(',');
 }
 
 function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts): void {

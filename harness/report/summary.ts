@@ -10,13 +10,14 @@ import { DEFAULT_STORE } from '../../histories/store.ts';
 import { stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
-import { count, counter, duration, milliseconds, number, shellWord, speed } from '../core/wording.ts';
+import { count, counter, duration, milliseconds, number, printable, shellWord, speed } from '../core/wording.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { NetCounts } from '../environments/maelstrom/net.ts';
+import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { figuresIn } from '../runner/limits.ts';
-import type { TestResult } from '../runner/result.ts';
+import { notValid, type TestResult } from '../runner/result.ts';
 import type { DeploymentStep } from '../runner/run-options.ts';
 import {
   type Canvas,
@@ -33,7 +34,7 @@ import { durationRows, rowLines, serverRows, testedRows, warningLines } from './
 import { problems } from './witness.ts';
 
 export const summary = (result: TestResult, canvas: Canvas, options: DetailOptions = {}): string =>
-  `${verdictText(result, canvas)}\n\n${detailsText(result, canvas, options)}`;
+  `${verdictText(result, canvas)}\n\n${lines(detailsText(result, canvas, options), endingText(result, canvas))}`;
 
 /** The first part of a summary: the verdict and its reasons. */
 export const verdictText = (result: TestResult, canvas: Canvas): string =>
@@ -75,15 +76,34 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
       result.steps === undefined ? undefined : labelled('Deployment', stepsOf(result.steps), canvas),
       result.run === null ? undefined : labelledPath('Stored', result.run, canvas),
       hasReport ? labelled('Report', 'report.html in the same directory', canvas) : undefined,
-      result.valid === true || result.run === null
-        ? undefined
-        : labelledCommand('Explain', inspectLine(result.run), canvas),
       bugHint(result, canvas),
       harder === undefined ? undefined : labelledCommand('Search more', harder, canvas),
       labelledCommand('Replay', result.replay, canvas),
     ),
   ];
   return blocks.filter((block) => block !== undefined && block !== '').join('\n\n');
+}
+
+const LONGEST_REMINDER = 300;
+
+/**
+ * The last part, for a run that is not valid: an empty line, the verdict again, and the next command. The first part
+ * has usually scrolled off the screen by then.
+ */
+export function endingText({ valid, checkers, run }: TestResult, canvas: Canvas): string | undefined {
+  const [first] = notValid(checkers);
+  if (valid === true || first === undefined) return undefined;
+  const [checker, verdict] = first;
+  const { because } = verdict;
+  const finding = verdict.valid === false ? verdict.finding : undefined;
+  const [reason = ''] = (finding ? sentencesOf({ because, finding })[0] : printable(because)).split('\n', 1);
+  const short =
+    reason.length > LONGEST_REMINDER ? `${reason.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : reason;
+  return lines(
+    '',
+    labelled('Verdict', `${verdictWord(valid, canvas.style)} (${checker}): ${short}`, canvas),
+    run === null ? undefined : labelledCommand('Explain', inspectLine(run), canvas),
+  );
 }
 
 function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas): string | undefined {

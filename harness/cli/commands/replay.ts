@@ -26,7 +26,7 @@ import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
 import { differenceText } from '../../report/difference.ts';
 import { type Canvas, labelled, labelledPath, verdictWord } from '../../report/layout.ts';
-import { detailsText, verdictText } from '../../report/summary.ts';
+import { detailsText, endingText, verdictText } from '../../report/summary.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunProgress } from '../../runner/run-options.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
@@ -161,6 +161,8 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
   if (compared !== undefined) session.print(`\n${compared.text}`);
   for (const [i, text] of changed.entries()) session.print(labelled(i === 0 ? 'Changed' : '', text, session));
   if (compared?.difference !== undefined) session.print(`\n${compared.difference}`);
+  const ending = endingText(result, session);
+  if (ending !== undefined) session.print(ending);
   session.printJson({
     ...compared?.fields,
     ...result,

@@ -9,7 +9,7 @@ import { causeFields } from '../../explain/cause/steps.ts';
 import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
-import { detailsText, verdictText } from '../../report/summary.ts';
+import { detailsText, endingText, verdictText } from '../../report/summary.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
 import { keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
@@ -102,6 +102,8 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
   const cause = await run.causes.find(result);
   if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
   session.print(detailsText(result, session, { hasReport: isReported(result), harder: harderSearch(result) }));
+  const ending = endingText(result, session);
+  if (ending !== undefined) session.print(ending);
   session.printJson({ ...result, ...(cause && causeFields(cause)) } as unknown as Json);
   await run.outputs.writeRun(result);
   return run.outputs.exitCode(exitCodeOf(result.valid));
