@@ -1,17 +1,19 @@
 /**
  * `npm run bench field [-- NAME...]`: runs the default campaign on released software with a published bug, and on its
- * repaired version. A name chooses a bug, or all bugs of a folder. The results of earlier calls stay in the table.
- * examples/field/README.md has the options.
+ * repaired version. A name chooses a bug, or all bugs of a folder. It stores each row in field/results.json, and writes
+ * the tables of examples/field/README.md, which also has the options.
  */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { shellWord } from '../harness/core/wording.ts';
 import { type Bug, readBugs, type Side, sidesOf } from './field/bugs.ts';
-import { explain, flagsOf, isPublished, type Place, search } from './field/campaign.ts';
+import { explain, flagsOf, type Place, type Search, search } from './field/campaign.ts';
 import { CACHE, install } from './field/install.ts';
-import { type Result, type Results, tablesOf } from './field/table.ts';
+import { harnessVersion, type Measured, type Result, readResults, saveResult } from './field/results.ts';
+import { notesOf, tableOf, withTables } from './field/table.ts';
 
 const BAD_ARGUMENTS = 254;
 
@@ -33,8 +35,11 @@ const { values, positionals } = parseArgs({
 const [minutes, seed] = [Number(values.minutes), Number(values.seed)];
 const repairedMinutes = Number(values['repaired-minutes'] ?? 2 * minutes);
 const cache = resolve(values.cache);
-const resultsFile = values.results ?? join(cache, 'results.json');
-const bugs = readBugs(fileURLToPath(new URL('../../examples/field', import.meta.url)));
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const resultsFile = values.results ?? join(root, 'bench/field/results.json');
+const page = join(root, 'examples/field/README.md');
+const bugs = readBugs(join(root, 'examples/field'));
+const version = await harnessVersion(root);
 const namesOf = ({ name, folder }: Bug): string[] => [name, basename(folder)];
 
 const unknown = positionals.find((name) => !bugs.flatMap(namesOf).includes(name));
@@ -48,33 +53,40 @@ const chosen = bugs.filter((bug) => positionals.length === 0 || namesOf(bug).som
 for (const bug of values.table ? [] : chosen) {
   await (values.install ? printCommands(bug) : measure(bug));
 }
-if (!values.install) console.log(tablesOf(bugs, readResults()));
+if (!values.install) {
+  writePage();
+  const results = readResults(resultsFile);
+  console.log([tableOf(chosen, results), ...chosen.flatMap((bug) => notesOf(bug, results[bug.name]))].join('\n'));
+}
 
 /** Saves the row after each side, so that `--missing` can go on there. */
 async function measure(bug: Bug): Promise<void> {
-  const shorter = repairedMinutes < 2 * minutes ? ` --repaired-minutes ${repairedMinutes}` : '';
-  const measured = `${new Date().toISOString().slice(0, 10)} with --seed ${seed} --minutes ${minutes}${shorter}`;
-  const stored = values.missing ? readResults()[bug.name] : undefined;
-  const result = stored?.affected ? stored : { measured, ...(await measureAffected(bug)) };
-  save(bug, result);
+  const stored = readResults(resultsFile)[bug.name];
+  const isDone = values.missing && stored?.affected?.conditions.harness === version;
+  const result = isDone ? stored : await measureAffected(bug);
   const { affected } = result;
+  if (affected === undefined && stored?.affected) {
+    process.exitCode = 1;
+    return console.error(`${bug.name} keeps its earlier result, because it was not installed: ${result.notInstalled}`);
+  }
+  save(bug, result);
   if (affected === undefined || result.repaired || bug.repaired === undefined || values['skip-repaired']) return;
   const place = await placeOf(bug, 'repaired');
   if (typeof place === 'string') return save(bug, { ...result, notInstalled: place });
   console.error(`${bug.name}: testing the repaired version`);
+  const { seconds = 0, runs = 0, finding } = affected;
   // The same seed draws the same plans, so the number of runs includes the plan that showed the bug.
-  const runs = isPublished(bug, affected.finding) ? affected.runs : 0;
-  const enough = { seconds: Math.min(2 * affected.seconds, 60 * repairedMinutes), runs };
+  const enough = { seconds: Math.min(2 * seconds, 60 * repairedMinutes), runs: finding?.published ? runs : 0 };
   const repaired = await search(flagsOf(bug, 'repaired'), place, { bug, seed, minutes: 2 * minutes, enough });
   const { notInstalled: _, ...installed } = result;
-  save(bug, { ...installed, repaired });
+  save(bug, { ...installed, repaired: withConditions(repaired) });
 }
 
-async function measureAffected(bug: Bug): Promise<Omit<Result, 'measured'>> {
+async function measureAffected(bug: Bug): Promise<Result> {
   const place = await placeOf(bug, 'affected');
   if (typeof place === 'string') return { notInstalled: place };
   console.error(`${bug.name}: testing the affected version`);
-  const affected = await search(flagsOf(bug, 'affected'), place, { bug, seed, minutes });
+  const affected = withConditions(await search(flagsOf(bug, 'affected'), place, { bug, seed, minutes }));
   const { finding } = affected;
   return {
     affected,
@@ -82,8 +94,19 @@ async function measureAffected(bug: Bug): Promise<Omit<Result, 'measured'>> {
   };
 }
 
+function withConditions(found: Search): Measured {
+  const shorter = repairedMinutes < 2 * minutes ? ` --repaired-minutes ${repairedMinutes}` : '';
+  const conditions = {
+    day: new Date().toISOString().slice(0, 10),
+    harness: version,
+    options: `--seed ${seed} --minutes ${minutes}${shorter}`,
+    machine: `${availableParallelism()} cores`,
+  };
+  return { ...found, conditions, load: Math.round(loadavg()[0] ?? 0) };
+}
+
 async function printCommands(bug: Bug): Promise<void> {
-  const harness = shellWord(fileURLToPath(new URL('../../bin/harness.js', import.meta.url)));
+  const harness = shellWord(join(root, 'bin/harness.js'));
   for (const side of sidesOf(bug)) {
     const place = await placeOf(bug, side);
     if (typeof place === 'string') return console.log(`# ${bug.name}: ${place}`);
@@ -104,13 +127,14 @@ async function placeOf(bug: Bug, side: Side): Promise<Place | string> {
   }
 }
 
-/** Another call may have stored other rows meanwhile. */
 function save({ name }: Bug, result: Result): void {
-  writeFileSync(resultsFile, `${JSON.stringify({ ...readResults(), [name]: result }, null, 2)}\n`);
+  saveResult(resultsFile, name, result);
+  writePage();
 }
 
-function readResults(): Results {
-  return existsSync(resultsFile) ? (JSON.parse(readFileSync(resultsFile, 'utf8')) as Results) : {};
+function writePage(): void {
+  if (values.results !== undefined) return;
+  writeFileSync(page, withTables(readFileSync(page, 'utf8'), bugs, readResults(resultsFile)));
 }
 
 function refuse(problem: string): never {

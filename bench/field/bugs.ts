@@ -28,13 +28,16 @@ const release = z.strictObject({
 /** A file of the folder, or the name of a built-in target. */
 const target = z.string().regex(/^\w[\w.-]*$/);
 
+/** The tables of examples/field/README.md. */
+export const TABLES = ['replicated', 'lockstep', 'backends'] as const;
+
 const bug = z.strictObject({
   name,
   /** These four replace those of the folder. */
   system: z.string().min(1).exactOptional(),
   target: target.exactOptional(),
   nodes: z.int().positive().exactOptional(),
-  replicated: z.boolean().exactOptional(),
+  table: z.enum(TABLES).exactOptional(),
   summary: z.string().min(1),
   source: z.url({ protocol: /^https$/ }),
   /** What shows that the affected version has the bug, apart from the campaign. */
@@ -61,8 +64,7 @@ const packageFile = z.object({
     base: z.string().min(1).exactOptional(),
     env: z.enum(['sim', 'local']),
     nodes: z.int().positive().exactOptional(),
-    /** The table has replicated systems apart from backends and drivers. */
-    replicated: z.boolean().default(false),
+    table: z.enum(TABLES).default('backends'),
     /** Packages that do not work without their install scripts. */
     installScripts: z.array(z.string()).default([]),
     bugs: z.array(bug).min(1),

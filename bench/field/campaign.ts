@@ -19,11 +19,17 @@ export interface Search {
   /** The runs that had a verdict. */
   readonly judged: number;
   /** The first one of the published kind, or else the first one. */
-  readonly finding?: Cause;
+  readonly finding?: Seen;
   /** A finding of another kind that came before it. */
-  readonly earlier?: Cause;
+  readonly earlier?: Seen;
   /** Why the campaign failed, or why none of its runs had a verdict. */
   readonly problem?: string;
+}
+
+export interface Seen extends Pick<Cause, 'checker' | 'shape'> {
+  /** Whether it is of the published kind. */
+  readonly published: boolean;
+  readonly headline?: string;
 }
 
 export type Explained = 'yes' | 'no' | 'timed out' | 'failed' | 'not measured';
@@ -70,7 +76,7 @@ export async function search(
   while (!(await Promise.race([ended, sleep(POLL_MS, false)]))) {
     const { finding, seconds, runs, judged } = searchOf(recordsIn(place), bug);
     const isEnough = enough !== undefined && judged > 0 && seconds >= enough.seconds && runs >= enough.runs;
-    if (!isPublished(bug, finding) && !isEnough) continue;
+    if (!finding?.published && !isEnough) continue;
     campaign.kill('SIGINT');
     await ended;
     return searchOf(recordsIn(place), bug);
@@ -82,9 +88,14 @@ export async function search(
   return { ...found, problem: `exit code ${exitCode}: ${stderr.trim().split('\n', 1)[0] || found.problem || ''}` };
 }
 
-export const isPublished = ({ findings, quote }: Kinds, finding: Cause | null | undefined): boolean =>
+const isPublished = ({ findings, quote }: Kinds, finding: Cause | null | undefined): boolean =>
   findings.some((kind) => kind === finding?.checker || kind === finding?.shape) &&
   (quote === undefined || finding?.because.includes(quote) === true);
+
+function seen(cause: Cause, bug: Kinds): Seen {
+  const [headline = ''] = cause.because.split('\n', 1);
+  return { checker: cause.checker, shape: cause.shape, published: isPublished(bug, cause), headline };
+}
 
 export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' | 'atMs'>[], bug: Kinds): Search {
   const first = records.findIndex(({ outcome, cause }) => outcome === 'invalid' && isPublished(bug, cause));
@@ -97,8 +108,8 @@ export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' |
     seconds: (last?.atMs ?? 0) / 1_000,
     runs: counted.length,
     judged,
-    ...(finding && { finding }),
-    ...(earliest && earliest !== finding && { earlier: earliest }),
+    ...(finding && { finding: seen(finding, bug) }),
+    ...(earliest && earliest !== finding && { earlier: seen(earliest, bug) }),
     ...(judged === 0 && { problem: last?.cause?.because.split('\n', 1)[0] ?? 'no run had a verdict' }),
   };
 }
@@ -107,7 +118,7 @@ export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' |
  * Whether the campaign tells the steps that led to a finding. An interrupted campaign neither shrinks nor explains, but
  * merging it does both, as the end of a campaign does.
  */
-export async function explain({ checker, shape }: Cause, place: Place): Promise<Explained> {
+export async function explain({ checker, shape }: Seen, place: Place): Promise<Explained> {
   const { stdout, timedOut } = await harness(['campaign', 'merge', folderIn(place)], place, GRACE_MS);
   if (timedOut) return 'timed out';
   const { findings = [] } = JSON.parse(stdout || '{}') as { readonly findings?: readonly Finding[] };

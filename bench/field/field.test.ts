@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { bugsIn, labelOf, readBugs, SIDES } from './bugs.ts';
 import { flagsOf, searchOf } from './campaign.ts';
-import { tableOf, tablesOf } from './table.ts';
+import { type Results, readResults } from './results.ts';
+import { notesOf, tableOf, withTables } from './table.ts';
 
 const bug = (name: string, more: object = {}) => ({
   name,
@@ -24,6 +25,15 @@ describe('the data files', () => {
   test('give each bug its own name', () => {
     expect(bugs.length).toBeGreaterThan(0);
     expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
+  });
+
+  test('the page has the tables that `npm run bench field -- --table` writes', () => {
+    const page = readFileSync(new URL('../../examples/field/README.md', import.meta.url), 'utf8');
+    const results = readResults(fileURLToPath(new URL('results.json', import.meta.url)));
+    expect(bugs.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(results)));
+    expect(page).toBe(withTables(page, bugs, results));
+    expect(withTables(page, bugs, {})).not.toContain('runs judged');
+    expect(() => withTables('# The field suite', bugs, results)).toThrow('<!-- results replicated -->');
   });
 
   test.each(bugs)('$name has a target, and two sides that differ', (one) => {
@@ -58,45 +68,53 @@ test('the table counts only the published kind, and shows every row', () => {
   const valid = { outcome: 'valid', cause: null, atMs: 1_000 } as const;
   const failure = (outcome: 'invalid' | 'unknown', shape: string, atMs: number) =>
     ({ outcome, cause: { checker: 'set', shape, because: `It is ${shape}.\nMore.` }, atMs }) as const;
-  const searched = (records: Parameters<typeof searchOf>[0]) => searchOf(records, { findings: ['lost-element'] });
+  const conditions = { day: 'Monday', harness: '0.3.0', options: '--seed 1', machine: '2 cores' };
+  const searched = (records: Parameters<typeof searchOf>[0]) => ({
+    ...searchOf(records, { findings: ['lost-element'] }),
+    conditions,
+    load: records.length,
+  });
   const lost = searched([valid, failure('invalid', 'lost-element', 2_500), failure('invalid', 'later', 9_000)]);
   const twice = searched([failure('invalid', 'duplicate-element', 3_000)]);
   const clean = searched([valid, failure('unknown', 'slow', 5_000)]);
   const unjudged = searched([failure('unknown', 'slow', 4_000)]);
-  const measured = 'Monday';
-  const bugs = bugsOf(bug('a', { fromPromise: true }), ...['b', 'c', 'd', 'e', 'f'].map((name) => bug(name)));
-  const table = tableOf(bugs, {
-    a: { measured, affected: lost, explained: 'yes', repaired: clean },
-    b: { measured, affected: twice, explained: 'yes', repaired: twice },
-    c: { measured, affected: clean, repaired: unjudged },
-    d: { measured, affected: unjudged, repaired: clean },
-    e: { measured, notInstalled: 'needs go in the PATH' },
-  });
   const late = searched([failure('invalid', 'other', 1_000), failure('invalid', 'lost-element', 7_000)]);
-  const { repaired: _, ...unrepaired } = bug('r', { replicated: true, affected: { maven: { 'a:b': '1.0.Final' } } });
-  expect(tablesOf(bugsOf(bug('a'), unrepaired), { r: { measured, affected: late } }).replaceAll(/ +/g, ' ')).toMatch(
-    /Replicated.*\| r \| 1.0.Final \| none \| no \| yes \| 7.0 .*found 1 of 1.*It is other.*Backends.*\| a \|.*found 0 of 1/s,
+  const { repaired: _, ...unrepaired } = bug('h', { affected: { maven: { 'a:b': '1.0.Final' } } });
+  const bugs = bugsOf(bug('a', { fromPromise: true }), ...[...'bcdefg'].map((name) => bug(name)), unrepaired);
+  const results: Results = {
+    a: { affected: lost, explained: 'yes', repaired: clean },
+    b: { affected: twice, explained: 'yes', repaired: twice },
+    c: { affected: clean, repaired: unjudged },
+    d: { affected: unjudged, repaired: { ...clean, conditions: { ...conditions, harness: '0.4.0' } } },
+    e: { notInstalled: 'needs go in the PATH' },
+    g: { affected: lost, repaired: lost },
+    h: { affected: late, explained: 'not measured' },
+  };
+  const [totals, , , , ...lines] = tableOf(bugs, results).split('\n');
+  expect(totals).toBe(
+    'The campaign finds 2 of 8, and 1 of 1 whose targets are from the promise. It fails 2 of 4 repaired versions.',
   );
-  const both = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, repaired: lost } });
-  expect(both).toMatch(/\| in both \|.*All: found 0 of 1/s);
-  const skipped = tableOf(bugs.slice(0, 1), { a: { measured, affected: lost, explained: 'not measured' } });
-  expect(skipped).toMatch(/\| not measured \|.*explained 0 of 0/s);
-  expect(table.replaceAll(/ +/g, ' ').split('\n').slice(2)).toEqual([
-    '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | yes | no (1 of 2 runs judged, 5 s) |',
-    '| b | 1.0.0 | 1.0.1 | no | another kind | 3.0 | set: duplicate-element | yes | YES, set: duplicate-element |',
-    '| c | 1.0.0 | 1.0.1 | no | no (1 of 2 runs judged) | 5.0 | | | no verdict |',
-    '| d | 1.0.0 | 1.0.1 | no | no verdict | 4.0 | | | no (1 of 2 runs judged, 5 s) |',
-    '| e | 1.0.0 | 1.0.1 | no | not installed | | | | |',
-    '| f | 1.0.0 | 1.0.1 | no | not run | | | | |',
+  expect(lines).toEqual([
+    '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | yes | no (1 of 2 runs judged, 5 s) | A |',
+    '| b | 1.0.0 | 1.0.1 | no | another kind | 3.0 | set: duplicate-element | yes | YES, set: duplicate-element | A |',
+    '| c | 1.0.0 | 1.0.1 | no | no (1 of 2 runs judged) | 5.0 | | | no verdict | A |',
+    '| d | 1.0.0 | 1.0.1 | no | no verdict | 4.0 | | | no (1 of 2 runs judged, 5 s) | A, B |',
+    '| e | 1.0.0 | 1.0.1 | no | not installed | | | | | |',
+    '| f | 1.0.0 | 1.0.1 | no | not run | | | | | |',
+    '| g | 1.0.0 | 1.0.1 | no | in both | 2.5 | set: lost-element | no | YES, set: lost-element | A |',
+    '| h | 1.0.Final | none | no | yes | 7.0 | set: lost-element | not measured | | A |',
     '',
-    '- All: found 1 of 6 (systems: 1), explained 1 of 1, false alarms 1 of 3, not run or not installed 2.',
-    '- Targets written from the promise alone: found 1 of 1 (systems: 1), explained 1 of 1, false alarms 0 of 1, not run or not installed 0.',
-    '- Targets written with knowledge of the bug: found 0 of 5 (systems: 1), explained 0 of 0, false alarms 1 of 2, not run or not installed 2.',
-    '- Measured on Monday.',
+    '- **A**: Monday, 0.3.0, `--seed 1`, on 2 cores, at a load of 1 to 3.',
+    '- **B**: Monday, 0.4.0, `--seed 1`, on 2 cores, at a load of 2.',
+  ]);
+  expect(bugs.flatMap((one) => notesOf(one, results[one.name]))).toEqual([
     '- b, affected: It is duplicate-element.',
     '- b, repaired: It is duplicate-element.',
     '- c, repaired: It is slow.',
     '- d, affected: It is slow.',
     '- e: needs go in the PATH',
+    '- g, affected: It is lost-element.',
+    '- g, repaired: It is lost-element.',
+    '- h, affected: It is other.',
   ]);
 });

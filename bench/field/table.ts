@@ -1,99 +1,95 @@
-/** The results of the field suite as a table in Markdown, with totals and the reasons for rows without a verdict. */
-import type { Cause } from '../../harness/campaign/record.ts';
-import { type Bug, labelOf, SIDES } from './bugs.ts';
-import { type Explained, isPublished, type Search } from './campaign.ts';
-
-export interface Result {
-  /** The day, seed and time limit. */
-  readonly measured: string;
-  readonly notInstalled?: string;
-  readonly affected?: Search;
-  readonly explained?: Explained;
-  readonly repaired?: Search;
-}
-
-export type Results = { readonly [bug: string]: Result };
+/** The results of the field suite as tables in Markdown, with their totals and conditions. */
+import { type Bug, labelOf, SIDES, TABLES } from './bugs.ts';
+import type { Seen } from './campaign.ts';
+import type { Measured, Result, Results } from './results.ts';
 
 const HEAD = ['bug', 'affected', 'repaired', 'from promise', 'found', 'seconds', 'finding', 'explained', 'false alarm'];
+const END = '<!-- end of results -->';
 
-export function tablesOf(bugs: readonly Bug[], results: Results): string {
-  return Object.entries({ 'Replicated systems': true, 'Backends and drivers': false })
-    .map(
-      ([title, is]) =>
-        `### ${title}\n\n${tableOf(
-          bugs.filter(({ replicated }) => replicated === is),
-          results,
-        )}`,
-    )
-    .join('\n\n');
+/** Replaces what stands between the markers of each table. */
+export function withTables(page: string, bugs: readonly Bug[], results: Results): string {
+  return TABLES.reduce((text, table) => {
+    const marker = `<!-- results ${table} -->`;
+    const start = text.indexOf(marker);
+    const end = text.indexOf(END, start);
+    if (start < 0 || end < 0) throw new Error(`The page of the field suite needs the lines ${marker} and ${END}.`);
+    const rows = bugs.filter((bug) => bug.table === table).sort((a, b) => (a.name < b.name ? -1 : 1));
+    return `${text.slice(0, start)}${marker}\n${tableOf(rows, results)}\n\n${text.slice(end)}`;
+  }, page);
 }
 
 export function tableOf(bugs: readonly Bug[], results: Results): string {
-  const rows = [HEAD, HEAD.map(() => '---'), ...bugs.map((bug) => rowOf(bug, results[bug.name]))];
-  const widths = HEAD.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  const conditions = new Set(bugs.flatMap(({ name }) => results[name]?.measured ?? []));
-  const fromPromise = bugs.filter((bug) => bug.fromPromise);
-  const others = bugs.filter((bug) => !bug.fromPromise);
+  const measuredOf = ({ name }: Bug): Measured[] => SIDES.flatMap((side) => results[name]?.[side] ?? []);
+  const all = bugs.flatMap(measuredOf);
+  const conditions = [...new Set(all.map(conditionsOf))].sort();
+  const letterOf = (text: string): string => (conditions.indexOf(text) + 10).toString(36).toUpperCase();
+  const lettersOf = (bug: Bug): string => [...new Set(measuredOf(bug).map(conditionsOf))].map(letterOf).join(', ');
+  const loadAt = (text: string): string => loadOf(all.filter((one) => conditionsOf(one) === text));
+  const head = [...HEAD, 'measured'];
+  const rows = [head, head.map(() => '---'), ...bugs.map((bug) => [...rowOf(bug, results[bug.name]), lettersOf(bug)])];
   return [
-    ...rows.map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(' | ')} |`),
+    totalsOf(bugs, results),
     '',
-    `- All: ${totalsOf(bugs, results)}`,
-    `- Targets written from the promise alone: ${totalsOf(fromPromise, results)}`,
-    `- Targets written with knowledge of the bug: ${totalsOf(others, results)}`,
-    ...[...conditions].map((measured) => `- Measured on ${measured}.`),
-    ...bugs.flatMap((bug) => notesOf(bug, results[bug.name])),
+    ...rows.map((row) => `|${row.map((cell) => (cell === '' ? ' ' : ` ${cell} `)).join('|')}|`),
+    '',
+    ...conditions.map((text) => `- **${letterOf(text)}**: ${text}${loadAt(text)}.`),
   ].join('\n');
 }
 
+const conditionsOf = ({ conditions: { day, harness, options, machine } }: Measured): string =>
+  `${day}, ${harness}, \`${options}\`, on ${machine}`;
+
+function loadOf(campaigns: readonly Measured[]): string {
+  const loads = campaigns.flatMap(({ load }) => load ?? []);
+  if (loads.length === 0) return '';
+  return `, at a load of ${[...new Set([Math.min(...loads), Math.max(...loads)])].join(' to ')}`;
+}
+
 /** If the repaired version fails in the same way, the finding may be another bug. */
-const isFound = (bug: Bug, result: Result | undefined): boolean =>
-  isPublished(bug, result?.affected?.finding) && !isPublished(bug, result?.repaired?.finding);
+const isFound = (result: Result | undefined): boolean =>
+  result?.affected?.finding?.published === true && !result.repaired?.finding?.published;
 
 function rowOf(bug: Bug, result: Result | undefined): string[] {
   const start = [bug.name, ...SIDES.map((side) => labelOf(bug, side)), bug.fromPromise ? 'yes' : 'no'];
   const { affected, repaired, explained = 'no' } = result ?? {};
   if (affected === undefined) return [...start, result === undefined ? 'not run' : 'not installed', '', '', '', ''];
   const alarm = bug.repaired === undefined ? '' : alarmIn(repaired);
-  const seconds = affected.seconds.toFixed(1);
+  const seconds = affected.seconds?.toFixed(1) ?? '';
   if (affected.finding === undefined) return [...start, noFindingIn(affected), seconds, '', '', alarm];
-  const found = isFound(bug, result) ? 'yes' : isPublished(bug, affected.finding) ? 'in both' : 'another kind';
+  const found = isFound(result) ? 'yes' : affected.finding.published ? 'in both' : 'another kind';
   return [...start, found, seconds, kindOf(affected.finding), explained, alarm];
 }
 
-function alarmIn(repaired: Search | undefined): string {
+function alarmIn(repaired: Measured | undefined): string {
   if (repaired === undefined) return 'not measured';
   return repaired.finding
     ? `YES, ${kindOf(repaired.finding)}`
-    : noFindingIn(repaired, `, ${repaired.seconds.toFixed(0)} s`);
+    : noFindingIn(repaired, repaired.seconds === undefined ? '' : `, ${repaired.seconds.toFixed(0)} s`);
 }
 
 /** The checker of a rule has the kind in its name. */
-const kindOf = ({ checker, shape }: Cause): string => (checker.endsWith(shape) ? checker : `${checker}: ${shape}`);
-const noFindingIn = (search: Search, more = ''): string =>
+const kindOf = ({ checker, shape }: Seen): string => (checker.endsWith(shape) ? checker : `${checker}: ${shape}`);
+const noFindingIn = (search: Measured, more = ''): string =>
   search.problem !== undefined ? 'no verdict' : `no (${search.judged} of ${search.runs} runs judged${more})`;
 
 /** Rows without a result count as not found. */
 function totalsOf(bugs: readonly Bug[], results: Results): string {
-  const count = (is: (result: Result | undefined, bug: Bug) => unknown): number =>
-    bugs.filter((bug) => is(results[bug.name], bug)).length;
-  const found = count((result, bug) => isFound(bug, result));
-  const explained = count((result, bug) => isFound(bug, result) && result?.explained === 'yes');
-  const tried = count((result, bug) => isFound(bug, result) && result?.explained !== 'not measured');
-  const alarms = count((result) => result?.repaired?.finding);
-  const checked = count((result) => result?.repaired?.finding || (result?.repaired && !result.repaired.problem));
-  const systems = new Set(bugs.map(({ system }) => system)).size;
-  return (
-    `found ${found} of ${bugs.length} (systems: ${systems}), explained ${explained} of ${tried}, ` +
-    `false alarms ${alarms} of ${checked}, not run or not installed ${count((result) => !result?.affected)}.`
-  );
+  const foundOf = (some: readonly Bug[]): string =>
+    `${some.filter(({ name }) => isFound(results[name])).length} of ${some.length}`;
+  const fromPromise = bugs.filter((bug) => bug.fromPromise);
+  const more = fromPromise.length === 0 ? '' : `, and ${foundOf(fromPromise)} whose targets are from the promise`;
+  const judged = bugs.flatMap(({ name }) => results[name]?.repaired ?? []).filter((one) => one.finding || !one.problem);
+  const alarms = judged.filter(({ finding }) => finding).length;
+  return `The campaign finds ${foundOf(bugs)}${more}. It fails ${alarms} of ${judged.length} repaired versions.`;
 }
 
-function notesOf(bug: Bug, result: Result | undefined): string[] {
+/** Unexpected findings, and the reasons for campaigns without a verdict. */
+export function notesOf(bug: Bug, result: Result | undefined): string[] {
   if (result?.notInstalled !== undefined) return [`- ${bug.name}: ${result.notInstalled}`];
   return SIDES.flatMap((side) => {
     const { finding, earlier, problem } = result?.[side] ?? {};
-    const isExpected = side === 'affected' && isFound(bug, result);
-    const note = (isExpected ? earlier : finding)?.because.split('\n', 1)[0] ?? problem;
+    const isExpected = side === 'affected' && isFound(result);
+    const note = (isExpected ? earlier : finding)?.headline ?? problem;
     return note === undefined ? [] : [`- ${bug.name}, ${side}: ${note}`];
   });
 }
