@@ -1,4 +1,4 @@
-# The steps of .ci/run. What a part lists without `is_full` belongs to the gate, and must depend neither on luck nor on the
+# The steps of .ci/run. What a part lists without `is_full` belongs to the merge check, and must depend neither on luck nor on the
 # speed of the machine. A step needs no earlier one, because the full run takes them in any order. Its seed is HARNESS_SEED.
 
 PARTS=(readme containers package versions simulation fuzz suites browser processes soak)
@@ -29,7 +29,7 @@ toolchains() {
 
 # The checkout may belong to another user than root.
 sources() { git -c safe.directory="$PWD" ls-files --cached --others --exclude-standard "$@"; }
-# The first number in the full run, and the second one in the gate.
+# The first number in the full run, and the second one in the merge check.
 size() { if is_full; then echo "$1"; else echo "$2"; fi; }
 
 harness() { node bin/harness.js "$@"; }

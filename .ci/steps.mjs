@@ -11,7 +11,7 @@ import { Results } from './results.mjs';
 
 /** @typedef {import('./results.mjs').Step} Step */
 
-/** In the gate, one of the lanes mostly waits for containers. */
+/** In the merge check, one of the lanes mostly waits for containers. */
 const SIDE_BY_SIDE = process.argv.includes('--all') ? 2 : 3;
 /** The exit code of a suite that this machine cannot run. */
 const SKIPPED = 77;

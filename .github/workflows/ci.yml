@@ -1,4 +1,4 @@
-# Every change: the two commands of the README on every Node that people use, and the gate once.
+# Every change: the two commands of the README on every Node that people use, and the merge check once.
 name: ci
 on:
   push:

@@ -56,7 +56,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
       expect(
         new Set(statements.filter(({ source }) => source[0]?.line === insert).map(({ client }) => client)).size,
       ).toBe(2);
-      for (const line of [select, insert]) expect(read('README.md')).toContain(`api.mjs:${line}`);
+      for (const line of [select, insert]) expect(read('docs/node-services.md')).toContain(`api.mjs:${line}`);
     },
   );
 

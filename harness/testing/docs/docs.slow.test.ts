@@ -23,11 +23,14 @@ describe('examples in TypeScript', () => {
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
-  testGeneratedParts([['README.md', ['Two leaders in one term', 'select id from payments', 'api.mjs:13']]]);
+  testGeneratedParts([['docs/node-services.md', ['select id from payments', 'api.mjs:13']]]);
 });
 
 testGeneratedParts([
-  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'open: (', 'sqlClient(pg)']],
+  ['README.md', ['Stale read', '<- impossible']],
+  ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
+  ['docs/zones.md', ['Zone p50']],
+  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read', 'open: (', 'sqlClient(pg)']],
   ['docs/test-a-backend.md', ['idempotency-key']],
   ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
   ['docs/check-a-history.md', ['"type":"invoke"', 'Stale read']],

@@ -1,5 +1,5 @@
 /** Keeps docs/reference up to date and complete, and checks the JSON Schema of target files with a validator. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -34,12 +34,19 @@ const pages = {
   'library.md': libraryPage(surface),
   'built-in-targets.md': builtInPage(),
 };
-const links = Object.entries(pages).map(([file, text]) => [`[${/^# (.+)$/m.exec(text)?.[1]}](${file})`]);
+const linkRow = (file: string, text: string) => [`[${/^# (.+)$/m.exec(text)?.[1]}](${file})`];
+const links = Object.entries(pages).map(([file, text]) => linkRow(file, text));
+/** The other pages of the folder are not generated. */
+const written = readdirSync(`${ROOT}docs/reference`)
+  .filter((file) => file.endsWith('.md') && file !== 'README.md' && !(file in pages))
+  .sort()
+  .map((file) => linkRow(file, readFileSync(`${ROOT}docs/reference/${file}`, 'utf8')));
 const files = {
   ...pages,
   'README.md': page(
     'Reference',
-    table(['page'], [...links, ['[The JSON Schema of target files](target.schema.json)']]),
+    table(['names and fields'], [...links, ['[The JSON Schema of target files](target.schema.json)']]),
+    table(['exact rules and thresholds'], written),
   ),
   'target.schema.json': `${JSON.stringify(schema, null, 2)}\n`,
 };
