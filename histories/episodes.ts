@@ -10,6 +10,8 @@ export type Episode = {
   readonly requests: readonly number[];
   readonly order: readonly EpisodeStep[];
   readonly kill?: EpisodeKill;
+  /** It needs the rows that the databases had before the first request. */
+  readonly fromStart?: true;
 };
 
 /** `request` is a place in `requests`. `statement` has no values, so it fits other keys, too. */
@@ -52,6 +54,8 @@ export type TriedEpisodes = {
   readonly groupsLeft: number;
   /** The names of the first of these. */
   readonly namesLeft?: readonly string[];
+  /** The requests that list a refusal, but did not get it when they were repeated. So they did not race at their limit. */
+  readonly neverRefused?: readonly string[];
   /** The time limit of real processes has ended the episodes. */
   readonly isOutOfTime?: boolean;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */
@@ -71,10 +75,12 @@ export type ComparedEpisodes = {
   readonly compared: readonly string[];
   /** Those whose changes differ between two runs of one serial order. */
   readonly varying: readonly string[];
-  /** Those that were left out for their names, such as logs and sessions. */
+  /** Those that version 0.3.0 left out for their names. Empty in later runs. */
   readonly records: readonly string[];
   /** The tables with too many rows. */
   readonly tooLarge: readonly string[];
+  /** Each place that was not compared, in at least one group. */
+  readonly leftOut?: readonly LeftOut[];
   /** The names under `ignore.tables` that fit no table. */
   readonly unknownTables?: readonly string[];
   /** Each distinct one, those that damage data first. */
@@ -89,6 +95,9 @@ export type ComparedEpisodes = {
  * requests went differs, such as the row of a refusal, or a cache.
  */
 export type RaceKind = 'data' | 'error' | 'answer' | 'intermediate' | 'record';
+
+/** A table, column, key or field of an answer, with a few words on why it was not compared. */
+export type LeftOut = { readonly place: string; readonly why: string };
 
 /** An episode whose result no serial order gives. */
 export type SerialRace = {

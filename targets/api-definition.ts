@@ -27,6 +27,8 @@ export interface Ignored {
   readonly fields?: readonly string[] | undefined;
   /** Keys of Redis: `views:*`. */
   readonly keys?: readonly string[] | undefined;
+  /** Calls to stand-ins, by their names under `outside`: `track`, or `mail`. */
+  readonly calls?: readonly string[] | undefined;
 }
 
 export type ApiRequests = { readonly [name: string]: ApiRequest };

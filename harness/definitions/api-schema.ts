@@ -135,6 +135,7 @@ export const apiFields = (http: z.ZodRawShape) => ({
       'Columns, and fields of answers or of values: `position` everywhere, `orders.note` in one table, `pay.body.balance` in one answer',
     ),
     keys: namesOf('["views:*"]').describe('Keys of Redis'),
+    calls: namesOf('[track, mail]').describe('Calls to stand-ins, by their names under `outside`'),
   })
     .optional()
     .describe('What may differ between a race and the same requests one after the other; * stands for any text'),

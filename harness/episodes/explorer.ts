@@ -1,27 +1,18 @@
 /**
- * Spends the episodes of a run. Each request runs alone first. Then the groups take turns in rounds that double, so that a
- * group with many orders holds up no other one, and likely cases come first. It ends at the first violation.
+ * Spends the episodes of a run. Each request runs alone first, and then each pair that conflicts gets a short turn. After
+ * that, the groups take turns in rounds that double, so that a group with many orders holds up no other one. A broken rule
+ * ends the search, because it stays broken. A race does not.
  */
-import {
-  type EpisodeKill,
-  type RecordedEpisode,
-  TRIED_EVENT,
-  type TriedEpisodes,
-  type TriedGroup,
-} from '../../histories/episodes.ts';
-import { Ledger } from '../workloads/api/ledger.ts';
-import type { RequestShape } from '../workloads/api/shapes.ts';
-import { type Footprints, footprintsOn } from './footprints.ts';
-import { type Group, Groups, type Relation } from './groups.ts';
-import { playKill } from './kill.ts';
-import { Orders } from './orders.ts';
-import { Race, START } from './race.ts';
-import { Referee } from './referee.ts';
-import { Comparison } from './serial/comparison.ts';
-import { type Request, type Stage, sendInTurn } from './stage.ts';
-import { Survey, type Watched } from './survey.ts';
+import { TRIED_EVENT, type TriedEpisodes, type TriedGroup } from '../../histories/episodes.ts';
+import { type RequestShape, usedBy } from '../workloads/api/shapes.ts';
+import { atTheLimit, atTheStart, onOneReplica } from './edges.ts';
+import type { Group, Relation } from './groups.ts';
+import { type Line, Lines } from './lines.ts';
+import type { Outcome } from './serial/outcome.ts';
+import { isFirstSpecial } from './serial/start-data.ts';
+import type { Stage } from './stage.ts';
 
-/** The round in which groups begin. */
+/** The round in which groups begin. The first group of each pair that conflicts begins in round 0. */
 const RACES: readonly { readonly size: number; readonly relation: Relation; readonly round: number }[] = [
   { size: 2, relation: 'sharing', round: 0 },
   { size: 2, relation: 'copy', round: 0 },
@@ -31,25 +22,16 @@ const RACES: readonly { readonly size: number; readonly relation: Relation; read
   { size: 2, relation: 'apart', round: 3 },
   { size: 3, relation: 'same', round: 4 },
 ];
-const KILLS_ROUND = 2;
+const ROUNDS = { start: 1, limit: 1, replica: 2, kills: 2, unrelated: 3 };
 const MAX_NAMES_LEFT = 10;
 /** After this share of the episodes, orders wait until all kills are tried. */
 const SHARE_OF_ORDERS = 2 / 3;
 /** The episodes of a group in its first round. */
 const FIRST_TURN = { orders: 4, kills: 2 };
-/** An episode counts once for each so many statements, and a restart as so many episodes. */
-const COST = { statements: 10, kill: 10 };
+/** The groups of round 0 share this part of the budget, whatever they cost. But each counts with at least `least` episodes. */
+const FIRST_ROUND = { share: 1 / 2, least: 2 };
 
-/** One group in the rounds. */
-interface Line {
-  readonly name: string;
-  readonly round: number;
-  readonly kind: TriedGroup['kind'];
-  isOpen(): boolean;
-  play(): Promise<void>;
-  /** Undefined if it has not begun. */
-  tried(): TriedGroup | undefined;
-}
+type Scheduled = Line & { readonly round: number };
 
 export interface Exploration {
   /** The number of episodes. */
@@ -68,211 +50,182 @@ export async function explore(stage: Stage, exploration: Exploration): Promise<b
 class Explorer {
   readonly #stage: Stage;
   readonly #exploration: Exploration;
-  readonly #groups: Groups;
-  readonly #footprints: Footprints;
-  readonly #survey: Survey;
-  readonly #referee: Referee;
-  readonly #ledger: Ledger;
-  readonly #serial: Comparison | undefined;
-  #episodes = 0;
-  #spent = 0;
+  readonly #lines: Lines;
+  readonly #scheduled: Scheduled[] = [];
+  /** The requests whose limit is still to be found, and those that had none. */
+  readonly #limited: RequestShape[] = [];
+  readonly #neverRefused: string[] = [];
+  /** The cost that does not count. */
+  #waived = 0;
 
   constructor(stage: Stage, exploration: Exploration) {
     this.#stage = stage;
     this.#exploration = exploration;
-    this.#groups = new Groups(stage.shapes, stage.random);
-    this.#footprints = footprintsOn(stage);
-    this.#survey = new Survey(stage, this.#footprints);
-    this.#referee = new Referee(stage);
-    this.#ledger = new Ledger(stage.history);
-    this.#serial =
-      stage.serial &&
-      new Comparison(stage, stage.serial, {
-        referee: this.#referee,
-        habits: this.#survey,
-        aftermathMs: () => this.#survey.aftermathMs,
-        groups: this.#groups,
-        costOf,
-        spend: (cost) => {
-          this.#spent += cost;
-        },
-      });
+    this.#lines = new Lines(stage);
   }
 
   async run(): Promise<boolean> {
-    const { only } = this.#exploration;
-    await this.#survey.watchIdle();
-    const lines = only === undefined ? await this.#linesOfTarget() : await this.#linesOf(only);
-    for (let round = 0; !this.#isOver && lines.some((line) => line.isOpen()); round++) {
-      const isDue = (line: Line): boolean => (this.#areKillsLate(lines) ? line.kind === 'kills' : line.round <= round);
-      for (const line of lines) {
-        const turn = FIRST_TURN[line.kind] * 2 ** Math.max(0, round - line.round);
-        for (let played = 0; played < turn && isDue(line) && line.isOpen() && !this.#isOver; played++)
-          await line.play();
-      }
-      await this.#referee.afterRound();
+    const [{ only }, { survey, referee, serial, startData }] = [this.#exploration, this.#lines];
+    await survey.watchIdle();
+    if (only?.groups.some(({ fromStart }) => fromStart) ?? true) await startData.save();
+    await (only === undefined ? this.#scheduleTarget() : this.#scheduleOnly(only));
+    this.#waived = this.#lines.spent;
+    const isOpen = (): boolean => this.#limited.length > 0 || this.#scheduled.some((line) => line.isOpen());
+    for (let round = 0; !this.#isOver && isOpen(); round++) {
+      await this.#playRound(round, [...this.#scheduled]);
+      if (round === ROUNDS.limit) await this.#playLimits();
+      await referee.afterRound();
       // Beside rules, serial orders wait for the end of a round, so that they do not delay a violation.
-      await this.#serial?.catchUp();
-      await this.#referee.afterRound();
+      const { spent } = this.#lines;
+      await serial?.catchUp();
+      if (round === 0) this.#waived += this.#lines.spent - spent;
+      await referee.afterRound();
     }
-    const groups = lines.flatMap((line) => line.tried() ?? []);
-    const left = lines.filter((line) => line.tried() === undefined);
-    const tried: TriedEpisodes = {
-      episodes: this.#episodes,
-      groups,
+    await startData.finish();
+    this.#stage.record(TRIED_EVENT, this.#tried());
+    return referee.hasFound;
+  }
+
+  async #playRound(round: number, lines: readonly Scheduled[]): Promise<void> {
+    const { budget, only, onProgress } = this.#exploration;
+    const firsts = lines.filter((line) => line.round === 0).length;
+    const allowance = Math.max(FIRST_ROUND.least, (FIRST_ROUND.share * budget) / firsts);
+    const isDue = (line: Scheduled): boolean => (this.#areKillsLate ? line.kind === 'kills' : line.round <= round);
+    for (const line of lines) {
+      const turn = FIRST_TURN[line.kind] * 2 ** Math.max(0, round - line.round);
+      const before = this.#spent;
+      for (let played = 0; played < turn && isDue(line) && line.isOpen() && !this.#isOver; played++) {
+        await line.play();
+        if (round === 0 && line.round === 0 && !only) this.#waived += Math.max(0, this.#spent - before - allowance);
+        onProgress?.(Math.min(1, this.#spent / budget));
+      }
+    }
+  }
+
+  async #playLimits(): Promise<void> {
+    while (!this.#isOver) {
+      const shape = this.#limited.shift();
+      if (shape === undefined) return;
+      let isRefused = false;
+      for (const relation of this.#lines.groups.limitsOf(shape)) {
+        const groups = await atTheLimit(shape, relation, this.#lines);
+        isRefused ||= groups !== undefined;
+        await this.#playRound(
+          ROUNDS.limit,
+          this.#schedule(
+            ROUNDS.limit,
+            (groups ?? []).map((one) => this.#lines.orders(one)),
+          ),
+        );
+      }
+      if (!isRefused) this.#neverRefused.push(shape.name);
+    }
+  }
+
+  #tried(): TriedEpisodes {
+    const { episodes, serial } = this.#lines;
+    const left = [
+      ...this.#scheduled.filter((line) => line.tried() === undefined).map(({ name }) => name),
+      ...this.#limited.map(({ name }) => `${name} and ${name} at the limit`),
+    ];
+    return {
+      episodes,
+      groups: this.#scheduled.flatMap((line) => line.tried() ?? []),
       groupsLeft: left.length,
-      ...(left.length > 0 && { namesLeft: left.slice(0, MAX_NAMES_LEFT).map(({ name }) => name) }),
+      ...(left.length > 0 && { namesLeft: left.slice(0, MAX_NAMES_LEFT) }),
+      ...(this.#neverRefused.length > 0 && { neverRefused: this.#neverRefused }),
       ...(this.#stage.isReal && this.#stage.isOver() && { isOutOfTime: true }),
       obstacles: [...this.#stage.gate.obstacles],
-      ...(this.#serial && { serial: this.#serial.finish() }),
+      ...(serial && { serial: serial.finish() }),
     };
-    this.#stage.record(TRIED_EVENT, tried);
-    return this.#referee.hasFound;
+  }
+
+  get #spent(): number {
+    return this.#lines.spent - this.#waived;
   }
 
   get #isOver(): boolean {
-    return this.#referee.hasFound || this.#spent >= this.#exploration.budget || this.#stage.isOver();
+    return this.#lines.isOver || this.#spent >= this.#exploration.budget;
   }
 
-  #areKillsLate(lines: readonly Line[]): boolean {
+  get #areKillsLate(): boolean {
     const isLate = this.#spent >= SHARE_OF_ORDERS * this.#exploration.budget;
-    return isLate && lines.some((line) => line.kind === 'kills' && line.isOpen());
+    return isLate && this.#scheduled.some((line) => line.kind === 'kills' && line.isOpen());
   }
 
-  async #linesOfTarget(): Promise<readonly Line[]> {
+  #schedule(round: number, lines: readonly Line[]): readonly Scheduled[] {
+    const added = lines.map((line) => ({ ...line, round }));
+    this.#scheduled.splice(this.#scheduled.findLastIndex((line) => line.round <= round) + 1, 0, ...added);
+    return added;
+  }
+
+  async #scheduleTarget(): Promise<void> {
+    const lines = this.#lines;
     const kills: Line[] = [];
-    for (const shape of this.#stage.shapes) {
-      const group = await this.#workingGroup(shape);
-      if (this.#exploration.hasKills) kills.push(...(await this.#killLines(group)));
-      else await this.#watch(group, false);
+    // A request must have its first run before another one sends it to make an object.
+    const depthOf = (shape: RequestShape): number => usedBy(shape, this.#stage.shapes).length;
+    for (const shape of this.#stage.shapes.toSorted((a, b) => depthOf(a) - depthOf(b))) {
+      const outcomes: (Outcome | undefined)[] | undefined = lines.startData.isSaved ? [] : undefined;
+      const group = await this.#workingGroup(shape, outcomes);
+      if (this.#exploration.hasKills) kills.push(...(await lines.kills(group)));
+      else await lines.watch(group, { outcomes });
+      if (lines.survey.conflictOf(shape.name, shape.name) !== 'strong') continue;
+      if (shape.definition.fail !== undefined) this.#limited.push(shape);
+      if (outcomes?.length === 2) await lines.watch(group, { outcomes });
+      if (!isFirstSpecial(outcomes ?? [])) continue;
+      const pair = { ...lines.groups.of([shape, shape], 'apart'), name: `${shape.name} and ${shape.name}` };
+      this.#schedule(ROUNDS.start, [lines.orders(atTheStart(pair))]);
     }
-    const races = RACES.flatMap(({ size, relation, round }) =>
-      this.#groups.all(size, relation).map((group) => this.#orderLine(group, round)),
-    );
-    return [...races, ...kills].sort((a, b) => a.round - b.round);
+    this.#scheduleRaces();
+    this.#schedule(ROUNDS.kills, kills);
   }
 
-  async #linesOf({ groups, kind }: NonNullable<Exploration['only']>): Promise<readonly Line[]> {
-    const lines: Line[] = [];
+  #scheduleRaces(): void {
+    const { groups, survey } = this.#lines;
+    const pairs = new Set<string>();
+    const all = RACES.flatMap(({ size, relation, round }) =>
+      groups.all(size, relation).map((group) => {
+        const [a = '', b = ''] = group.racing.map(({ f }) => f).sort();
+        const conflict = size === 2 ? survey.conflictOf(a, b) : undefined;
+        const isFirst = size === 2 && conflict !== 'none' && !pairs.has(`${a} ${b}`);
+        pairs.add(`${a} ${b}`);
+        return { group, round, conflict, isFirst };
+      }),
+    );
+    // Real processes may run out of time, so likely races come first.
+    const rankOf = ({ round, conflict }: (typeof all)[number]): number => 2 * round + Number(conflict !== 'strong');
+    for (const { group, round, conflict, isFirst } of all.sort((a, b) => rankOf(a) - rankOf(b))) {
+      this.#schedule(isFirst ? 0 : conflict === 'none' ? ROUNDS.unrelated : round, [this.#lines.orders(group)]);
+      const near =
+        isFirst && (round === 0 || group.racing[0]?.f === group.racing[1]?.f) ? onOneReplica(group, this.#stage) : [];
+      this.#schedule(
+        Math.max(round, ROUNDS.replica),
+        near.map((one) => this.#lines.orders(one, { isOptional: true })),
+      );
+    }
+  }
+
+  async #scheduleOnly({ groups, kind }: NonNullable<Exploration['only']>): Promise<void> {
     for (const group of groups) {
       const alone = group.racing.map((request) => ({ ...group, racing: [request] }));
-      for (const one of kind === 'kills' ? alone : [...alone, ...alone]) await this.#watch(one, false);
-      lines.push(...(kind === 'kills' ? await this.#killLines(group) : [this.#orderLine(group, 0)]));
+      for (const one of kind === 'kills' ? alone : [...alone, ...alone]) await this.#lines.watch(one);
+      if (kind === 'kills') this.#schedule(ROUNDS.kills, await this.#lines.kills(group));
+      else this.#schedule(0, [this.#lines.orders(group)]);
     }
-    return lines;
   }
 
   /** The group of this request alone, with a request before it if it needs one to succeed. */
-  async #workingGroup(shape: RequestShape): Promise<Group> {
-    const { preparers } = this.#groups;
-    for (const preparer of [undefined, ...this.#groups.related(shape)]) {
-      if (preparer !== undefined) preparers.set(shape, preparer);
-      const group = this.#groups.of([shape], 'same');
+  async #workingGroup(shape: RequestShape, outcomes: (Outcome | undefined)[] | undefined): Promise<Group> {
+    const { groups } = this.#lines;
+    for (const preparer of [undefined, ...groups.related(shape)]) {
+      if (preparer !== undefined) groups.preparers.set(shape, preparer);
+      const group = groups.of([shape], 'same');
       // The second replica has to fill its caches and pools, too.
       const racing = group.racing.map((request) => ({ ...request, client: 1 }));
-      if ((await this.#watch({ ...group, racing }, false))?.isOk) return group;
+      if ((await this.#lines.watch({ ...group, racing }, { outcomes }))?.isOk) return group;
+      outcomes?.splice(0);
     }
-    preparers.delete(shape);
-    return this.#groups.of([shape], 'same');
-  }
-
-  /** Undefined if its objects could not be made. */
-  async #watch(group: Group, isFollowed: boolean): Promise<Watched | undefined> {
-    const prepared = await this.#prepare(group);
-    const [request] = prepared?.racing ?? [];
-    if (prepared === undefined || request === undefined) return undefined;
-    const index = this.#stage.history.length;
-    const watched = await this.#survey.watch(request, isFollowed);
-    await this.#referee.after({ before: prepared.before, requests: [index], order: [] });
-    return watched.hasChanged && this.#groups.rotateValues(group) ? this.#watch(group, isFollowed) : watched;
-  }
-
-  #orderLine(group: Group, round: number): Line {
-    const orders = new Orders();
-    let [hasBegun, isStuck, hasWaitedElsewhere, hasStatements] = [false, false, false, false];
-    const refused = new Set(group.racing.map(({ f }) => f));
-    const play = async (): Promise<void> => {
-      hasBegun = true;
-      const prepared = await this.#prepare(group);
-      isStuck = prepared === undefined;
-      if (prepared === undefined) return;
-      const walk = orders.next();
-      const known = { habits: this.#survey, footprints: this.#footprints };
-      const race = () => new Race(this.#stage, known, prepared.racing).run(walk);
-      const raced = await (this.#serial?.watch(group, prepared, race) ?? race());
-      walk.end(raced);
-      hasWaitedElsewhere ||= raced.hasWaitedElsewhere;
-      const { requests, order } = raced;
-      hasStatements ||= order.some(({ statement }) => statement !== START);
-      for (const { f, type } of this.#stage.history.slice(Math.min(...requests))) if (type === 'ok') refused.delete(f);
-      const episode = { before: prepared.before, requests, order };
-      await this.#count(episode, costOf(episode));
-      if (this.#stage.serial?.decides) await this.#serial?.catchUp();
-    };
-    const tried = (): TriedGroup => {
-      const own = isStuck ? UNPREPARED : hasWaitedElsewhere ? 'a request waited outside of the databases' : undefined;
-      // Their data may be in memory, or in a database that has no gate.
-      if (!hasStatements && !isStuck) return { name: group.name, kind: 'orders', ...UNSEEN };
-      const doubt = own ?? this.#serial?.doubtOf(group);
-      const { tried, left, strayed } = orders;
-      const [idle] = refused;
-      const reason = doubt ?? (idle && `${idle} succeeded in none of them`);
-      return { name: group.name, kind: 'orders', tried, left, strayed, ...(reason !== undefined && { doubt: reason }) };
-    };
-    const isOpen = (): boolean => orders.left > 0 && !isStuck;
-    return { name: group.name, round, kind: 'orders', isOpen, play, tried: () => (hasBegun ? tried() : undefined) };
-  }
-
-  /** None if the request writes nothing. */
-  async #killLines(group: Group): Promise<readonly Line[]> {
-    const kills: EpisodeKill[] = [...((await this.#watch(group, true))?.kills ?? [])];
-    const counts = { tried: 0, strayed: 0 };
-    const play = async (): Promise<void> => {
-      const [kill, prepared] = [kills.shift(), await this.#prepare(group)];
-      const [request] = prepared?.racing ?? [];
-      if (kill === undefined || prepared === undefined || request === undefined) return void counts.strayed++;
-      const killed = await playKill(this.#stage, request, kill, 2 * this.#survey.aftermathMs);
-      counts[killed.isHit ? 'tried' : 'strayed']++;
-      const episode = { before: prepared.before, requests: [killed.request], order: [] };
-      await this.#count(killed.isHit ? { ...episode, kill } : episode, killed.isHit ? COST.kill : 1);
-    };
-    const tried = (): TriedGroup | undefined =>
-      counts.tried + counts.strayed === 0
-        ? undefined
-        : { name: group.name, kind: 'kills', ...counts, left: kills.length };
-    return kills.length === 0
-      ? []
-      : [
-          {
-            name: `kills in ${group.name}`,
-            round: KILLS_ROUND,
-            kind: 'kills',
-            isOpen: () => kills.length > 0,
-            play,
-            tried,
-          },
-        ];
-  }
-
-  /** Makes fresh objects. Undefined if a request does not succeed. */
-  async #prepare(group: Group): Promise<{ before: readonly number[]; racing: readonly Request[] } | undefined> {
-    if (this.#isOver) return undefined;
-    const { before, racing } = this.#groups.fresh(group, this.#ledger.nextNumber);
-    const indexes = await sendInTurn(this.#stage, before);
-    return indexes && { before: indexes, racing };
-  }
-
-  async #count(episode: RecordedEpisode, cost: number): Promise<void> {
-    this.#episodes++;
-    this.#spent += Math.max(1, cost);
-    this.#exploration.onProgress?.(Math.min(1, this.#spent / this.#exploration.budget));
-    await this.#referee.after(episode);
+    groups.preparers.delete(shape);
+    return groups.of([shape], 'same');
   }
 }
-
-/** The requests before it are taken to have as many statements as those that race. */
-const costOf = ({ before, requests, order }: RecordedEpisode): number =>
-  Math.max(1, ((before.length + requests.length) * order.length) / requests.length / COST.statements);
-
-const UNPREPARED = 'a request before them did not succeed';
-const UNSEEN = { tried: 0, left: 0, strayed: 0, doubt: 'no statement was seen' };

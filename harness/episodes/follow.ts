@@ -12,6 +12,7 @@ import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
 import { groupsIn, requestOf } from './reproduced-groups.ts';
 import { Comparison } from './serial/comparison.ts';
+import { StartData } from './serial/start-data.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from './stage.ts';
 import { Survey } from './survey.ts';
 
@@ -32,7 +33,7 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
   const referee = new Referee(stage);
   if (!stage.isReal) await new Waiter(stage.clock).sleep((operations[0]?.atMs ?? 0) - nsToMs(stage.clock.now()));
   const group = stage.serial && groupsIn(reproduction)?.groups[0];
-  const serial = group && (await comparisonOn(stage, referee, episodes[0]?.order ?? []));
+  const serial = group && (await comparisonOn(stage, referee, episodes[0]));
   let next = 0;
   for (const { requests: places, order, kill } of episodes) {
     const racing = requestsAt(operations, places);
@@ -63,10 +64,13 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
   return referee.hasFound;
 }
 
-async function comparisonOn(stage: Stage, referee: Referee, order: readonly EpisodeStep[]) {
+async function comparisonOn(stage: Stage, referee: Referee, episode: Episode | undefined) {
   const survey = new Survey(stage, { of: async () => 'all', accessOf: async () => 'all' });
   await survey.watchIdle();
-  const host = { referee, habits: habitsFor(order), aftermathMs: () => survey.aftermathMs };
+  const aftermathMs = (): number => survey.aftermathMs;
+  const startData = new StartData(stage, aftermathMs);
+  if (episode?.fromStart) await startData.save();
+  const host = { referee, habits: habitsFor(episode?.order ?? []), aftermathMs, startData };
   return stage.serial && new Comparison(stage, stage.serial, host);
 }
 

@@ -25,6 +25,8 @@ export interface Group {
   /** They make the objects, one after the other. */
   readonly before: readonly Request[];
   readonly racing: readonly Request[];
+  /** Each episode begins with the rows that the databases had before the first request. */
+  readonly fromStart?: boolean | undefined;
 }
 
 /**
@@ -131,6 +133,21 @@ export class Groups {
     const hasTwin = relation === 'copy' && this.#fits(members, 'same');
     const names = joinNames(members.map(({ name }, at) => (hasTwin && at > 0 ? 'its copy' : name)));
     return { name: `${names}${SUFFIXES[relation]}`, before, racing };
+  }
+
+  /** The relations in which this request can use up a limit: of its own object, of a shared one, or of the whole system. */
+  limitsOf(shape: RequestShape): readonly Relation[] {
+    return ['same', ...(['sharing', 'meeting'] as const).filter((relation) => this.#fits([shape, shape], relation))];
+  }
+
+  /** Two of these requests race, after so many others of them. */
+  after(times: number, shape: RequestShape, relation: Relation): Group {
+    const { before, racing } = this.of(Array(times + 2).fill(shape), relation);
+    return {
+      name: `${shape.name} and ${shape.name}${SUFFIXES[relation]}`,
+      before: [...before, ...racing.slice(0, times).map((request) => ({ ...request, client: 0 }))],
+      racing: racing.slice(times).map((request, client) => ({ ...request, client })),
+    };
   }
 
   /** A copy of the pattern whose requests have the numbers from `first` on, and keys that no request had. */

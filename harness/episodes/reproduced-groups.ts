@@ -37,7 +37,10 @@ export function groupsIn({ operations, episodes = [], faults, messages }: Reprod
   const pairs = episode
     ? []
     : closestPairs(all).filter((pair) => !isWhole || pair.some((one) => !racing.includes(one)));
-  const groups = [...(isWhole ? [whole] : []), ...pairs.map((pair) => groupOf(usedBy(pair, all), pair))];
+  const groups = [
+    ...(isWhole ? [{ ...whole, fromStart: episode?.fromStart }] : []),
+    ...pairs.map((pair) => groupOf(usedBy(pair, all), pair)),
+  ];
   return groups.length === 0 ? undefined : { kind: 'orders', groups, isWhole };
 }
 

@@ -35,6 +35,8 @@ export interface Stage {
   readonly services: readonly NamedService[];
   /** Missing if races are not compared with serial orders. */
   readonly serial?: SerialCheck | undefined;
+  /** The number of clients. */
+  readonly clients: number;
   contactOf(client: number): NodeId;
   /** A client sends one request at a time. */
   send(request: Request): Sending;

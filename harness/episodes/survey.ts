@@ -6,7 +6,7 @@ import type { EpisodeKill } from '../../histories/episodes.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Statement } from '../environments/gate/gate.ts';
-import { mayWrite } from './footprint.ts';
+import { type Footprint, isWeak, mayConflict, mayWrite, together } from './footprint.ts';
 import type { Footprints } from './footprints.ts';
 import { labelOf } from './labels.ts';
 import type { Habits } from './race.ts';
@@ -58,6 +58,8 @@ export class Survey implements Habits {
   readonly #background = new Set<string>();
   /** The statements of the latest success of each request. */
   readonly #courses = new Map<string, string>();
+  /** Of all statements of each request. */
+  readonly #touched = new Map<string, Footprint>();
   #idle: readonly Omit<EpisodeKill, 'time'>[] = [];
 
   constructor(stage: Stage, footprints: Footprints) {
@@ -88,6 +90,12 @@ export class Survey implements Habits {
     return this.#background.size > 0 && this.#background.has(this.#placeOf(statement));
   }
 
+  /** `weak`: neither reads what the other writes. Only their runs alone are known, so this can order a search, but not end it. */
+  conflictOf(first: string, second: string): 'strong' | 'weak' | 'none' {
+    const [a = 'all', b = 'all'] = [this.#touched.get(first), this.#touched.get(second)];
+    return !mayConflict(a, b) ? 'none' : isWeak(a, b) ? 'weak' : 'strong';
+  }
+
   async watchIdle(): Promise<void> {
     const seen = await this.#watch(() => this.#waiter.sleep(IDLE_MS));
     this.#idle = seen.map(({ statement }) => killAt(this.#stage, statement));
@@ -108,6 +116,10 @@ export class Survey implements Habits {
     const course = `${isOk} ${[...(this.#alone.get(request.f)?.at(-1)?.places ?? [])].sort()}`;
     const hasChanged = course !== (this.#courses.get(request.f) ?? course);
     if (isOk) this.#courses.set(request.f, course);
+    for (const { statement, transaction } of seen.filter((one) => !this.isBackground(one.statement))) {
+      const footprint = await this.#footprints.of(statement, transaction);
+      this.#touched.set(request.f, together([this.#touched.get(request.f) ?? footprint, footprint]));
+    }
     return { isOk, hasChanged, kills: await this.#killsAmong(seen) };
   }
 

@@ -1,7 +1,8 @@
 /** Says what the episodes of a run have proved. Violations are the matter of the rules. */
 import type { AnyChecker } from '../../checkers/checker.ts';
 import { type TriedEpisodes, type TriedGroup, triedIn } from '../../histories/episodes.ts';
-import { count, number } from '../core/wording.ts';
+import { count, joinNames, number } from '../core/wording.ts';
+import { MAX_REPEATS } from './edges.ts';
 import { serialLines } from './serial/verdict.ts';
 
 export const EPISODES = 'episodes';
@@ -27,7 +28,7 @@ const MAX_LINES = 12;
 
 /** One line for each group, such as `all 6 orders of pay and pay`, and then what was left out. */
 export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: true }): readonly string[] {
-  const { groups, groupsLeft, namesLeft = [], obstacles, isOutOfTime } = tried;
+  const { groups, groupsLeft, namesLeft = [], neverRefused = [], obstacles, isOutOfTime } = tried;
   const more = namesLeft.length < groupsLeft ? '; ...' : '';
   const names = namesLeft.length === 0 ? '' : `: ${namesLeft.join('; ')}${more}`;
   const complete = groups.filter((group) => isComplete(group, tried));
@@ -39,6 +40,7 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
     ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
     ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun${names}`]),
+    ...(neverRefused.length === 0 ? [] : [`no limit within ${MAX_REPEATS} repetitions of ${joinNames(neverRefused)}`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
     ...(hasGaps && hasAdvice

@@ -92,7 +92,10 @@ export function planOf(options: PlanOptions): TestPlan {
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
-    concurrency: hasEpisodes(options) ? EPISODE_CLIENTS : threadsOf(options.concurrency, options.nodes),
+    // With one client more than contacts, two requests can meet on one replica.
+    concurrency: hasEpisodes(options)
+      ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
+      : threadsOf(options.concurrency, options.nodes),
     bug,
     ...(Object.keys(limits).length === 0 ? {} : { limits }),
     ...latencyOf(target, environment, options.latencyMs),

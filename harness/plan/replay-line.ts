@@ -6,7 +6,7 @@ import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS, listedNodes, optionFlags } from '../environments/options.ts';
-import { DEFAULTS, defaultFailover, EPISODE_CLIENTS, readsBackByDefault, type TestPlan, threadsOf } from './plan.ts';
+import { DEFAULTS, defaultFailover, readsBackByDefault, type TestPlan, threadsOf } from './plan.ts';
 
 /** Describes a plan in a line, such as `raft, workload register, nemesis all, consistency strong`. */
 export function describeVariant(plan: TestPlan): string {
@@ -54,8 +54,8 @@ export function replayLine(plan: TestPlan): string {
 }
 
 /** What `planOf` makes of the options that have no constant default, if they are left out. */
-const defaultsOf = ({ nodes, env, targetFile, inProgram, episodes }: TestPlan): Fields => ({
-  concurrency: episodes === undefined ? threadsOf(DEFAULTS.concurrency, nodes) : EPISODE_CLIENTS,
+const defaultsOf = ({ nodes, env, targetFile, inProgram, episodes, concurrency }: TestPlan): Fields => ({
+  concurrency: episodes === undefined ? threadsOf(DEFAULTS.concurrency, nodes) : concurrency,
   bug: null,
   fabric: ANY_FABRIC,
   failoverSeconds: defaultFailover(env),

@@ -68,6 +68,7 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
     serial: serialCheckOf(context),
     history: recorder.history,
     random: randomOf(plan.seed).fork('episodes'),
+    clients: plan.concurrency,
     contactOf: (client) => context.load.contactOf?.(client) ?? '',
     send({ client, f, value }) {
       const index = recorder.history.length;

@@ -242,4 +242,6 @@ export interface SerialCheck {
   readonly decides: boolean;
   readonly ignore: Ignored;
   readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
+  /** The databases whose rows episodes may put back to those of the start. */
+  readonly restorable: readonly string[];
 }

@@ -7,21 +7,23 @@ import { type Json, stringifyJson } from '../../core/json.ts';
 import { number } from '../../core/wording.ts';
 import type { SerialCheck } from '../../workloads/workload.ts';
 
-/** A row or a key. `before` is missing if it was added, and `after` if it was removed. */
+/** A row, a key, or a call to a stand-in. `before` is missing if it was added, and `after` if it was removed. */
 export interface Change {
-  readonly kind: 'table' | 'key';
+  readonly kind: 'table' | 'key' | 'call';
   readonly name: string;
   readonly before?: Json | undefined;
   readonly after?: Json | undefined;
   /** The key has a lifetime. */
   readonly expires?: boolean;
+  /** HTTP defines the method of the call to have no effect. */
+  readonly isSafe?: boolean;
 }
 
 /** Its message is a clause. */
 export class Unreadable extends Error {}
 
 /** Each look reads all rows and keys inside the server. */
-const MAX = { rows: 20_000, keys: 20_000 };
+export const MAX = { rows: 20_000, keys: 20_000 };
 /** Looking at this many takes about as long as an episode. */
 const PER_EPISODE = { tables: 200, rows: 50_000, keys: 2_000 };
 
@@ -56,13 +58,14 @@ export class Changes {
   }
 }
 
-async function ask<T>(inspector: Inspector, question: Question): Promise<T> {
+/** Throws `Unreadable`. */
+export async function ask<T>(inspector: Inspector, question: Question): Promise<T> {
   const reply = await inspector.ask(question);
   if ('problem' in reply) throw new Unreadable(`a database could not be read (${reply.error})`);
   return reply.value as T;
 }
 
-const OWN_TABLES = `from pg_class c join pg_namespace n on n.oid = c.relnamespace
+export const OWN_TABLES = `from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where relkind = 'r' and nspname !~ '^(pg_|information_schema$)'`;
 const LIST_TABLES = `select format('%I.%I', nspname, relname) as source,
   case when nspname = 'public' then relname::text else nspname || '.' || relname end as name,

@@ -2,101 +2,52 @@
  * Compares races with the same requests one after the other, on fresh objects. It runs a serial order only when a race
  * needs it. Before it calls a difference a race, it repeats the race and all serial orders, also slowly.
  */
-import {
-  type ComparedEpisodes,
-  type RecordedEpisode,
-  SERIAL_EVENT,
-  type SerialRace,
-} from '../../../histories/episodes.ts';
-import type { SentRequest } from '../../../targets/api-definition.ts';
+import { type ComparedEpisodes, type LeftOut, SERIAL_EVENT } from '../../../histories/episodes.ts';
 import { stringifyJson } from '../../core/json.ts';
-import { nsToMs } from '../../core/time.ts';
-import { Ledger } from '../../workloads/api/ledger.ts';
 import type { SerialCheck } from '../../workloads/workload.ts';
-import { Following } from '../following.ts';
-import { type Group, Groups } from '../groups.ts';
-import { type Habits, Race, type Raced } from '../race.ts';
-import type { Referee } from '../referee.ts';
-import { type Request, type Stage, sendInTurn, Waiter } from '../stage.ts';
-import { type Change, Changes, Unreadable } from './changes.ts';
-import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
-import { type Fact, lateReadersIn, type Outcome, Outcomes, unknownTables } from './outcome.ts';
-import { paced, type TimedStep, timing } from './pace.ts';
-
-/** Fresh objects, and the requests that race for them. */
-export interface Prepared {
-  /** The indexes of the invocations that made the objects. */
-  readonly before: readonly number[];
-  readonly racing: readonly Request[];
-}
-
-export interface Host {
-  readonly referee: Referee;
-  readonly habits: Habits;
-  /** It knows which values are used up. */
-  readonly groups?: Groups;
-  /** How long work may go on after an answer. */
-  aftermathMs(): number;
-  /** In episodes. */
-  spend?(cost: number): void;
-  costOf?(episode: RecordedEpisode): number;
-}
-
-interface Observed {
-  readonly group: Group;
-  readonly episode: RecordedEpisode;
-  readonly outcome: Outcome;
-  readonly durationMs: number;
-  /** Of a repetition. Each time is counted from the invocation of its request. */
-  readonly steps?: readonly TimedStep[];
-}
-
-/** How a serial order is slowed down: before its first request, after each, and at their statements. */
-interface Delays {
-  readonly beforeMs?: number;
-  readonly afterMs?: number;
-  readonly steps?: readonly TimedStep[] | undefined;
-}
+import type { Group } from '../groups.ts';
+import type { Raced } from '../race.ts';
+import type { Stage } from '../stage.ts';
+import { Unreadable } from './changes.ts';
+import type { Fact } from './facts.ts';
+import {
+  type Difference,
+  isViolation,
+  kindOf,
+  type Nearest,
+  type Order,
+  ordersFor,
+  SerialModel,
+  statusesOf,
+} from './model.ts';
+import { type Answer, type Outcome, unknownTables } from './outcome.ts';
+import { type Delays, type Host, Incomparable, type Observed, Player, type Prepared } from './player.ts';
+import { RaceList } from './race-list.ts';
+import { EXACT } from './values.ts';
 
 interface Known {
   readonly model: SerialModel;
   /** Of all its races that were compared. */
   readonly facts: Map<string, Fact>;
-  /** Of one more run, in episodes. */
-  cost: number;
-  hasRace: boolean;
-  /** An episode in which a request succeeded was compared. */
-  hasSuccess: boolean;
-  /** Why an episode was not, as a clause. */
+  readonly fields: Map<string, { readonly answer: Answer; readonly path: string }>;
+  /** An episode in which a request succeeded was compared, or one has shown a race. */
+  hasResult: boolean;
+  /** Why an episode was not compared, as a clause. */
   doubt?: string;
 }
 
-/** Its message is a clause. */
-class Incomparable extends Error {}
-
 /** Two runs of an order show what varies. */
 const RUNS = 2;
-/** For a write that a handler does not wait for. */
-const SETTLE_MS = 5;
 const ATTEMPTS = 3;
-const MAX_WARNINGS = 3;
-const MAX_DIFFERENCES = 20;
-const MAX_TEXT = 120;
 
 export class Comparison {
   readonly #stage: Stage;
   readonly #check: SerialCheck;
   readonly #host: Host;
-  readonly #groups: Groups;
-  readonly #ledger: Ledger;
-  readonly #waiter: Waiter;
-  readonly #changes: Changes;
-  readonly #outcomes: Outcomes;
+  readonly #player: Player;
   readonly #known = new Map<Group, Known>();
   readonly #waiting: Observed[] = [];
-  readonly #races: SerialRace[] = [];
-  /** Of the races that were reported. */
-  readonly #differences: Difference[] = [];
+  readonly #races = new RaceList();
   /** The tables, keys and columns that have changed without a request. */
   readonly #background = new Set<string>();
   #compared = 0;
@@ -107,11 +58,12 @@ export class Comparison {
     this.#stage = stage;
     this.#check = check;
     this.#host = host;
-    this.#groups = host.groups ?? new Groups(stage.shapes, stage.random.fork('serial'));
-    this.#ledger = new Ledger(stage.history);
-    this.#waiter = new Waiter(stage.clock);
-    this.#changes = new Changes(stage.inspector, check.databases);
-    this.#outcomes = new Outcomes(stage.shapes, check.ignore);
+    this.#player = new Player(stage, check, host);
+  }
+
+  /** In episodes. The repetitions of a confirmed race are free, so that a known race takes nothing from the search. */
+  get spent(): number {
+    return this.#player.spent;
   }
 
   /** Plays a race, and keeps its outcome for `catchUp`. */
@@ -122,12 +74,12 @@ export class Comparison {
       return raced;
     };
     await this.#attempt(group, async () => {
-      this.#waiting.push(await this.#observeRace(group, prepared, playOnce));
+      this.#waiting.push(await this.#player.race(group, prepared, playOnce));
     });
     return playOnce();
   }
 
-  /** Compares the races that have not been. If the check decides, it ends the search at the first one that differs. */
+  /** Compares the races that have not been. */
   async catchUp(): Promise<void> {
     for (const observed of this.#waiting.splice(0)) await this.#attempt(observed.group, () => this.#judge(observed));
   }
@@ -135,49 +87,91 @@ export class Comparison {
   /** For a new cluster, in which the first race also fills caches and creates shared rows: it plays each race once more. */
   async catchUpWarm(): Promise<void> {
     for (const cold of this.#waiting.splice(0)) {
-      const judge = () => this.#attempt(cold.group, async () => this.#judge(await this.#repeat(cold, 0)));
+      const judge = () =>
+        this.#attempt(cold.group, async () => this.#judge(await this.#player.follow(cold.group, cold.episode.order)));
       await judge();
       // It may have used up a value, such as a seat. That can be the first of the next ones, too.
-      if (this.#groups.rotateValues(cold.group)) await judge().then(judge);
+      if (this.#player.groups.rotateValues(cold.group)) await judge().then(judge);
+    }
+  }
+
+  /** The outcome of one request without a rival. Undefined if a database cannot be read; then it may not have been sent. */
+  async alone(prepared: Prepared, send: () => Promise<unknown>): Promise<Outcome | undefined> {
+    try {
+      return await this.#player.alone(prepared, send);
+    } catch (error) {
+      if (error instanceof Unreadable) return undefined;
+      throw error;
     }
   }
 
   /** Why the orders of this group prove nothing, as a clause. Beside rules, these are the proof. */
   doubtOf(group: Group): string | undefined {
     const known = this.#known.get(group);
-    return this.#check.decides && known !== undefined && !known.hasRace ? doubtIn(known) : undefined;
+    return this.#check.decides && known !== undefined ? doubtIn(known) : undefined;
   }
 
   /** Records the result in the history. */
   finish(): ComparedEpisodes {
+    const { changes } = this.#player;
+    const { violations: races, warnings } = this.#races;
     const [changed, compared] = [new Set<string>(), new Set<string>()];
     for (const { model, facts } of this.#known.values()) {
       for (const [id, fact] of facts) (model.compares(id, fact) ? compared : changed).add(fact.of);
     }
     const doubts = [...this.#known.values()].flatMap((known) => doubtIn(known) ?? []);
     const [doubt = 'no episode was played'] = doubts;
-    const unknown = this.#compared === 0 ? [] : unknownTables(this.#check.ignore, [...this.#changes.tables]);
+    const unknown = this.#compared === 0 ? [] : unknownTables(this.#check.ignore, [...changes.tables]);
     const result: ComparedEpisodes = {
       decides: this.#check.decides,
       episodes: this.#compared,
       compared: [...compared].sort(),
       varying: [...changed].filter((name) => !compared.has(name)).sort(),
-      records: [...this.#outcomes.records].sort(),
-      tooLarge: [...this.#changes.tooLarge],
+      records: [],
+      tooLarge: [...changes.tooLarge],
+      leftOut: this.#leftOut(),
       ...(unknown.length > 0 && { unknownTables: unknown }),
-      races: this.#races,
+      races,
+      ...(warnings.length > 0 && { warnings }),
       ...(this.#compared === 0 && { doubt }),
-      ...(this.#undecided &&
-        this.#races.length === 0 && {
-          doubt: `the run ended while it repeated a suspicious episode of ${this.#undecided.name}: raise --time-limit`,
-        }),
+      ...(this.#undecided && {
+        doubt: `the run ended while it repeated a suspicious episode of ${this.#undecided.name}: raise --time-limit`,
+      }),
     };
+    const [{ referee }, worst] = [this.#host, races[0]?.episode];
+    if (this.#check.decides && worst !== undefined && !referee.hasFound) referee.blame([worst]);
     this.#stage.record(SERIAL_EVENT, result);
     return result;
   }
 
+  /** A place counts if at least one group could not compare it. */
+  #leftOut(): readonly LeftOut[] {
+    const reasons = new Map<string, string>();
+    const note = (places: Iterable<string>, why: string): void => {
+      for (const place of [...places].sort()) reasons.set(place.replace(EXACT, ''), why);
+    };
+    for (const { model, facts, fields } of this.#known.values()) {
+      const values = [...facts].filter(([, { about }]) => about !== 'duplicate');
+      const compared = new Set(values.filter(([id, fact]) => model.compares(id, fact)).map(([, { path }]) => path));
+      const ofData = values.map(([, { path }]) => path).filter((path) => !compared.has(path));
+      const ofAnswers = [...fields].filter(([, { answer, path }]) => !model.comparesField(answer, path));
+      note([...ofData, ...ofAnswers.map(([place]) => place)], 'varies by itself');
+    }
+    note(this.#background, 'changes without a request');
+    note(
+      [...this.#player.outcomes.expiring].map((key) => `whether ${key} exists`),
+      'has a lifetime',
+    );
+    note(this.#player.changes.tooLarge, 'too large');
+    note(
+      Object.values(this.#check.ignore).flatMap((names) => names ?? []),
+      'ignored',
+    );
+    return [...reasons].map(([place, why]) => ({ place, why }));
+  }
+
   async #attempt(group: Group, work: () => Promise<void>): Promise<void> {
-    if (this.#host.referee.hasFound || this.#races.length >= MAX_WARNINGS || this.#knownOf(group).hasRace) return;
+    if (this.#host.referee.hasFound) return;
     try {
       await work();
     } catch (error) {
@@ -190,9 +184,8 @@ export class Comparison {
     const known = this.#known.get(group) ?? {
       model: new SerialModel(this.#background),
       facts: new Map(),
-      cost: 1,
-      hasRace: false,
-      hasSuccess: false,
+      fields: new Map(),
+      hasResult: false,
     };
     this.#known.set(group, known);
     return known;
@@ -201,46 +194,90 @@ export class Comparison {
   async #judge(observed: Observed): Promise<void> {
     const { group, outcome } = observed;
     const known = this.#knownOf(group);
-    known.cost = this.#host.costOf?.(observed.episode) ?? 1;
-    // One warning for a difference is enough.
-    known.model.ignore(this.#differences);
-    if (!(await this.#explains(observed)) && (await this.#confirms(observed))) known.hasRace = true;
-    if (![...outcome.answers.values()].some((answer) => answer.outcome === 'ok')) return;
-    known.hasSuccess = true;
+    known.model.addIntermediate(outcome);
+    await this.#runOrdersFor(observed);
+    if (this.#isNew(observed)) await this.#probeStates(observed);
+    if (this.#isNew(observed) && this.#violates(observed)) await this.#confirm(observed);
+    if (this.#isNew(observed) && !this.#violates(observed)) await this.#warn(observed);
+    const hasSuccess = [...outcome.answers.values()].some((answer) => answer.outcome === 'ok');
+    if (!hasSuccess && !this.#violates(observed)) return;
+    known.hasResult = true;
     this.#compared++;
     for (const [id, fact] of outcome.facts) known.facts.set(id, fact);
+    for (const answer of outcome.answers.values()) {
+      for (const path of answer.fields.keys()) known.fields.set(`${answer.name}.${path}`, { answer, path });
+    }
+  }
+
+  /** Needs `#runOrdersFor`. */
+  #nearestTo({ group, outcome }: Observed): Nearest {
+    const nearest = this.#knownOf(group).model.nearest(outcome);
+    if (nearest === undefined) throw new RangeError(`no serial order of ${group.name} has run`);
+    return nearest;
+  }
+
+  #violates(observed: Observed): boolean {
+    return this.#nearestTo(observed).differences.some(isViolation);
+  }
+
+  #isNew(observed: Observed): boolean {
+    const { differences } = this.#nearestTo(observed);
+    return differences.length > 0 && !this.#races.has(observed, differences);
   }
 
   /** Runs serial orders until one gives this outcome, or each has run twice. */
-  async #explains({ group, outcome }: Observed): Promise<boolean> {
+  async #runOrdersFor({ group, outcome }: Observed): Promise<void> {
     const { model } = this.#knownOf(group);
+    const fits = (): boolean => model.nearest(outcome)?.differences.length === 0;
     for (const order of ordersFor(outcome)) {
-      while (model.runsOf(order) < RUNS && !fits(model.nearest(outcome))) await this.#runSerially(group, order);
+      while (model.runsOf(order) < RUNS && !fits()) await this.#runSerially(group, order);
     }
-    return fits(model.nearest(outcome));
+  }
+
+  async #runSerially(group: Group, order: Order, delays: Delays = {}): Promise<void> {
+    this.#knownOf(group).model.add(order, await this.#player.serially(group, order, delays));
+  }
+
+  /** If only an answer is new, its request runs in one piece at each state that its rivals have passed through meanwhile. */
+  async #probeStates(observed: Observed): Promise<void> {
+    const { group, episode, outcome } = observed;
+    const { model } = this.#knownOf(group);
+    for (const [request, answer] of outcome.answers) {
+      const own = episode.order.filter((step) => step.request === request);
+      const rivals = episode.order.filter((step) => step.request !== request);
+      for (const cut of outcome.interleaving.cutsDuring(request)) {
+        if (kindOf(this.#nearestTo(observed).differences) !== 'answer' || !model.isNovel(answer)) break;
+        model.addIntermediate((await this.#player.follow(group, rivals.toSpliced(cut, 0, ...own))).outcome);
+      }
+    }
+  }
+
+  /** A warning decides nothing, so one repetition is enough. */
+  async #warn({ group, episode }: Observed): Promise<void> {
+    const again = await this.#player.follow(group, episode.order);
+    await this.#runOrdersFor(again);
+    if (!this.#isNew(again)) return;
+    if (this.#violates(again)) await this.#confirm(again);
+    else this.#races.add(again, this.#nearestTo(again), 2);
   }
 
   /**
    * The race must differ each time, at the same places, with the same values. Each serial order runs once after the race
    * and once after itself, because shared rows carry over. Slow runs show what depends on a worker or on the clock.
    */
-  async #confirms(first: Observed): Promise<boolean> {
+  async #confirm(first: Observed): Promise<void> {
     const { group } = first;
     const { model } = this.#knownOf(group);
     const repeats: Observed[] = [];
-    const nearestOf = ({ outcome }: Observed): Nearest => model.nearest(outcome) ?? { order: [], differences: [] };
     const lasting = (): readonly Difference[] => {
-      const [last = [], ...others] = repeats.toReversed().map((one) => nearestOf(one).differences);
-      const isSame = (a: Difference, b: Difference): boolean => a.place === b.place && a.raced === b.raced;
+      const [last = [], ...others] = repeats.toReversed().map((one) => this.#nearestTo(one).differences);
+      const isSame = (a: Difference, b: Difference): boolean =>
+        a.place === b.place && a.raced === b.raced && a.kind === b.kind;
       return last.filter((one) => others.every((list) => list.some((other) => isSame(one, other))));
     };
     const repeat = async (pauseMs = 0): Promise<void> => {
-      let again = await this.#repeat(first, pauseMs);
-      // A statement more or less, as after a miss in a cache, can lead to another order.
-      for (let left = ATTEMPTS - 1; (await this.#explains(again)) && !isLike(again, first) && left > 0; left--) {
-        again = await this.#repeat(first, pauseMs);
-      }
-      if (isLike(again, first) && fits(nearestOf(again))) {
+      const again = await this.#repeat(first, pauseMs);
+      if (isLike(again, first) && !this.#violates(again)) {
         // What a pause repairs is unfinished work. What only one of two equal races has changed is the work of a timer.
         if (pauseMs > 0) model.ignore(lasting());
         const own = new Set([...again.outcome.facts.values()].map(({ of }) => of));
@@ -259,121 +296,36 @@ export class Comparison {
       () => repeat(pauseMs),
       () => repeat(),
     ];
+    const { spent } = this.#player;
     for (const step of steps) {
-      await step().finally(() => {
+      await step().catch((error: unknown) => {
         if (this.#stage.isOver()) this.#undecided = group;
+        throw error;
       });
-      if (fits(model.nearest(first.outcome))) return false;
-      if (lasting().length === 0) throw new Incomparable('one differed from the serial orders, but not again');
+      if (!this.#violates(first) || !this.#isNew(first)) return;
+      if (!lasting().some(isViolation)) throw new Incomparable('one differed from the serial orders, but not again');
     }
     const last = repeats.at(-1) ?? first;
-    this.#report(last, { order: nearestOf(last).order, differences: lasting() }, repeats.length + 1);
-    return true;
+    if (!this.#races.has(last, lasting())) this.#player.spent = spent;
+    this.#races.add(last, { order: this.#nearestTo(last).order, differences: lasting() }, repeats.length + 1);
+  }
+
+  /** A statement more or less, as after a miss in a cache, can lead to another order. */
+  async #repeat(first: Observed, pauseMs: number): Promise<Observed> {
+    for (let attempt = 1; ; attempt++) {
+      const again = await this.#player.follow(first.group, first.episode.order, pauseMs);
+      await this.#runOrdersFor(again);
+      if (attempt === ATTEMPTS || this.#violates(again) || isLike(again, first)) return again;
+    }
   }
 
   async #watchBackground(pauseMs: number): Promise<void> {
-    await this.#waiter.sleep(pauseMs);
-    const { facts } = this.#outcomes.of([], new Map(), await this.#look());
-    for (const { path } of facts.values()) this.#background.add(path);
-  }
-
-  #report({ group, episode }: Observed, { order, differences }: Nearest, times: number): void {
-    const short = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text);
-    const telling = differences.filter(({ followsFrom }) => !differences.some(({ id }) => id && id === followsFrom));
-    const shown = telling.slice(0, MAX_DIFFERENCES).map(({ id, followsFrom, raced, serial, ...rest }) => {
-      return { ...rest, raced: short(raced), serial: short(serial) };
-    });
-    this.#differences.push(...differences);
-    this.#races.push({ group: group.name, requests: episode.requests, nearest: order, differences: shown, times });
-    if (this.#check.decides) this.#host.referee.blame([episode]);
-  }
-
-  async #repeat({ group, episode }: Observed, pauseMs: number): Promise<Observed> {
-    const prepared = await this.#prepare(group);
-    const known = { habits: this.#host.habits, footprints: { of: async () => 'all' as const } };
-    const { clock, history } = this.#stage;
-    const steps: TimedStep[] = [];
-    const chooser = timing(new Following(episode.order), clock, steps);
-    const observed = await this.#observeRace(group, prepared, async () => {
-      const raced = await new Race(this.#stage, known, prepared.racing).run(chooser);
-      this.#host.referee.note([{ before: prepared.before, requests: raced.requests, order: raced.order }]);
-      await this.#waiter.sleep(pauseMs);
-      return raced;
-    });
-    const sentNs = (actor: number): number => history[observed.episode.requests[actor] ?? -1]?.time ?? clock.now();
-    return { ...observed, steps: steps.map((step) => ({ ...step, atNs: step.atNs - sentNs(step.actor) })) };
-  }
-
-  async #observeRace(group: Group, prepared: Prepared, play: () => Promise<Raced>): Promise<Observed> {
-    const { clock } = this.#stage;
-    await this.#look();
-    const beganNs = clock.now();
-    const { requests, order } = await play();
-    const durationMs = nsToMs(clock.now() - beganNs);
-    const outcome = this.#outcomeOf(prepared, new Map(requests.entries()), await this.#look());
-    const episode = { before: prepared.before, requests, order };
-    return { group, episode, outcome: { ...outcome, lateReaders: lateReadersIn(order) }, durationMs };
-  }
-
-  async #runSerially(group: Group, order: Order, delays: Delays = {}): Promise<void> {
-    const { beforeMs = 0, afterMs = SETTLE_MS, steps = [] } = delays;
-    const prepared = await this.#prepare(group);
-    await this.#look();
-    await this.#waiter.sleep(beforeMs);
-    const indexes = new Map<number, number>();
-    for (const place of order) {
-      const request = prepared.racing[place];
-      if (request === undefined) throw new RangeError(`the group ${group.name} has no request ${place}`);
-      const own = steps.filter(({ actor }) => actor === place);
-      await paced(this.#stage, own, () => {
-        const { index, outcome } = this.#stage.send(request);
-        indexes.set(place, index);
-        return outcome;
-      });
-      await this.#waiter.sleep(afterMs);
-    }
-    this.#host.referee.note(
-      [...indexes.values()].map((index, at) => ({
-        before: at === 0 ? prepared.before : [],
-        requests: [index],
-        order: [],
-      })),
-    );
-    this.#knownOf(group).model.add(order, this.#outcomeOf(prepared, indexes, await this.#look()));
-  }
-
-  async #prepare(group: Group): Promise<Prepared> {
-    if (this.#stage.isOver()) throw new Incomparable('the run ended before all were compared');
-    const { before, racing } = this.#groups.fresh(group, this.#ledger.nextNumber);
-    this.#host.spend?.(this.#knownOf(group).cost);
-    const indexes = await sendInTurn(this.#stage, before);
-    if (indexes === undefined) throw new Incomparable('a request before a serial order did not succeed');
-    return { before: indexes, racing };
-  }
-
-  #look(): Promise<readonly Change[]> {
-    this.#host.spend?.(this.#changes.cost);
-    return this.#changes.look();
-  }
-
-  /** `indexes` has the invocation for each place in the group. */
-  #outcomeOf({ before, racing }: Prepared, indexes: ReadonlyMap<number, number>, changes: readonly Change[]): Outcome {
-    const sentAt = (index: number): SentRequest => {
-      const sent = this.#ledger.requests.findLast(({ operation }) => operation === index);
-      if (sent === undefined) throw new RangeError(`event ${index} is no request`);
-      // It may still take effect. An answer that the target file does not list has no status either.
-      if (sent.status === undefined) throw new Incomparable(`${sent.name} got no answer that the target file lists`);
-      return sent;
-    };
-    const inputs = [...before.map(sentAt), ...racing.map(({ f, value }) => ({ name: f, inputs: value.inputs }))];
-    return this.#outcomes.of(inputs, new Map([...indexes].map(([place, index]) => [place, sentAt(index)])), changes);
+    for (const { path } of (await this.#player.idle(pauseMs)).facts.values()) this.#background.add(path);
   }
 }
-
-const fits = (nearest: Nearest | undefined): boolean => nearest?.differences.length === 0;
 
 const isLike = (a: Observed, b: Observed): boolean =>
   statusesOf(a.outcome) === statusesOf(b.outcome) && stringifyJson(a.episode.order) === stringifyJson(b.episode.order);
 
-const doubtIn = ({ doubt, hasSuccess }: Known): string | undefined =>
-  doubt ?? (hasSuccess ? undefined : 'no request succeeded');
+const doubtIn = ({ doubt, hasResult }: Known): string | undefined =>
+  doubt ?? (hasResult ? undefined : 'no request succeeded');

@@ -4,22 +4,32 @@ import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
 import type { Json, JsonObject } from '../../core/json.ts';
 import { shapesOf } from '../../workloads/api/shapes.ts';
 import type { Change } from './changes.ts';
-import { ordersFor, SerialModel } from './model.ts';
-import { lateReadersIn, Outcomes, unknownTables } from './outcome.ts';
+import type { TracedStep } from './interleaving.ts';
+import { isViolation, ordersFor, SerialModel } from './model.ts';
+import { Outcomes, unknownTables } from './outcome.ts';
 
-const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}' }, read: { request: 'GET /{{unique}}' } });
+const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}', unknown: 503 }, read: { request: 'GET /{{unique}}' } });
 
 type Said = readonly [status: number, body?: JsonObject];
 /** `n` is another number in each episode, and `inputs` are the unique numbers of the requests in their order. */
 type Script = (n: number, inputs: readonly number[]) => { answers?: readonly Said[]; changes?: readonly Change[] };
 
-/** The places at which the race differs. `serial` also gets how many requests run. */
+/** In `0 read a, 1 miss b`, request 0 reads a, and then request 1 tries to change b in vain. */
+const stepsOf = (text: string): readonly TracedStep[] =>
+  [...text.matchAll(/(\d) ((\w+) ([^,]+))/g)].map(([, request, label = '', verb, place = '']) => ({
+    request: Number(request),
+    label,
+    isEmpty: verb === 'miss',
+    access: { reads: new Set(verb === 'add' ? [] : [place]), writes: new Set(verb === 'read' ? [] : [place]) },
+  }));
+
+/** The places at which the race has a violation. `serial` also gets how many requests run. */
 function differences(
   serial: Script,
   raced: Script,
-  { ignore = {} as Ignored, name = 'write' } = {},
+  { ignore = {} as Ignored, name = 'write', steps = '' } = {},
 ): readonly string[] {
-  const outcomes = new Outcomes(SHAPES, ignore);
+  const outcomes = new Outcomes(SHAPES, ignore, new Set());
   let n = 0;
   const play = (script: Script, order: readonly number[]) => {
     n += 2;
@@ -33,11 +43,16 @@ function differences(
       const outcome = status < 300 ? 'ok' : status < 500 ? 'fail' : 'unknown';
       return [place, { name, status, outcome, ...(outcome === 'ok' && { body }) } as SentRequest] as const;
     });
-    return outcomes.of(all, new Map(sent), changes);
+    return outcomes.of({ all, sent: new Map(sent), changes, steps: stepsOf(steps) });
   };
   const [model, outcome] = [new SerialModel(new Set()), play(raced, [0, 1])];
   for (const order of [...ordersFor(outcome), ...ordersFor(outcome)]) model.add(order, play(serial, order));
-  return model.nearest(outcome)?.differences.map(({ place }) => place) ?? ['no order'];
+  return (
+    model
+      .nearest(outcome)
+      ?.differences.filter(isViolation)
+      .map(({ place }) => place) ?? ['no order']
+  );
 }
 
 const row = (name: string, before: Json | undefined, after?: Json): Change => ({ kind: 'table', name, before, after });
@@ -59,30 +74,21 @@ test('a second row differs, and ids and times do not', () => {
   expect(unknownTables({ tables: ['us*', 'bills', 'usres'] }, ['users', 'old.bills'])).toEqual(['usres']);
 });
 
-test.each([
-  ['audit_events', true],
-  ['public2.LoginLog', true],
-  ['user_sessions', true],
-  ['changelog', true],
-  ['catalog', false],
-  ['blogs', false],
-  ['session_seats', false],
-  ['blocks', false],
-])('the table %s is left out for its name: %s', (name, isLeftOut) => {
+test.each(['audit_events', 'public2.LoginLog', 'user_sessions', 'cache'])('the table %s is compared', (name) => {
   const found = differences(
     changing((n) => rows(name, n, 1)),
     changing((n) => rows(name, n, 2)),
   );
-  expect(found.length === 0).toBe(isLeftOut);
+  expect(found).toContain(`new rows of ${name}`);
 });
 
-test('a shared counter is compared by its change, and its version not at all', () => {
+test('a shared counter is compared by its change, whatever its name', () => {
   const add = (n: number, by: number, versions: number) => [
     row('totals', { sum: n, lockVersion: n }, { sum: n + by, lockVersion: n + versions }),
   ];
   const serial = changing((n) => add(n, 2, 2));
   const [retried, lost] = [changing((n) => add(n, 2, 3)), changing((n) => add(n, 1, 2))];
-  expect(differences(serial, retried)).toEqual([]);
+  expect(differences(serial, retried)).toEqual(['change of totals.lockVersion']);
   expect(differences(serial, lost)).toEqual(['change of totals.sum']);
   for (const field of ['sum', 'totals.sum'])
     expect(differences(serial, lost, { ignore: { fields: [field] } })).toEqual([]);
@@ -104,7 +110,7 @@ test('a list in Redis is compared by the inputs that it has, whatever its key', 
   expect(differences(whole, doubled, { ignore: { keys: ['cart:*'] } })).toEqual([]);
 });
 
-test.each([409, 500])('a request with %i may be left out, but only with its rows', (status) => {
+test.each([409, 503])('a request with %i may be left out, but only with its rows', (status) => {
   const serial = changing((n, { length }) => [...rows('orders', n, length), ...rows('items', n, length)]);
   const raced =
     (items: number): Script =>
@@ -113,12 +119,13 @@ test.each([409, 500])('a request with %i may be left out, but only with its rows
   expect(differences(serial, raced(2))).not.toEqual([]);
 });
 
-test('a 5xx may have happened, and a refusal may not', () => {
+test('a listed 5xx may have happened, a refusal may not, and another 5xx is an error', () => {
   const serial = changing((n, { length }) => rows('orders', n, length));
   const raced =
     (status: number): Script =>
     (n) => ({ answers: [[200], [status]], changes: rows('orders', n, 2) });
-  expect(differences(serial, raced(500))).toEqual([]);
+  expect(differences(serial, raced(503))).toEqual([]);
+  expect(differences(serial, raced(500))).toEqual(['status']);
   expect(differences(serial, raced(409))).not.toEqual([]);
 });
 
@@ -126,48 +133,56 @@ test('a rate limit may count a refused request', () => {
   const counted = (n: number, by: number) => [key('rate:all', `${n}`, `${n + by}`)];
   const serial = changing((n, { length }) => [...rows('orders', n, length), ...counted(n, length)]);
   const raced: Script = (n) => ({ answers: [[200], [409]], changes: [...rows('orders', n, 1), ...counted(n, 2)] });
-  expect(differences(serial, raced)).toEqual([]);
+  const won = '0 change rate:all, 0 change orders, 1 miss orders';
+  expect(differences(serial, raced, { steps: `1 change rate:all, 1 read orders, ${won}` })).toEqual([]);
+  // After a stale read, the same write is work that the refusal has not undone.
+  expect(differences(serial, raced, { steps: `1 read orders, 1 change rate:all, ${won}` })).not.toEqual([]);
 });
 
 test('a cache may be empty or filled twice, but not stale', () => {
-  const cached = (price: string) => changing((n) => [key(`cache:item:${n}`, undefined, price)]);
+  const cached = (price: string) => changing((n) => [{ ...key(`cache:item:${n}`, undefined, price), expires: true }]);
   expect(differences(cached('7'), () => ({}))).toEqual([]);
   expect(differences(cached('7'), cached('6'))).toEqual(['cache:item:* of new keys']);
   const [miss, hit]: readonly [Said, Said] = [
     [200, { from: 'db' }],
     [200, { from: 'cache' }],
   ];
-  expect(differences(answering(miss, hit), answering(miss, miss), { name: 'read' })).toEqual([]);
+  expect(differences(answering(miss, hit), answering(miss, miss), { steps: '0 read a, 1 read a' })).toEqual([]);
 });
 
 test('a write may answer with what its rival wrote, but two cannot both be the first', () => {
   const counts = (...all: readonly number[]) => answering(...all.map((items): Said => [200, { items }]));
-  expect(differences(counts(1, 2), counts(2, 2))).toEqual([]);
-  expect(differences(counts(1, 2), counts(1, 1))).toEqual(['body.items']);
+  const steps = '0 add a, 1 add a, 0 read a, 1 read a';
+  expect(differences(counts(1, 2), counts(2, 2), { steps })).toEqual([]);
+  expect(differences(counts(1, 2), counts(1, 1), { steps })).toEqual(['body.items']);
   expect(differences(counts(1, 2), counts(1, 1), { ignore: { fields: ['write.body.items'] } })).toEqual([]);
-  expect(differences(counts(1, 2), counts(2, 2), { name: 'read' })).toEqual(['body.items']);
+  expect(differences(counts(1, 2), counts(2, 2), { steps: '0 read a, 1 add a, 0 read a' })).toEqual(['body.items']);
   expect(differences(answering([200], [409]), answering([200], [200]))).toEqual(['status']);
   const ignore = { fields: ['write.status'] };
   expect(differences(answering([200], [409]), answering([200], [200]), { ignore })).toEqual([]);
 });
 
 test.each([
-  ['0 insert, 1 delete, 0 select', 'add', []],
-  ['0 HSET, 1 DEL, 0 HGETALL', 'add', []],
-  ['0 insert, 0 select, 1 delete', 'add', ['body.items']],
-  ['0 select, 1 delete, 0 select', 'add', ['body.items']],
-  ['0 insert, 1 select, 0 select', 'add', ['body.items']],
-  ['0 insert, 1 delete, 0 select', 'clear', ['body.items']],
+  ['0 add a, 1 change a, 0 read a', 'add', []],
+  ['0 add a, 0 read a, 1 change a', 'add', ['body.items']],
+  ['0 read a, 1 change a, 0 read a', 'add', ['body.items']],
+  ['0 add b, 0 read a, 1 change a, 0 read a', 'add', ['body.items']],
+  ['0 add a, 1 read a, 0 read a', 'add', ['body.items']],
+  ['0 add a, 1 change a, 0 read a', 'clear', ['body.items']],
 ])('after %s, an answer to %s that no serial order gives', (statements, name, expected) => {
   const outcomeOf = (items: number) => {
     const first = { name, status: 200, outcome: 'ok', body: { items } };
     const sent = [first, { ...first, name: 'clear', body: {} }] as unknown as readonly SentRequest[];
-    return new Outcomes(SHAPES, {}).of([], new Map(sent.entries()), []);
+    return new Outcomes(SHAPES, {}, new Set()).of({
+      all: [],
+      sent: new Map(sent.entries()),
+      changes: [],
+      steps: stepsOf(statements),
+    });
   };
-  const order = statements.split(', ').map((step) => ({ request: Number(step[0]), statement: `${step.slice(2)} t` }));
   const model = new SerialModel(new Set());
   model.add([0, 1], outcomeOf(2));
   model.add([1, 0], outcomeOf(1));
-  const nearest = model.nearest({ ...outcomeOf(0), lateReaders: lateReadersIn(order) });
-  expect(nearest?.differences.map(({ place }) => place)).toEqual(expected);
+  const nearest = model.nearest(outcomeOf(0));
+  expect(nearest?.differences.filter(isViolation).map(({ place }) => place)).toEqual(expected);
 });

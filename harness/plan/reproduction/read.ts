@@ -101,7 +101,8 @@ function episodesIn(reproduction: JsonReader): readonly Episode[] {
   const operations = reproduction.list('operations');
   let free = 0;
   return reproduction.list('episodes').map((fields) => {
-    fields.allowOnly('requests', 'order', 'kill');
+    fields.allowOnly('requests', 'order', 'kill', 'fromStart');
+    if (fields.has('fromStart') && fields.json('fromStart') !== true) throw fields.field('fromStart').error('true');
     const clients = new Set<number>();
     const requests = fields.list('requests').map((one, at) => {
       const place = one.asPlace(free, at === 0 ? operations.length - 1 : Math.min(free, operations.length - 1));
@@ -116,7 +117,12 @@ function episodesIn(reproduction: JsonReader): readonly Episode[] {
       step.allowOnly('request', 'statement');
       return { request: step.field('request').asPlace(0, requests.length - 1), statement: step.text('statement') };
     });
-    return { requests, order, ...(fields.has('kill') && { kill: killIn(fields.field('kill')) }) };
+    return {
+      requests,
+      order,
+      ...(fields.has('kill') && { kill: killIn(fields.field('kill')) }),
+      ...(fields.has('fromStart') && { fromStart: true as const }),
+    };
   });
 }
 

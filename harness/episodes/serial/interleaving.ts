@@ -1,0 +1,138 @@
+/**
+ * Answers questions about the statements of one race: who was interrupted, who lost and tried again, who filled a cache. A
+ * place is a table or a pattern of keys. It knows no values, and decides nothing.
+ */
+import type { RacedStep } from '../race.ts';
+
+export type TracedStep = RacedStep & { readonly label: string };
+
+interface Step {
+  readonly at: number;
+  readonly request: number;
+  readonly label: string;
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  /** It may read and write anything. */
+  readonly isOpaque: boolean;
+  /** It failed, or looked for something and found nothing. */
+  readonly hasMissed: boolean;
+  readonly hasFailed: boolean;
+}
+
+const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length > 0;
+const mayWrite = ({ writes, isOpaque }: Step): boolean => isOpaque || writes.length > 0;
+
+export class Interleaving {
+  readonly #steps: readonly Step[];
+
+  constructor(steps: readonly TracedStep[], placeOf: (name: string) => string) {
+    this.#steps = steps.map(({ request, label, access, error, isEmpty = false }, at) => {
+      const isOpaque = access === 'all';
+      const [reads, writes] = isOpaque ? [[], []] : [[...access.reads].map(placeOf), [...access.writes].map(placeOf)];
+      const hasFailed = error !== undefined;
+      const hasMissed = hasFailed || (isEmpty && (isOpaque || reads.length > 0));
+      return { at, request, label, reads, writes, isOpaque, hasMissed, hasFailed };
+    });
+  }
+
+  /** Whether it has statements, and none of them writes. */
+  get onlyReads(): boolean {
+    return this.#steps.length > 0 && !this.#steps.some(mayWrite);
+  }
+
+  writes(request: number): boolean {
+    return this.#of(request).some((step) => mayWrite(step) && !step.hasMissed);
+  }
+
+  /** Whether a statement of a rival came between two of its own. */
+  isInterrupted(request: number): boolean {
+    const own = this.#of(request);
+    return (own.at(-1)?.at ?? 0) - (own[0]?.at ?? 0) >= Math.max(1, own.length);
+  }
+
+  /** The numbers of the rivals' steps after which the data may have had another state while this request ran. */
+  cutsDuring(request: number): readonly number[] {
+    const own = this.#of(request);
+    const rivals = this.#steps.filter((step) => step.request !== request);
+    const countBefore = (step: Step | undefined): number => rivals.filter(({ at }) => at < (step?.at ?? 0)).length;
+    const [first, last] = [countBefore(own[0]), countBefore(own.at(-1))];
+    const afterWrites = rivals.flatMap((step, at) => (mayWrite(step) || !mayRead(step) ? [at + 1] : []));
+    return [first, ...afterWrites.filter((cut) => cut > first && cut <= last)].filter(
+      (cut) => cut > 0 && cut < rivals.length,
+    );
+  }
+
+  /** Whether it wrote, and then read after a write of a rival. */
+  readsLate(request: number): boolean {
+    const write = this.#of(request).find(mayWrite);
+    const rival = this.#steps.find((step) => step.request !== request && mayWrite(step));
+    return Boolean(
+      write && rival && this.#of(request).some((step) => mayRead(step) && step.at > Math.max(write.at, rival.at)),
+    );
+  }
+
+  /**
+   * Whether its late reads make the answer to its own write. A query that only notes its visit, and then reads other data
+   * with several statements, does not count: its answer can be skewed.
+   */
+  readsBack(request: number): boolean {
+    const own = this.#of(request);
+    const later = own.slice(own.findIndex(mayWrite) + 1).filter((step) => this.#isContested(step));
+    const rereads = ({ at, reads }: Step): boolean =>
+      own.some((step) => step.at < at && step.writes.some((place) => reads.includes(place)));
+    return this.readsLate(request) && (later.length <= 1 || later.some(rereads));
+  }
+
+  /** Whether it wrote this place before it looked at other data of its rivals, as a rate limit does. */
+  writesFirst(request: number, place: string): boolean {
+    const own = this.#of(request);
+    const at = own.findIndex(({ writes }) => writes.includes(place));
+    return at >= 0 && !own.slice(0, at + 1).some((step) => !mayWrite(step) && this.#isContested(step));
+  }
+
+  /** Whether it wrote this place after the last statement that can have told it that it has lost. */
+  writesAfterLoss(request: number, place: string): boolean {
+    const own = this.#of(request);
+    const loss = own.findLast(({ hasMissed }) => hasMissed) ?? own.findLast((step) => !mayWrite(step) && mayRead(step));
+    const after = own.filter(({ at }) => at > (loss?.at ?? -1));
+    const write = after.findLast(({ writes }) => writes.includes(place));
+    // Otherwise it has gone on with its work, and learnt of its loss only later.
+    const looksOn = (step: Step): boolean => !mayWrite(step) && this.#isContested(step) && !step.reads.includes(place);
+    return write !== undefined && !after.some((step) => step.at > write.at && looksOn(step));
+  }
+
+  /** For each write that missed and after which it began again: the places that it wrote in between. */
+  retriesOf(request: number): readonly (readonly string[])[] {
+    const own = this.#of(request);
+    return own.flatMap((step, at) => {
+      if (!step.hasFailed && !(step.hasMissed && mayWrite(step))) return [];
+      const [before, after] = [own.slice(0, at + 1), own.slice(at + 1)];
+      const again = after.findIndex((one) => mayRead(one) && before.some(({ label }) => label === one.label));
+      return again < 0 ? [] : [after.slice(0, again).flatMap(({ writes }) => writes)];
+    });
+  }
+
+  /** The places that it found empty, and wrote after a read of other data. */
+  filledBy(request: number): readonly string[] {
+    const own = this.#of(request);
+    const queries = own.filter((step) => !mayWrite(step));
+    const isFilled = (miss: Step, place: string): boolean => {
+      const source = queries.find(({ at, reads }) => at > miss.at && reads.some((other) => other !== place));
+      return source !== undefined && own.some(({ at, writes }) => at > source.at && writes.includes(place));
+    };
+    return queries.flatMap((step) => (step.hasMissed ? step.reads.filter((place) => isFilled(step, place)) : []));
+  }
+
+  #of(request: number): readonly Step[] {
+    return this.#steps.filter((step) => step.request === request);
+  }
+
+  /** Whether it may read what a rival writes. */
+  #isContested(step: Step): boolean {
+    const disturbs = (other: Step): boolean =>
+      other.isOpaque || step.isOpaque || other.writes.some((place) => step.reads.includes(place));
+    return (
+      mayRead(step) && this.#steps.some((other) => other.request !== step.request && mayWrite(other) && disturbs(other))
+    );
+  }
+}

@@ -1,0 +1,208 @@
+/** Plays races and serial orders on fresh objects, and observes their outcomes. It judges nothing. */
+import type { EpisodeStep, RecordedEpisode } from '../../../histories/episodes.ts';
+import { callsIn } from '../../../histories/outside-calls.ts';
+import type { SentRequest } from '../../../targets/api-definition.ts';
+import { nsToMs } from '../../core/time.ts';
+import { answerIn, Ledger } from '../../workloads/api/ledger.ts';
+import type { SerialCheck } from '../../workloads/workload.ts';
+import { Following } from '../following.ts';
+import { type Group, Groups } from '../groups.ts';
+import { type Habits, Race, type Raced } from '../race.ts';
+import type { Referee } from '../referee.ts';
+import { type Request, type Stage, sendInTurn, Waiter } from '../stage.ts';
+import { type Change, Changes } from './changes.ts';
+import type { Order } from './model.ts';
+import { type Observation, type Outcome, Outcomes, type Sent } from './outcome.ts';
+import { paced, type TimedStep, timing } from './pace.ts';
+import type { StartData } from './start-data.ts';
+
+/** Fresh objects, and the requests that race for them. */
+export interface Prepared {
+  /** The indexes of the invocations that made the objects. */
+  readonly before: readonly number[];
+  readonly racing: readonly Request[];
+}
+
+export interface Host {
+  readonly referee: Referee;
+  readonly habits: Habits;
+  readonly startData: StartData;
+  /** It knows which values are used up. */
+  readonly groups?: Groups;
+  /** How long work may go on after an answer. */
+  aftermathMs(): number;
+  /** In episodes. */
+  costOf?(episode: RecordedEpisode): number;
+}
+
+export interface Observed {
+  readonly group: Group;
+  readonly episode: RecordedEpisode;
+  readonly outcome: Outcome;
+  /** The messages of the statements that failed. */
+  readonly errors: readonly string[];
+  readonly durationMs: number;
+  /** Of a repetition. Each time is counted from the invocation of its request. */
+  readonly steps?: readonly TimedStep[];
+}
+
+/** How a serial order is slowed down: before its first request, after each, and at their statements. */
+export interface Delays {
+  readonly beforeMs?: number;
+  readonly afterMs?: number;
+  readonly steps?: readonly TimedStep[] | undefined;
+}
+
+/** Its message is a clause. */
+export class Incomparable extends Error {}
+
+/** For a write that a handler does not wait for. */
+const SETTLE_MS = 5;
+/** RFC 9110, section 9.2.1. */
+const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS', 'TRACE'];
+
+export class Player {
+  readonly changes: Changes;
+  readonly outcomes: Outcomes;
+  readonly groups: Groups;
+  /** What it has cost so far, in episodes. */
+  spent = 0;
+  readonly #stage: Stage;
+  readonly #host: Host;
+  readonly #ledger: Ledger;
+  readonly #waiter: Waiter;
+  /** Of one more run, in episodes. */
+  readonly #costs = new Map<Group, number>();
+  /** The length of the history at the last look. */
+  #seen = 0;
+
+  constructor(stage: Stage, check: SerialCheck, host: Host) {
+    this.#stage = stage;
+    this.#host = host;
+    this.#ledger = new Ledger(stage.history);
+    this.#waiter = new Waiter(stage.clock);
+    this.groups = host.groups ?? new Groups(stage.shapes, stage.random.fork('serial'));
+    this.changes = new Changes(stage.inspector, check.databases);
+    this.outcomes = new Outcomes(stage.shapes, check.ignore, this.changes.tables);
+  }
+
+  async race(group: Group, prepared: Prepared, play: () => Promise<Raced>): Promise<Observed> {
+    const { clock } = this.#stage;
+    await this.#look();
+    const beganNs = clock.now();
+    const raced = await play();
+    const { requests, order } = raced;
+    const durationMs = nsToMs(clock.now() - beganNs);
+    const observation = await this.#observe(prepared, new Map(requests.entries()));
+    // If all wait in vain, they wait for each other. A single one may have waited for the gate.
+    const unanswered = [...observation.sent.values()].filter(({ status }) => status === undefined);
+    const isDeadlock = unanswered.filter(({ outcome }) => outcome === 'unknown').length === requests.length;
+    if (unanswered[0] && !isDeadlock) throw new Incomparable(`${unanswered[0].name} got no answer`);
+    const steps = raced.steps.map((step, at) => ({ ...step, label: order[at]?.statement ?? '' }));
+    const errors = [...new Set(steps.flatMap(({ error }) => error?.message ?? []))];
+    const episode = { before: prepared.before, requests, order, ...(group.fromStart && { fromStart: true as const }) };
+    this.#costs.set(group, this.#host.costOf?.(episode) ?? 1);
+    return { group, episode, outcome: this.outcomes.of({ ...observation, steps }), errors, durationMs };
+  }
+
+  /** Plays this order of statements, and then waits. */
+  async follow(group: Group, order: readonly EpisodeStep[], pauseMs = 0): Promise<Observed> {
+    const prepared = await this.#prepare(group);
+    const known = { habits: this.#host.habits, footprints: { of: async () => 'all' as const } };
+    const { clock, history } = this.#stage;
+    const steps: TimedStep[] = [];
+    const chooser = timing(new Following(order), clock, steps);
+    const observed = await this.race(group, prepared, async () => {
+      const raced = await new Race(this.#stage, known, prepared.racing).run(chooser);
+      this.#host.referee.note([{ before: prepared.before, requests: raced.requests, order: raced.order }]);
+      await this.#waiter.sleep(pauseMs);
+      return raced;
+    });
+    const sentNs = (actor: number): number => history[observed.episode.requests[actor] ?? -1]?.time ?? clock.now();
+    return { ...observed, steps: steps.map((step) => ({ ...step, atNs: step.atNs - sentNs(step.actor) })) };
+  }
+
+  async serially(group: Group, order: Order, delays: Delays = {}): Promise<Outcome> {
+    const { beforeMs = 0, afterMs = SETTLE_MS, steps = [] } = delays;
+    const prepared = await this.#prepare(group);
+    await this.#look();
+    await this.#waiter.sleep(beforeMs);
+    const indexes = new Map<number, number>();
+    for (const place of order) {
+      const request = prepared.racing[place];
+      if (request === undefined) throw new RangeError(`the group ${group.name} has no request ${place}`);
+      const own = steps.filter(({ actor }) => actor === place);
+      await paced(this.#stage, own, () => {
+        const { index, outcome } = this.#stage.send(request);
+        indexes.set(place, index);
+        return outcome;
+      });
+      await this.#waiter.sleep(afterMs);
+    }
+    this.#host.referee.note(
+      [...indexes.values()].map((index, at) => ({
+        before: at === 0 ? prepared.before : [],
+        requests: [index],
+        order: [],
+      })),
+    );
+    const observation = await this.#observe(prepared, indexes);
+    const unclear = [...observation.sent.values()].find(({ status, isUnlisted }) => status === undefined || isUnlisted);
+    if (unclear !== undefined) throw new Incomparable(`${unclear.name} got no answer that the target file lists`);
+    return this.outcomes.of(observation);
+  }
+
+  /** `send` sends the one request of `prepared`. */
+  async alone(prepared: Prepared, send: () => Promise<unknown>): Promise<Outcome> {
+    await this.#look();
+    const index = this.#stage.history.length;
+    await send();
+    return this.outcomes.of(await this.#observe(prepared, new Map([[0, index]])));
+  }
+
+  /** What changes without a request. */
+  async idle(ms: number): Promise<Outcome> {
+    await this.#waiter.sleep(ms);
+    return this.outcomes.of({ all: [], sent: new Map(), changes: await this.#look() });
+  }
+
+  async #prepare(group: Group): Promise<Prepared> {
+    if (this.#stage.isOver()) throw new Incomparable('the run ended before all were compared');
+    if (group.fromStart) await this.#host.startData.restore();
+    const { before, racing } = this.groups.fresh(group, this.#ledger.nextNumber);
+    this.spent += this.#costs.get(group) ?? 1;
+    const indexes = await sendInTurn(this.#stage, before);
+    if (indexes === undefined) throw new Incomparable('a request before a serial order did not succeed');
+    return { before: indexes, racing };
+  }
+
+  async #look(): Promise<readonly Change[]> {
+    this.spent += this.changes.cost;
+    const stored = await this.changes.look();
+    const calls = callsIn(this.#stage.history.slice(this.#seen)).filter(({ outcome }) => outcome === 'ok');
+    this.#seen = this.#stage.history.length;
+    const made = calls.map(({ name, host, method = '', path, query, body, recipients, subject, text }): Change => {
+      const after = { path, query, body, recipients, subject, text };
+      return { kind: 'call', name: name ?? host, after, isSafe: SAFE_METHODS.includes(method) };
+    });
+    return [...stored, ...made];
+  }
+
+  /** `indexes` has the invocation for each place in the group. */
+  async #observe({ before, racing }: Prepared, indexes: ReadonlyMap<number, number>): Promise<Observation> {
+    const changes = await this.#look();
+    const own = racing.map(({ f, value }) => ({ name: f, inputs: value.inputs }));
+    const sent = new Map([...indexes].map(([place, index]) => [place, this.#sentAt(index)]));
+    return { all: [...before.map((index) => this.#sentAt(index)), ...own], sent, changes };
+  }
+
+  /** The ledger has no status for an answer that the target file does not list. */
+  #sentAt(index: number): SentRequest & Sent {
+    const sent = this.#ledger.requests.findLast(({ operation }) => operation === index);
+    if (sent === undefined) throw new RangeError(`event ${index} is no request`);
+    if (sent.status !== undefined) return sent;
+    const [call, ...later] = this.#stage.history.slice(index);
+    const status = answerIn(later.find(({ process }) => process === call?.process))?.status;
+    return status === undefined ? sent : { ...sent, status, isUnlisted: true };
+  }
+}

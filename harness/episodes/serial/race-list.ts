@@ -1,0 +1,121 @@
+/** Decides which differences are one race, and keeps each race once. */
+import type { RaceKind, SerialRace } from '../../../histories/episodes.ts';
+import { type Difference, isViolation, KINDS, kindOf, type Nearest } from './model.ts';
+import type { Observed } from './player.ts';
+import { EXACT } from './values.ts';
+
+interface Identity {
+  readonly kind: RaceKind;
+  readonly size: number;
+  /** The names of its requests, and of those among them that were interrupted. */
+  readonly names: readonly string[];
+  readonly victims: readonly string[];
+  /** Where the differences of its kind are, and where all of them are. */
+  readonly places: readonly string[];
+  readonly allPlaces: readonly string[];
+}
+
+const MAX_DIFFERENCES = 20;
+const MAX_TEXT = 120;
+
+const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort();
+const includesAll = (list: readonly string[], some: readonly string[]): boolean =>
+  some.every((one) => list.includes(one));
+const byKind = (a: { kind: RaceKind }, b: { kind: RaceKind }): number => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind);
+
+export class RaceList {
+  #entries: readonly (Identity & { readonly race: SerialRace })[] = [];
+
+  get violations(): readonly SerialRace[] {
+    return this.#entries.filter(isViolation).map(({ race }) => race);
+  }
+
+  get warnings(): readonly SerialRace[] {
+    return this.#entries.filter((entry) => !isViolation(entry)).map(({ race }) => race);
+  }
+
+  has(observed: Observed, differences: readonly Difference[]): boolean {
+    const identity = identityOf(observed, differences);
+    const related = this.#entries.filter((known) => isRelated(known, identity));
+    return isCovered(identity, related);
+  }
+
+  /** It replaces the races of the same requests that show only a part of it. */
+  add(observed: Observed, { order, differences }: Nearest, times: number): void {
+    if (this.has(observed, differences)) return;
+    const { group, episode, errors } = observed;
+    const identity = identityOf(observed, differences);
+    const { kind, names, places } = identity;
+    const short = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text);
+    const shown = telling(differences)
+      .slice(0, MAX_DIFFERENCES)
+      .map(({ request, place, raced, serial }) => ({
+        ...(request !== undefined && { request }),
+        place,
+        raced: short(raced),
+        serial: short(serial),
+      }));
+    const race: SerialRace = {
+      group: group.name,
+      requests: episode.requests,
+      nearest: order,
+      differences: shown,
+      times,
+      kind,
+      key: `${kind} of ${names.join(', ')}: ${places.join(', ')}`,
+      episode,
+      ...(errors.length > 0 && { errors }),
+    };
+    const isPart = (known: Identity): boolean =>
+      known.size >= identity.size && `${known.names}` === `${names}` && isCovered(known, [identity]);
+    this.#entries = [...this.#entries.filter((known) => !isPart(known)), { ...identity, race }].sort(byKind);
+  }
+}
+
+/** A request that loses updates loses those of each rival. And three requests also show the races of any two of them. */
+function isRelated(known: Identity, found: Identity): boolean {
+  if (`${known.names}` === `${found.names}`) return true;
+  const [victim = '', ...others] = known.victims;
+  if (known.size < found.size && includesAll(found.names, known.names)) return true;
+  return others.length === 0 && found.victims.includes(victim) && includesAll(known.places, found.places);
+}
+
+/** Wrong answers follow from damaged data. Damage at a further place, and an error, are races of their own. */
+function isCovered(found: Identity, related: readonly Identity[]): boolean {
+  const worse = related.filter((known) => byKind(known, found) <= 0);
+  const isDerived = found.kind !== 'data' && found.kind !== 'error';
+  const explains = ({ kind, size }: Identity): boolean =>
+    (isDerived || size < found.size) && (kind === 'data' || kind === found.kind);
+  if (worse.some(explains)) return true;
+  return includesAll(
+    worse.flatMap(({ allPlaces }) => allPlaces),
+    found.places,
+  );
+}
+
+const telling = (differences: readonly Difference[]): readonly Difference[] =>
+  differences
+    .filter(({ fact }) => !differences.some(({ id }) => id !== undefined && id === fact?.followsFrom))
+    .sort(byKind);
+
+function identityOf({ outcome: { answers, interleaving } }: Observed, differences: readonly Difference[]): Identity {
+  const kind = kindOf(differences);
+  if (kind === undefined) throw new RangeError('a race has no difference');
+  const nameOf = (request = -1): string => answers.get(request)?.name ?? '';
+  const placeOf = ({ kind, request, raced, fact }: Difference): string => {
+    // Who loses a deadlock depends on the order.
+    if (fact === undefined) return kind === 'error' ? raced : `answer to ${nameOf(request)}`;
+    if (fact.about !== 'changed' && fact.about !== 'delta') return fact.of;
+    const [column = ''] = /^\.[^.[]*/.exec(fact.path.replace(EXACT, '').slice(fact.of.length)) ?? [];
+    return `${fact.of}${column === '.length' ? '' : column}`;
+  };
+  const requests = [...answers.keys()];
+  return {
+    kind,
+    size: requests.length,
+    names: distinct(requests.map(nameOf)),
+    victims: distinct(requests.filter((request) => interleaving.isInterrupted(request)).map(nameOf)),
+    places: distinct(differences.filter((one) => one.kind === kind).map(placeOf)),
+    allPlaces: distinct(differences.filter((one) => isViolation(one) === isViolation({ kind })).map(placeOf)),
+  };
+}

@@ -1,0 +1,150 @@
+/** Tests the verdicts without rules on small backends with known races, also with other names and spellings. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { type RaceKind, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
+import { Sandbox } from '../../testing/cli.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
+import { reasonWithout } from '../../testing/sim/server/servers.ts';
+
+interface Case {
+  routes: object;
+  races: RaceKind[];
+  hasMore?: boolean;
+  warns?: RaceKind;
+  safeAt?: string;
+  group?: string;
+  error?: string;
+  hasRedis?: boolean;
+  isWide?: boolean;
+  replicas?: number;
+  request?: object;
+  fields?: object;
+}
+
+const FOLDER = fileURLToPath(new URL('../../testing/episodes/backends', import.meta.url));
+const { CASES }: { CASES: Record<string, Case> } = await import(join(FOLDER, 'cases.mjs'));
+const { renamed, SPELLINGS } = await import(join(FOLDER, 'variants.mjs'));
+const LEVELS = ['read committed', 'repeatable read', 'serializable'];
+const sandbox = new Sandbox();
+
+async function run(
+  name: string,
+  { level = 'read committed', names = {}, spelling = 'plain', method = 'POST', episodes = 100 } = {},
+) {
+  const { routes, hasRedis, replicas = 2, request, fields } = CASES[name] as Case;
+  const requestOf = (route: string) =>
+    route === 'open'
+      ? { request: 'POST /open' }
+      : { request: `${method} /${renamed(route, names)}/{{open.body.id}}`, fail: 409, ...request };
+  const schema = sandbox.write('schema.sql', renamed(readFileSync(join(FOLDER, 'schema.sql'), 'utf8'), names));
+  const target = {
+    name: 'backend',
+    services: {
+      db: { use: 'postgres', schema },
+      ...(hasRedis && { kv: 'redis' }),
+      api: { command: ['node', join(FOLDER, 'server.mjs')], replicas, port: 8080 },
+    },
+    environment: {
+      CASE: name,
+      LEVEL: level,
+      NAMES: JSON.stringify(names),
+      SPELLING: spelling,
+      DATABASE_URL: '{{db.url}}',
+      REDIS_URL: hasRedis && '{{kv.url}}',
+      PORT: '{{port}}',
+      HOST: '{{host}}',
+    },
+    requests: Object.fromEntries(Object.keys(routes).map((route) => [route, requestOf(route)])),
+    ...fields,
+  };
+  const file = sandbox.write('backend.json', JSON.stringify(target));
+  const { code, result } = await sandbox.json(`test --target ${file} --episodes ${episodes}`);
+  const lines = readFileSync(join(result.run ?? '', 'history.jsonl'), 'utf8')
+    .trim()
+    .split('\n');
+  const tried = triedIn(lines.map((line) => JSON.parse(line))) as TriedEpisodes;
+  const { races = [], warnings = [] } = tried.serial ?? {};
+  const why = JSON.stringify([
+    [...races, ...warnings].map(({ group, key, differences }) => [group, key, differences]),
+    tried.groups.filter(({ doubt }) => doubt),
+  ]);
+  return { code, folder: result.run, tried, races, warnings, why, kinds: races.map(({ kind }) => kind) };
+}
+
+const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
+describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
+  const plain = Object.entries(CASES).filter(([, { safeAt, isWide }]) => !safeAt && !isWide);
+
+  test.each(plain)('%s', inGate(/behind a harmless race|duplicate key|declined/), async (name, expected) => {
+    const { code, kinds, races, warnings, why } = await run(name);
+    expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
+    if (expected.warns)
+      expect(
+        warnings.map(({ kind }) => kind),
+        why,
+      ).toContain(expected.warns);
+    if (expected.group) expect(races[0]?.group).toBe(expected.group);
+    if (expected.error) expect(races[0]?.errors?.join()).toContain(expected.error);
+  });
+
+  const isolated = Object.entries(CASES).flatMap(([name, one]) =>
+    one.safeAt ? LEVELS.map((level) => [name, level, one] as const) : [],
+  );
+  test.each(isolated)('isolation: %s at %s', ONLY_IN_FULL_RUN, async (name, level, { races, safeAt = '', hasMore }) => {
+    const { code, kinds, why } = await run(name, { level, episodes: 60 });
+    const isSafe = LEVELS.indexOf(level) >= LEVELS.indexOf(safeAt);
+    expect([code, hasMore ? kinds.slice(0, 1) : kinds], why).toEqual(isSafe ? [0, []] : [1, races]);
+  });
+
+  const edges = plain.filter(([, { group }]) => group).map(([name]) => name);
+  test.each(edges)('replay: %s comes again in a new cluster', inGate(/first users/), async (name) => {
+    const { folder = '' } = await run(name, { episodes: 60 });
+    await sandbox.json(`shrink ${folder}`);
+    const { result } = await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`);
+    expect(result.checkers.serial?.valid).toBe(false);
+  });
+
+  // The new names are those that suggest logs, sessions, caches, counters and times.
+  test('no name, method or spelling changes a verdict', async () => {
+    const old =
+      'wallets payments marks visits notes slots balance mistakes ends touched state number amount took spent pay view deposit'.split(
+        ' ',
+      );
+    const suggestive =
+      `audit_log user_sessions history metrics locks cached rate_limits used_seconds failed_attempts revision
+      updated_at etag retries hits login denied elapsed_ms apples pears plums`.split(/\s+/);
+    const variants = fc.record({
+      name: fc.constantFrom(...plain.map(([name]) => name)),
+      words: fc.shuffledSubarray(suggestive, { minLength: old.length }),
+      spelling: fc.constantFrom(...Object.keys(SPELLINGS)),
+      method: fc.constantFrom('GET', 'POST', 'PUT'),
+    });
+    const examples = Object.keys(SPELLINGS).map((spelling) => ({
+      name: 'a check inside a function',
+      words: suggestive,
+      spelling,
+      method: 'POST',
+    }));
+    for (const { name, words, ...rest } of [
+      ...examples.slice(fewer(0, 5)),
+      ...fc.sample(fc.noBias(variants), fewer(25, 1)),
+    ]) {
+      const names = Object.fromEntries(old.map((word, at) => [word, words[at]]));
+      const { code, kinds, why } = await run(name, { names, ...rest });
+      const { races } = CASES[name] as Case;
+      expect.soft([code, kinds], `${name} ${JSON.stringify(rest)} ${why}`).toEqual([Math.min(1, races.length), races]);
+    }
+  });
+
+  test('the default budget begins each pair of 15 requests', ONLY_IN_FULL_RUN, async () => {
+    const { code, tried } = await run('fifteen requests', { episodes: 500 });
+    const pairs = tried.groups
+      .filter((group) => group.tried > 0)
+      .flatMap(({ name }) => /^\w+ and \w+/.exec(name) ?? []);
+    expect([code, new Set(pairs).size]).toEqual([0, (15 * 16) / 2]);
+    expect(tried.serial?.leftOut).toContainEqual({ place: 'wallets.touched', why: 'varies by itself' });
+  });
+});

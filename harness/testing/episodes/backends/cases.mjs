@@ -1,0 +1,428 @@
+// Small backends with known races (model-labelled). `races` has their kinds, and `warns` the kind of a warning that must
+// come. `safeAt` is the weakest isolation level without the race. Each object is a wallet with 100.
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const open = async ({ sql }) => ({ id: await sql('insert into wallets default values returning id') });
+const backend = (races, routes, rest) => ({ races, routes: { open, ...routes }, ...rest });
+const correct = (routes, rest) => backend([], routes, rest);
+const hasRedis = true;
+
+const balanceOf = (sql, id) => sql('select balance from wallets where id = $1', id);
+const addPayment = async (sql, id) => ({
+  payment: await sql('insert into payments (wallet) values ($1) returning id', id),
+});
+const top = async ({ sql, id }) => sql('update wallets set balance = balance + 1, touched = now() where id = $1', id);
+const debit = (sql, id) =>
+  sql('update wallets set balance = balance - 60 where id = $1 and balance >= 60 returning true', id);
+
+/** Right only under a lock, or at serializable. */
+async function spend(sql, id) {
+  const balance = await balanceOf(sql, id);
+  if (balance < 60) return [409];
+  await sql('update wallets set balance = $2 where id = $1', id, balance - 60);
+  return addPayment(sql, id);
+}
+
+/** Only a race makes it fail. */
+async function optimistic(sql, id, meanwhile) {
+  const version = await sql('select version from wallets where id = $1', id);
+  await meanwhile?.();
+  return sql(
+    'update wallets set balance = balance - 1, version = version + 1 where id = $1 and version = $2 returning true',
+    id,
+    version,
+  );
+}
+const tryOnce = async ({ sql, id }) => ((await optimistic(sql, id)) ? {} : [409]);
+
+async function deposit({ sql, id }) {
+  const balance = await balanceOf(sql, id);
+  return balance === undefined ? [409] : sql('update wallets set balance = $2 where id = $1', id, balance + 10);
+}
+
+async function mark({ sql, id }) {
+  if (!(await sql('select true from marks where wallet = $1', id))) await sql('insert into marks values ($1)', id);
+}
+
+async function audited({ sql, name, id }, route) {
+  const began = Date.now();
+  const answer = await route();
+  await sql(
+    'insert into notes (wallet, action, status, took) values ($1, $2, $3, $4)',
+    id,
+    name,
+    answer[0],
+    Date.now() - began,
+  );
+  return answer;
+}
+
+async function counted({ sql, id }, route) {
+  await sql(
+    'insert into visits values ($1, 1) on conflict (wallet) do update set amount = visits.amount + 1, touched = now()',
+    id,
+  );
+  return route();
+}
+
+const pending = async ({ sql, transaction, id }) => {
+  if (!(await sql("insert into marks values ($1, 'pending') on conflict do nothing returning true", id))) return [409];
+  await transaction(async (sql) => {
+    await debit(sql, id);
+    await sql("update marks set state = 'done' where wallet = $1", id);
+  });
+};
+
+const callProvider = async (id, headers) =>
+  (await fetch('http://pay.example/charges', { method: 'POST', headers, body: JSON.stringify({ id }) })).text();
+const charging = (races, headersOf) =>
+  backend(
+    races,
+    {
+      async pay({ sql, id }) {
+        if ((await balanceOf(sql, id)) < 60) return [409];
+        await callProvider(id, headersOf(id));
+        return (await debit(sql, id)) ? {} : [409];
+      },
+    },
+    { fields: { outside: { 'pay.example': { charge: { request: 'POST /charges', idempotencyKey: 'headers.key' } } } } },
+  );
+
+const watching = async (connection, { sql, id }) => {
+  await connection.watch(`spent:${id}`);
+  if (await connection.get(`spent:${id}`)) return connection.unwatch().then(() => [409]);
+  return (await connection.multi().set(`spent:${id}`, 60).exec()) ? addPayment(sql, id) : [409];
+};
+
+/** Each step is a transaction on the slots a = 5 and b = 7. */
+function slots(races, steps, rest) {
+  const inTransaction =
+    (step) =>
+    ({ transaction, id }) =>
+      transaction((sql) =>
+        step({
+          sql,
+          id,
+          read: (slot) => sql('select amount from slots where wallet = $1 and name = $2', id, slot),
+          write: (slot, to) => sql('update slots set amount = $3 where wallet = $1 and name = $2', id, slot, to),
+          add: (slot, by) => sql('update slots set amount = amount + $3 where wallet = $1 and name = $2', id, slot, by),
+          sum: () => sql('select sum(amount)::int from slots where wallet = $1', id),
+        }),
+      );
+  const make = `with made as (insert into wallets default values returning id)
+    insert into slots select id, name, amount from made, (values ('a', 5), ('b', 7)) v (name, amount) returning wallet`;
+  const routes = Object.fromEntries(Object.entries(steps).map(([name, step]) => [name, inTransaction(step)]));
+  return backend(races, { open: async ({ sql }) => ({ id: await sql(make) }), ...routes }, rest);
+}
+const move =
+  (from, to) =>
+  ({ add }) =>
+    add(from, -1).then(() => add(to, 1));
+const skewed = { move: move('b', 'a'), view: async ({ read }) => ({ a: await read('a'), b: await read('b') }) };
+const forBoth = (step) => ({ takeA: step('a'), takeB: step('b') });
+
+/** After Martin Kleppmann's Hermitage, and the examples of PostgreSQL's wiki on serializable isolation. */
+const ISOLATION = {
+  'write cycles': slots(
+    [],
+    {
+      low: ({ write }) => write('a', 1).then(() => write('b', 3)),
+      high: ({ write }) => write('a', 50).then(() => write('b', 52)),
+    },
+    { safeAt: 'read committed' },
+  ),
+  'intermediate reads': slots(
+    [],
+    {
+      change: ({ write }) => write('a', 99).then(() => write('a', 5)),
+      view: async ({ read }) => ({ a: await read('a') }),
+    },
+    { safeAt: 'read committed' },
+  ),
+  'a predicate that is read twice': slots(
+    ['answer'],
+    {
+      grow: ({ sql, id }) => sql("insert into slots values ($1, 'c', 9) on conflict do nothing", id),
+      view: async ({ sum }) => ({ first: await sum(), second: await sum() }),
+    },
+    { safeAt: 'repeatable read' },
+  ),
+  'a lost update in a transaction': slots(
+    ['data'],
+    { bump: async ({ read, write }) => write('a', (await read('a')) + 1) },
+    { safeAt: 'repeatable read' },
+  ),
+  'read skew': slots(['answer'], skewed, { safeAt: 'repeatable read' }),
+  'write skew': slots(
+    ['data'],
+    forBoth(
+      (slot) =>
+        async ({ sum, write }) =>
+          (await sum()) < 12 ? [409] : write(slot, 0),
+    ),
+    { safeAt: 'serializable', hasMore: true },
+  ),
+  'write skew on a predicate': slots(
+    ['data'],
+    {
+      claim: async ({ sql, sum, id }) =>
+        (await sum()) > 12 ? [409] : sql('insert into slots values ($1, gen_random_uuid(), 9)', id),
+    },
+    { safeAt: 'serializable' },
+  ),
+  'totals that miss each other': slots(
+    ['answer'],
+    forBoth(
+      (slot) =>
+        ({ add, sum }) =>
+          add(slot, -1).then(async () => ({ total: await sum() })),
+    ),
+    { safeAt: 'serializable' },
+  ),
+};
+
+const FAULTY = {
+  'a lost update': backend(['data'], { deposit }),
+  'a lost update with two rivals': backend(['data'], { deposit, top }),
+  'a lost update behind a harmless race': backend(['data', 'answer'], {
+    close: async ({ sql, id }) => ((await balanceOf(sql, id)) ? sql('delete from wallets where id = $1', id) : [409]),
+    deposit,
+  }),
+  'a lost update in Redis': backend(
+    ['data'],
+    {
+      deposit: async ({ redis, id }) =>
+        void (await redis('set', `spent:${id}`, Number(await redis('get', `spent:${id}`)) + 1, 'ex', 3600)),
+    },
+    { hasRedis },
+  ),
+  'a lost count of refusals': backend(['data'], {
+    async guess({ sql, id }) {
+      await sql(
+        'update wallets set mistakes = $2 where id = $1',
+        id,
+        1 + (await sql('select mistakes from wallets where id = $1', id)),
+      );
+      return [409];
+    },
+  }),
+  'a lost month': backend(['data'], {
+    async renew({ sql, id }) {
+      const ends = await sql('select ends::text from wallets where id = $1', id);
+      await sql("update wallets set ends = $2::timestamptz + interval '30 days' where id = $1", id, ends);
+    },
+  }),
+  'one number twice': backend(['data'], {
+    pay: async ({ sql }) =>
+      sql('insert into payments (number) values ($1)', await sql('select coalesce(max(number), 0) + 1 from payments')),
+  }),
+  'a check inside a function': backend(['data'], {
+    pay: async ({ sql, id }) => void (await sql('select settle($1)', id)),
+  }),
+  'two payouts into a table that nobody reads': backend(
+    ['data'],
+    { pay: ({ sql, id }) => spend(sql, id) },
+    { around: audited },
+  ),
+  'a payout before a refusal': backend(['data'], {
+    pay: async ({ sql, id }) => ((await optimistic(sql, id, () => addPayment(sql, id))) ? {} : [409]),
+  }),
+  'a payout in each attempt': backend(['data'], {
+    async pay({ sql, id }) {
+      while (!(await optimistic(sql, id, () => addPayment(sql, id))));
+    },
+  }),
+  'a duplicate key': backend(['error'], { mark }, { error: 'duplicate key' }),
+  'an unlisted status': backend(['error'], { mark: (tools) => mark(tools).catch(() => [400]) }),
+  'a deadlock': slots(['error'], { there: move('a', 'b'), back: move('b', 'a') }, { error: 'deadlock detected' }),
+  'read skew in a query that counts its visits': slots(['answer'], skewed, { around: counted }),
+  'a double charge': charging(['data'], () => ({})),
+  'an overdraft at the fourth payment': backend(
+    ['data'],
+    {
+      pay: async ({ sql, id }) =>
+        (await balanceOf(sql, id)) < 25 ? [409] : sql('update wallets set balance = balance - 25 where id = $1', id),
+    },
+    { group: 'pay and pay at the limit' },
+  ),
+  'the last item of a shared stock': backend(
+    ['data'],
+    {
+      buy: async ({ sql }) =>
+        (await sql('select amount from stock')) < 1 ? [409] : sql('update stock set amount = amount - 1'),
+    },
+    { group: 'buy and buy at the limit' },
+  ),
+  'two first users': backend(
+    ['data'],
+    {
+      enrol: async ({ sql }) =>
+        sql('insert into members (leads) values ($1)', await sql('select count(*) = 0 from members')),
+    },
+    { group: 'enrol and enrol on the first data' },
+  ),
+  'WATCH on a shared connection': backend(
+    ['data'],
+    { pay: (tools) => watching(tools.client, tools) },
+    { hasRedis, replicas: 3, group: 'pay and pay on one replica' },
+  ),
+};
+
+const CORRECT = {
+  'an advisory lock': correct({
+    pay: ({ transaction, id }) =>
+      transaction((sql) => sql('select pg_advisory_xact_lock($1)', id).then(() => spend(sql, id))),
+  }),
+  'serializable with retries': correct(
+    {
+      async pay({ transaction, id }) {
+        for (;;) {
+          const result = await transaction((sql) => spend(sql, id), 'serializable');
+          if (!result[1]?.isConflict) return result;
+        }
+      },
+    },
+    { around: audited },
+  ),
+  'an upsert': correct({
+    async mark({ sql, id }) {
+      const amount = await sql(
+        'insert into marks (wallet, amount) values ($1, 1) on conflict (wallet) do update set amount = marks.amount + 1 returning amount',
+        id,
+      );
+      return [amount === 1 ? 201 : 200, { amount }];
+    },
+  }),
+  'a lock in Redis': correct(
+    {
+      async pay({ sql, redis, id }) {
+        while (!(await redis('set', `spent:${id}`, 1, 'px', 30_000, 'nx'))) await sleep(50);
+        return spend(sql, id).finally(() => redis('del', `spent:${id}`));
+      },
+    },
+    { hasRedis },
+  ),
+  'WATCH on a connection of its own': correct(
+    {
+      pay(tools) {
+        const own = tools.client.duplicate();
+        return watching(own, tools).finally(() => own.disconnect());
+      },
+    },
+    { hasRedis },
+  ),
+  'an outbox': correct(
+    {
+      pay: ({ transaction, id }) =>
+        transaction(async (sql) => ((await debit(sql, id)) ? sql('insert into marks values ($1)', id) : [409])),
+    },
+    {
+      start: ({ sql }) =>
+        setInterval(
+          () =>
+            sql(
+              'with due as (delete from marks returning wallet) insert into payments (wallet) select wallet from due',
+            ).catch(console.error),
+          200,
+        ),
+    },
+  ),
+  'a listed error': correct({ mark }, { request: { unknown: 500 } }),
+  'a charge with an idempotency key': charging([], (id) => ({ key: `wallet-${id}` })),
+  'a pending state': correct(
+    {
+      pay: pending,
+      async view({ sql, id }) {
+        const state = (await sql('select state from marks where wallet = $1', id)) ?? 'none';
+        return { state, version: await sql('select version from wallets where id = $1', id) };
+      },
+    },
+    { warns: 'intermediate' },
+  ),
+  'a declined payment': correct(
+    {
+      async pay({ sql, id }) {
+        if ((await balanceOf(sql, id)) < 60) return [409];
+        const payment = await sql("insert into payments (wallet, state) values ($1, 'pending') returning id", id);
+        const isPaid = await debit(sql, id);
+        await sql('update payments set state = $2 where id = $1', payment, isPaid ? 'done' : 'declined');
+        return isPaid ? { payment } : [409];
+      },
+    },
+    { warns: 'record' },
+  ),
+  'an audit of a conflict': correct({ pay: tryOnce }, { around: audited, warns: 'record' }),
+  'a session that counts its requests': correct({ pay: tryOnce }, { around: counted, warns: 'record' }),
+  'a rate limit in Redis': correct(
+    {
+      pay: (tools) => tools.redis('incr', 'spent').then(() => tryOnce(tools)),
+    },
+    { hasRedis, warns: 'record' },
+  ),
+  'a count of attempts in the same row': correct(
+    {
+      pay: (tools) =>
+        tools.sql('update wallets set mistakes = mistakes + 1 where id = $1', tools.id).then(() => tryOnce(tools)),
+    },
+    { warns: 'record' },
+  ),
+  'an audit of retries': correct(
+    {
+      async pay({ sql, id }) {
+        let number = 1;
+        for (; !(await optimistic(sql, id)); number++)
+          await sql("insert into notes (wallet, action) values ($1, 'retry')", id);
+        await sql('insert into payments (wallet, number) values ($1, $2)', id, number);
+        return { number };
+      },
+    },
+    { warns: 'record' },
+  ),
+  'a cache that counts its hits': correct(
+    {
+      async view({ sql, redis, id }) {
+        const known = await redis('get', `spent:${id}`);
+        await redis('incr', known === null ? 'mistakes' : 'visits');
+        const balance = Number(known ?? (await balanceOf(sql, id)));
+        if (known === null) await redis('set', `spent:${id}`, balance);
+        return { balance, state: known === null ? 'miss' : 'hit' };
+      },
+    },
+    { hasRedis, warns: 'record' },
+  ),
+  'a cache in a table': correct(
+    {
+      async view({ sql, id }) {
+        const known = await sql('select amount from visits where wallet = $1', id);
+        const balance = known ?? (await balanceOf(sql, id));
+        if (known === undefined) await sql('insert into visits values ($1, $2) on conflict do nothing', id, balance);
+        return { balance, state: known !== undefined };
+      },
+      clear: ({ sql, id }) => sql('delete from visits where wallet = $1', id),
+    },
+    { around: audited, warns: 'record' },
+  ),
+  'a cart that reads its answer': correct({
+    pay: ({ sql, id }) =>
+      addPayment(sql, id).then(async () => ({
+        amount: await sql('select count(*) from payments where wallet = $1', id),
+      })),
+    clear: ({ sql, id }) => sql('delete from payments where wallet = $1', id),
+  }),
+  'a cart in Redis': correct(
+    {
+      pay: ({ redis, id }) =>
+        redis('rpush', `spent:${id}`, 'pen').then(async () => ({ amount: await redis('llen', `spent:${id}`) })),
+      clear: async ({ redis, id }) => void (await redis('del', `spent:${id}`)),
+    },
+    { hasRedis },
+  ),
+};
+
+/** All 15 requests write one row before their work. */
+const WIDE = correct(Object.fromEntries([...'abcdefghijklmn'].map((letter) => [`top_${letter}`, top])), {
+  around: counted,
+  isWide: true,
+});
+
+export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE };
