@@ -2,7 +2,7 @@
  * The built-in services `postgres`, `redis` and `valkey`: the commands that they stand for, and their set-up. They
  * are ordinary commands, so every environment runs them as it runs those of a user.
  */
-import { readFileSync } from 'node:fs';
+import type { Client, Connection } from 'pg';
 import type { DatabaseService, Deployment } from '../../targets/definition.ts';
 import type { DatabaseName } from '../../targets/named-service.ts';
 import { POSTGRES, trustedAddresses } from '../../targets/postgres/cluster.ts';
@@ -11,7 +11,8 @@ import { REDIS } from '../../targets/redis/cluster.ts';
 import type { Binary, Endpoint } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { loginOf } from '../placeholders/named-services.ts';
-import { withoutUndoing } from './schema-files.ts';
+import { readSchemaFile } from './schema-files.ts';
+import { isDump, obstacleIn, partsOf, type SchemaPart } from './schema-parts.ts';
 import { textOf } from './user-code.ts';
 
 export const databaseDeployment = (service: DatabaseService): Deployment =>
@@ -113,8 +114,7 @@ export async function setUpPostgres(name: string, service: DatabaseService, serv
   const endpoint = { ...server, user };
   const create = (one: string) =>
     withConnection(endpoint, SCHEMA_TIMEOUT_MS, async (db) => {
-      const { rowCount } = await db.query('select from pg_database where datname = $1', [one]);
-      if (rowCount === 0) await db.query(`create database ${db.escapeIdentifier(one)}`);
+      if (!(await hasDatabase(db, one))) await db.query(`create database ${db.escapeIdentifier(one)}`);
     });
   let what = 'set-up';
   try {
@@ -126,9 +126,12 @@ export async function setUpPostgres(name: string, service: DatabaseService, serv
     if (database !== 'postgres') await create(database);
     what = 'schema';
     for (const file of [service.schema ?? []].flat()) {
-      for (const part of partsOf(file, database)) {
+      const text = readSchemaFile(file);
+      const obstacle = obstacleIn(text);
+      if (obstacle !== undefined) throw new Error(`${file}:${obstacle.line}: ${obstacle.text}`);
+      for (const part of partsOf(text, database)) {
         if (others.includes(part.database)) await create(part.database);
-        await runPart(endpoint, part);
+        await runPart(endpoint, { ...part, file }, isDump(text) ? restore : send);
       }
     }
     // Last, because the schema may create them, with another owner.
@@ -138,52 +141,67 @@ export async function setUpPostgres(name: string, service: DatabaseService, serv
   }
 }
 
-/** Statements of a schema file that run as one transaction. */
-interface SchemaPart {
-  readonly file: string;
-  readonly line: number;
-  readonly database: string;
-  readonly sql: string;
-}
-
-/** The command of psql that changes the database. */
-export const CONNECT = /^\\c(?:onnect)?[ \t]+"?([\w.-]+)"?[ \t;]*$/m;
-/** Comments and quoted texts, which are skipped, and the statement that no transaction may contain. */
-const DIVIDER = new RegExp(
-  String.raw`--.*|/\*[^]*?\*/|\bE'(?:\\[^]|[^'\\])*'|'[^']*'|"[^"]*"|(\$\w*\$)[^]*?\1|${CONNECT.source}|(?<=(?:^|;)[ \t]*)(create\s+database\s[^;]*;?)`,
-  'gim',
-);
-
-function* partsOf(file: string, first: string): Generator<SchemaPart> {
-  // pg_dump writes these commands of psql around every dump.
-  const text = withoutUndoing(readFileSync(file, 'utf8').replaceAll(/^\uFEFF?\\(?:un)?restrict .*$|^\uFEFF/gm, ''));
-  let [database, from] = [first, 0];
-  const partUpTo = (end: number): SchemaPart => {
-    const part = { file, line: text.slice(0, from).split('\n').length, database, sql: text.slice(from, end) };
-    from = end;
-    return part;
-  };
-  for (const { 0: all, 2: next, 3: creation, index } of text.matchAll(DIVIDER)) {
-    if (next === undefined && creation === undefined) continue;
-    yield partUpTo(index);
-    const divider = partUpTo(index + all.length);
-    if (next === undefined) yield divider;
-    else database = next;
-  }
-  yield partUpTo(text.length);
-}
+const hasDatabase = async (db: Client, name: string): Promise<boolean> =>
+  (await db.query('select from pg_database where datname = $1', [name])).rowCount !== 0;
 
 /** Its error has the line of the mistake, if the server names one. */
-async function runPart(endpoint: Endpoint, { file, line, database, sql }: SchemaPart): Promise<void> {
+async function runPart(
+  endpoint: Endpoint,
+  part: SchemaPart & { readonly file: string },
+  run: typeof send,
+): Promise<void> {
+  const { file, line, database, sql } = part;
   if (sql.trim() === '') return;
   try {
-    await withConnection(endpoint, SCHEMA_TIMEOUT_MS, (db) => db.query(sql), { database });
+    await withConnection(endpoint, SCHEMA_TIMEOUT_MS, (db) => run(db, part), { database });
   } catch (error) {
-    // The number of the character at which the server has found the mistake, from 1.
-    const { position } = Object(error) as { readonly position?: string };
+    // `position` is the number of the character at which the server has found the mistake, from 1.
+    const { position, lineOfRow } = Object(error) as { readonly position?: string; readonly lineOfRow?: number };
     const below = [...sql].slice(0, Number(position)).filter((character) => character === '\n').length;
-    // `pg` refuses COPY FROM STDIN with these words.
-    const text = textOf(error).replace('No source stream defined', 'write INSERT statements');
-    throw new Error(`${file}${position === undefined ? '' : `:${line + below}`}: ${text}`);
+    const at = position === undefined ? lineOfRow : line + below;
+    throw new Error(`${file}${at === undefined ? '' : `:${at}`}: ${textOf(error)}`);
   }
+}
+
+/** A dump names owners and grantees, and does not create them. The server says which one it lacks. */
+async function restore(db: Client, part: SchemaPart): Promise<void> {
+  if (part.creates !== undefined && (await hasDatabase(db, part.creates))) return;
+  try {
+    await send(db, part);
+  } catch (error) {
+    const [, role] = /^role "(.*)" does not exist$/s.exec(Object(error).message) ?? [];
+    if (role === undefined) throw error;
+    await db.query(`create role ${db.escapeIdentifier(role)} login`);
+    await restore(db, part);
+  }
+}
+
+/** The methods with which `pg` lets a query answer COPY. Its types lack them. */
+interface Copying extends Connection {
+  sendCopyFromChunk(bytes: Buffer): void;
+  endCopyFrom(): void;
+  sendCopyFail(reason: string): void;
+}
+
+async function send(db: Client, { sql, copies }: SchemaPart): Promise<void> {
+  if (copies.length === 0) return void (await db.query(sql));
+  // Not imported, because the simulation does not wait for a module.
+  const { Query } = db.constructor as unknown as Pick<typeof import('pg'), 'Query'>;
+  let asked = 0;
+  function handleCopyInResponse(connection: Copying): void {
+    const copy = copies[asked++];
+    if (copy === undefined) connection.sendCopyFail('begin each COPY in a line of its own');
+    else {
+      connection.sendCopyFromChunk(Buffer.from(copy.rows));
+      connection.endCopyFrom();
+    }
+  }
+  await new Promise<void>((resolve, reject) => {
+    const query = new Query(sql, (error) => {
+      if (!error) return resolve();
+      const [[, row] = [], copy] = [/^COPY .*?, line (\d+)/.exec(Object(error).where) ?? [], copies[asked - 1]];
+      reject(Object.assign(error, row && copy && { lineOfRow: copy.line + Number(row) - 1 }));
+    });
+    db.query(Object.assign(query, { handleCopyInResponse }));
+  });
 }

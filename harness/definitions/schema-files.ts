@@ -1,6 +1,8 @@
 /** Reads `schema` as the tools for migrations in plain SQL do: the files of a folder in their order, without what undoes them. */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { FileTextDecoder } from '../../histories/runs/text-decoder.ts';
+import { isDump } from './schema-parts.ts';
 
 /** `1.undo.sql` of Postgrator, and `U1__a.sql` of Flyway. */
 const UNDOING_FILE = /(?:^|\/)(?:\d+\.undo\.|U[\d._]+__)[^/]*$/;
@@ -17,6 +19,16 @@ export function sqlFilesAt(path: string): readonly string[] {
     .filter((name, _index, all) => name.endsWith('.sql') && !isUndoing(name, all))
     .sort((a, b) => isRepeatable(a) - isRepeatable(b) || a.localeCompare(b, 'en', { numeric: true }))
     .map((name) => join(path, name));
+}
+
+/** Throws if it is a dump whose letters would be misread. */
+export function readSchemaFile(file: string): string {
+  const decoder = new FileTextDecoder();
+  const text = decoder.decode(readFileSync(file)) + decoder.decode();
+  if (!isDump(text)) return withoutUndoing(text);
+  const [, encoding = 'UTF8'] = /^SET client_encoding = '(\w+)';/m.exec(text) ?? [];
+  if (decoder.warning === undefined || ['UTF8', 'LATIN1'].includes(encoding)) return text;
+  throw new Error(`${file}: schema cannot read the encoding ${encoding}: run pg_dump with --encoding UTF8`);
 }
 
 /** The marks of dbmate, goose, sql-migrate and node-pg-migrate. */

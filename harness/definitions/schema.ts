@@ -389,7 +389,7 @@ const databaseService = strictFields({
     .union([nonEmptyText, z.array(nonEmptyText)], { error: 'expected a file of SQL, or a list of them' })
     .optional()
     .describe(
-      "For postgres: files of plain SQL, or folders of migrations in SQL, that run first; paths begin at the target file. The SQL runs as one transaction, which only `create database` and `\\connect NAME` divide. The files of a folder run in the order of their numbers, without a `*.down.sql` beside an `*.up.sql`, and without parts such as `-- migrate:down` and `-- +goose Down`. The tool's own table of versions is not written.",
+      "For postgres: files of plain SQL such as the output of pg_dump, or folders of migrations in SQL, that run first; paths begin at the target file. The SQL runs as one transaction, which only `create database` and `\\connect NAME` divide. The files of a folder run in the order of their numbers, without a `*.down.sql` beside an `*.up.sql`, and without parts such as `-- migrate:down` and `-- +goose Down`. The tool's own table of versions is not written.",
     ),
   replicas: replicas.describe('For redis and valkey: the number of independent servers.'),
   image: nonEmptyText.optional().describe('The image for --env docker, in place of the official one.'),

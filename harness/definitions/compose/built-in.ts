@@ -4,7 +4,8 @@ import { basename, join, posix } from 'node:path';
 import type { DatabaseService } from '../../../targets/definition.ts';
 import type { DatabaseName } from '../../../targets/named-service.ts';
 import { isFile } from '../../environments/executables.ts';
-import { CONNECT, FIXED_OPTIONS } from '../databases.ts';
+import { FIXED_OPTIONS } from '../databases.ts';
+import { obstacleIn } from '../schema-parts.ts';
 import { isPostgresName } from '../service-checks.ts';
 import { isFolder } from './command.ts';
 import { type Container, filesOf, imageNameOf } from './container.ts';
@@ -164,15 +165,8 @@ async function schemaOf(container: Container, { note, read }: Reader): Promise<R
     }
     const [file, text] = await read(path, 'schema file', MAX_SCHEMA_BYTES);
     files.set(path, text);
-    const index = text
-      .split(/\r?\n/)
-      .findIndex((line) => /^\\(?!(?:un)?restrict)[a-z.]/.test(line) && !CONNECT.test(line));
-    if (index < 0) continue;
-    note(
-      { place: `${file}:${index + 1}` },
-      'schema cannot run this command of psql: replace it by plain SQL',
-      'missing',
-    );
+    const obstacle = obstacleIn(text);
+    if (obstacle !== undefined) note({ place: `${file}:${obstacle.line}` }, obstacle.text, 'missing');
   }
   return files;
 }

@@ -193,7 +193,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // user code.
   /^harness\/definitions\/(?:load|code-hash|user-code|questions)\.ts$/,
   // Reads the schema file of the built-in service postgres.
-  /^harness\/definitions\/(?:databases|schema-files)\.ts$/,
+  /^harness\/definitions\/schema-files\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
   /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
   // Checks the program of `harness maelstrom test`, and writes its target file.
