@@ -428,6 +428,30 @@ describe('a start script', () => {
     });
   });
 
+  test('keeps the path of a variable that is left out, lists it, and migrates once', async () => {
+    const script = 'python shop.py migrate --ini $SHOP_INI && python shop.py start --ini $SHOP_INI $MORE --port 80';
+    const { text, services } = await started('', `ENV SHOP_INI=/etc/shop/shop.ini\nCMD ["sh", "-c", "${script}"]`);
+    expect(services).toMatchObject({
+      'api-migrate': { command: 'python shop.py migrate --ini /etc/shop/shop.ini', once: true },
+      api: { command: 'python shop.py start --ini /etc/shop/shop.ini --port {{port}}', dependsOn: ['api-migrate'] },
+    });
+    expect(text).toMatch(/\$MORE is empty.*Missing before it runs:.*its command has \/etc\/shop\/shop.ini/s);
+  });
+
+  test('has the paths of options translated or listed, and a URL of SQLite listed', async () => {
+    const { text, services } = await started(
+      'node api.js --chdir=/app --log=/var/log/a --base /v1',
+      'ENV DB=sqlite:////data/db.sqlite3\nCMD ["/opt/start.sh"]',
+    );
+    expect(services.api.command).toBe('node api.js --chdir=. --log=/var/log/a --base /v1');
+    expect(
+      text
+        .split('Missing before it runs:')[1]
+        ?.match(/DB names a path|has \S+/g)
+        ?.sort(),
+    ).toEqual(['DB names a path', 'has --log=/var/log/a,']);
+  });
+
   test('that is only in the image is missing, as packages are', async () => {
     const { text } = await started('', 'CMD ["/srv/run"]', {
       'package.json': '{ "dependencies": { "not-there": "1" } }',

@@ -128,11 +128,27 @@ export function localSteps(words: readonly string[], around: Surroundings): Step
   if (name.startsWith('/') && !SYSTEM_FOLDER.test(name)) {
     around.note(`${name} is a path in the image, and no COPY leads back to it: change command`, 'missing');
   }
+  for (const word of parameters.filter((one) => isContainerPath(one.replace(OPTION, ''), around))) {
+    around.note(`its command has ${word}, a path of the container that no COPY leads back to: change it`, 'missing');
+  }
   return [[...(ASSIGNMENT.test(name) ? ['env'] : []), name.replace(SYSTEM_FOLDER, ''), ...parameters]];
 }
 
+const OPTION = /^-[\w.-]+=(?=\/)/;
+const FILE_FOLDERS = ['/etc', '/var', '/opt', '/srv', '/usr', '/run', '/home', '/root', '/mnt', '/data'];
+
+/** A text such as `/api` may be the path of a URL, so it counts only in a folder that the container is known to have. */
+export const isContainerPath = (text: string, { directory, files }: Source): boolean =>
+  !SYSTEM_FOLDER.test(text) &&
+  [...FILE_FOLDERS, directory, ...files.map(({ to }) => to)].some(
+    (folder) => folder !== '/' && `${text}/`.startsWith(posix.join(folder, '/')),
+  );
+
 function localPath(word: string, around: Surroundings): string {
+  const [option] = OPTION.exec(word) ?? [];
+  if (option !== undefined) return option + localPath(word.slice(option.length), around);
   if (!word.startsWith('/')) return word;
+  if (word === around.directory && word !== '/') return '.';
   const file = fileAt(word, around);
   if (file !== undefined) return relative(around.folder, file).replace(/^(?!\.\.\/)/, './');
   const inside = `${around.directory.replace(/\/$/, '')}/`;
@@ -180,10 +196,11 @@ function scriptSteps(text: string, parameters: readonly string[], around: Surrou
   const { depth = 0, directory } = around;
   if (depth > MAX_DEPTH) return 'scripts that call each other';
   try {
-    const { commands, exported, waits } = scriptOf(text, parameters, { PWD: directory, ...around.environment });
+    const { commands, exported, waits, unset } = scriptOf(text, parameters, { PWD: directory, ...around.environment });
     const moves = commands.filter(([first]) => first === 'cd');
     if (moves.some(([, to = '/']) => posix.resolve(directory, to) !== directory)) return 'cd';
     if (waits) around.note(`a loop of its script ${NO_WAIT}`);
+    for (const name of unset) around.note(`$${name} is empty in its command; add its value if the base image sets it`);
     around.exported(exported);
     const inner = { ...around, environment: { ...around.environment, ...exported }, depth: depth + 1 };
     return commands.filter((words) => !moves.includes(words)).flatMap((words) => localSteps(words, inner));

@@ -10,7 +10,7 @@ import type { Peer } from './addresses.ts';
 import { isFolder, scriptNameIn, scriptsIn } from './command.ts';
 import { type Container, filesOf, imageNameOf } from './container.ts';
 import type { Note } from './entry.ts';
-import { type Own, stepBefore, type Translated } from './own-service.ts';
+import { MIGRATES, type Own, stepBefore, type Translated } from './own-service.ts';
 
 /** The field `schema` of the database. */
 interface Tables {
@@ -44,13 +44,11 @@ export const withoutSqlTools = (containers: readonly Container[], tables: Tables
     return false;
   });
 
-export const MIGRATES = /migrat|alembic/i;
-
 /** Many Compose files leave the migrations to a command in the README. Without them, each request fails. */
 export function addMigration(kept: Map<Own, Translated>, { database, add }: Tables, note: Note): void {
   const isPrepared = [...kept].some(
     ([{ container }, { service, before }]) =>
-      service.once || before.length > 0 || MIGRATES.test(`${container.name} ${service.prepare} ${service.command}`),
+      service.once || before.length > 0 || MIGRATES.test(`${container.name} ${service.command}`),
   );
   for (const [own, { service }] of isPrepared ? [] : kept) {
     const { container, source, addresses } = own;

@@ -8,7 +8,7 @@ import { canExecute } from '../../environments/executables.ts';
 import { lacksPackages, nodeStepsOf } from '../../environments/launch/node-steps.ts';
 import { inProject } from '../../environments/launch/project.ts';
 import { type Addresses, type Peer, portName } from './addresses.ts';
-import { localSteps, type Source, startOf, textsIn } from './command.ts';
+import { isContainerPath, localSteps, type Source, startOf, textsIn } from './command.ts';
 import type { Listener } from './ports.ts';
 import type { Project } from './project.ts';
 import type { Variable } from './variables.ts';
@@ -24,6 +24,8 @@ const hasBraces = (text: string): boolean => text.replaceAll(SECRET, '').include
 
 /** Compose sets no limit, and a migration that compiles TypeScript first may need longer than the default. */
 const STEP_SECONDS = 300;
+
+export const MIGRATES = /migrat|alembic/i;
 
 export interface Translated {
   readonly service: OwnService;
@@ -88,6 +90,8 @@ export function stepBefore(
   };
 }
 
+const FILE_URL = /^(?:jdbc:)?(?:sqlite[\w+]*|file):/i;
+
 function environmentOf({ container, source, addresses }: Own, { note }: Project): { [name: string]: string } {
   const { name, build, environment } = container;
   const isPath = ({ value }: Variable): boolean => /^\/[\w.]/.test(value);
@@ -107,7 +111,15 @@ function environmentOf({ container, source, addresses }: Own, { note }: Project)
     const why = hasBraces(entry.value)
       ? '{{ begins a placeholder in a target'
       : isOfImage && 'it is a path in the image';
-    if (why === false) continue;
+    if (why === false) {
+      if (folder !== undefined && (FILE_URL.test(entry.value) || isContainerPath(entry.value, source))) {
+        const advice = FILE_URL.test(entry.value)
+          ? 'give it the URL of a service such as db: postgres, or a file in {{directory}}'
+          : 'change it, for example to one in {{directory}}';
+        note(entry, `${name}: ${variable} names a path of the container: ${advice}`, 'missing');
+      }
+      continue;
+    }
     note(entry, `${name}: ${variable} is left out, because ${why}`);
     written.delete(variable);
   }
@@ -144,12 +156,26 @@ function commandsOf(
       Object.entries(start.docker).map(([field, words]) => [field, lineOf(words as readonly string[])]),
     );
   const { folder } = source;
+  // A variable that is left out of the target still has its value in the command.
+  const ofImage = valuesOf(
+    [...(container.build?.stage?.environment ?? [])].filter(([, { value }]) => /^\/[^{]*$/.test(value)),
+  );
   const steps =
-    folder === undefined ? [] : localSteps(start.words, { ...source, folder, environment, note, exported() {} });
+    folder === undefined
+      ? []
+      : localSteps(start.words, {
+          ...source,
+          folder,
+          environment: { ...ofImage, ...environment },
+          note,
+          exported() {},
+        });
   const earlier = steps.map(lineOf);
   const command = earlier.pop();
-  // A service has room for one earlier step.
-  const prepare = earlier.length === 1 ? earlier.pop() : undefined;
+  // A service has room for one earlier step. Each replica runs it, so migrations there would collide.
+  const prepare = earlier.length === 1 && !MIGRATES.test(String(earlier)) ? earlier.pop() : undefined;
+  if (prepare !== undefined)
+    note('each replica runs prepare; if that changes a database, move it into a service with once: true');
   if (folder === undefined || command === undefined) {
     note(
       `only --env docker can run it, because ${folder === undefined ? 'its code is in an image' : 'its command is unknown'}; add command, or remove the service`,

@@ -11,6 +11,8 @@ export interface Script {
   readonly exported: Variables;
   /** Whether a loop that only waits was left out. */
   readonly waits: boolean;
+  /** The variables that its commands use without a value or a default. */
+  readonly unset: ReadonlySet<string>;
 }
 
 const PART = /'[^']*'|"(?:\\.|[^"\\])*"|\\.|(?<=^|\s)#[^\n]*|./gs;
@@ -29,7 +31,12 @@ export function scriptOf(text: string, parameters: readonly string[], environmen
       )
       .split(/(?<=^|\s)("?\$(?:@|\{@\})"?)(?=\s|$)/)
       .flatMap((piece, i) => (i % 2 === 1 ? parameters : shellWords(piece, variables)));
-  const script = { commands: [] as (readonly string[])[], exported: {} as { [name: string]: string }, waits: false };
+  const script = {
+    commands: [] as (readonly string[])[],
+    exported: {} as { [name: string]: string },
+    waits: false,
+    unset: new Set<string>(),
+  };
   const branches: ('taken' | 'open' | 'over')[] = [];
   for (let statement = statements.shift(); statement !== undefined; statement = statements.shift()) {
     const [, keyword = '', rest = ''] = /^(\S+)\s*(.*)/s.exec(statement) ?? [];
@@ -59,13 +66,21 @@ export function scriptOf(text: string, parameters: readonly string[], environmen
           }
         } else if (/^(?:export|exit|set|shift|source|\.|:|case|trap|eval|function|unset|\[\[?|test|\{)$/.test(first)) {
           throw new NeedsShell(first);
-        } else script.commands.push(words);
+        } else {
+          script.commands.push(words);
+          for (const name of variablesIn(command)) if (!(name in variables)) script.unset.add(name);
+        }
         if (first === 'exec') return script;
       }
     }
   }
   return script;
 }
+
+const variablesIn = (command: string): readonly string[] =>
+  [...command.matchAll(/'[^']*'|\\.|\$([a-z_]\w*)|\$\{([a-z_]\w*)\}/gi)].flatMap(
+    ([, plain, braced]) => plain ?? braced ?? [],
+  );
 
 /** Without comments, and with `then`, `do` and `else` apart from what follows them. */
 function statementsIn(text: string): string[] {
