@@ -30,6 +30,7 @@ export async function candidatesOf(typed: readonly string[], shared: Values, io:
   const workload = commonWorkload(requested);
   const seed = shared.wholeNumber('seed', { low: 0 }) ?? defaultSeed();
   const plans = requested.map(({ values, target }) => planOrMistake(() => planFrom(values, target, workload)));
+  refuseMixedDefaults(requested, plans);
   return requested.map((one, i) => {
     const plan = plans[i] as TestPlan | UserError;
     const name = shortName(one, requested);
@@ -38,6 +39,14 @@ export async function candidatesOf(typed: readonly string[], shared: Values, io:
     const isShared = plans.every((other) => other instanceof UserError && other.message === plan.message);
     throw isShared ? plan : new UserError(`${name}: ${plan.message}`);
   });
+}
+
+/** Figures in virtual time and in real time cannot be compared, so only the user may put them side by side. */
+function refuseMixedDefaults(requested: readonly Requested[], plans: readonly (TestPlan | UserError)[]): void {
+  const chosen = plans.flatMap((plan, i) =>
+    plan instanceof UserError || requested[i]?.values.has('env') ? [] : plan.env,
+  );
+  if (new Set(chosen).size > 1) throw new UserError('only some of these targets can be simulated: choose --env local');
 }
 
 /** Replaces the path of a target file by the name of the target, unless another file has a target of this name. */

@@ -17,7 +17,7 @@ import { knownSettings, type OwnedSetting } from '../definitions/settings.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { ANY_FABRIC, type Environment } from '../environments/environment.ts';
 import { environments } from '../environments/index.ts';
-import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, defaultEnvironment, defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { episodesByDefault, planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import type { Targeted } from '../plan/test.ts';
@@ -136,16 +136,17 @@ export function planFrom(values: Values, own?: Target, workload?: string): TestP
     const seed = values.wholeNumber('seed', { low: 0 }) ?? defaultSeed();
     const settings = settingsFrom(values, target);
     const defaults = { ...defaultsFor(target, given), ...episodesByDefault(target, { workload, ...given }) };
-    return planOf({ workload, settings, ...defaults, ...given, target, seed });
+    const env = defaultEnvironment(target, { isTestCommand: true });
+    return planOf({ workload, settings, ...defaults, env, ...given, target, seed });
   } catch (error) {
     throw error instanceof UserError ? withConfigFile(error, values) : error;
   }
 }
 
-/** The options that the user has chosen, if they leave the load and the length of simulated runs open. */
+/** The options that the user has chosen, if they leave the load and the length of runs open. */
 export function openLoadFrom(values: Values, { plan, target }: Targeted): FixedOptions | undefined {
   if (plan.episodes !== undefined) return undefined;
-  if (plan.env !== DEFAULTS.env || ROWS.some(({ flag, fixesLoad }) => fixesLoad && values.has(flag))) return undefined;
+  if (ROWS.some(({ flag, fixesLoad }) => fixesLoad && values.has(flag))) return undefined;
   const { target: _target, seed: _seed, ...given } = runOptionsFrom(values);
   const settings = settingsFrom(values, target);
   return Object.keys(settings).length === 0 ? given : { ...given, settings };

@@ -133,7 +133,8 @@ export const RUN_OPTIONS = {
     kind: 'text',
     fallback: 'sim',
     group: 'What to test',
-    describe: 'Where the cluster runs: sim is the simulation, local starts real processes',
+    describe:
+      'Where the cluster runs: sim is the simulation, local starts real processes, and is the default for a target that cannot be simulated',
     only: [],
   },
   fabric: {

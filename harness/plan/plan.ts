@@ -117,9 +117,12 @@ export function withFabric(plan: TestPlan, fabric: string | undefined): TestPlan
   return fabric === undefined ? plan : { ...plan, fabric };
 }
 
-/** The environment of a target if the user names none: the simulation, if it can run the target. */
-export const defaultEnvironment = (target: Target): EnvironmentName =>
-  isService(target) && (!target.isNodeService || target.prefersProcesses) ? 'local' : DEFAULTS.env;
+/**
+ * The environment of a target if the user names none: the simulation, if it can run the target. `harness test` also
+ * simulates a target that prefers processes, because the stored replay lines of simulated runs have no `--env`.
+ */
+export const defaultEnvironment = (target: Target, { isTestCommand = false } = {}): EnvironmentName =>
+  isService(target) && (!target.isNodeService || (target.prefersProcesses && !isTestCommand)) ? 'local' : DEFAULTS.env;
 
 /** The names of the nodes, such as n1 to n5. A reproduction may have lost some of them, and then has n1 and n3. */
 export function nodeNames(

@@ -13,6 +13,7 @@ import { otherOptions } from '../core/options.ts';
 import { count, counter, duration, milliseconds, number, printable, shellWord, speed } from '../core/wording.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { NetCounts } from '../environments/maelstrom/net.ts';
+import { episodeLines } from '../episodes/verdict.ts';
 import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
@@ -72,6 +73,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
     reproductionLines(result, canvas),
     lines(
       result.virtualMs === 0 ? undefined : labelled('Speed', speedOf(result), canvas),
+      episodeRunLines(result, canvas),
       shortRunsLine(result, canvas),
       result.steps === undefined ? undefined : labelled('Deployment', stepsOf(result.steps), canvas),
       result.run === null ? undefined : labelledPath('Stored', result.run, canvas),
@@ -103,6 +105,23 @@ export function endingText({ valid, checkers, run }: TestResult, canvas: Canvas)
     '',
     labelled('Verdict', `${verdictWord(valid, canvas.style)} (${checker}): ${short}`, canvas),
     run === null ? undefined : labelledCommand('Explain', inspectLine(run), canvas),
+  );
+}
+
+function episodeRunLines({ episodeRun }: TestResult, canvas: Canvas): string | undefined {
+  if (episodeRun === undefined) return undefined;
+  const { valid, because, episodes, replay } = episodeRun;
+  if (valid === false)
+    return labelled('Second run', 'random load showed no violation; this is the run with episodes after it', canvas);
+  return lines(
+    labelled(
+      'Second run',
+      `with episodes: ${valid === true ? 'valid' : 'could not decide, and is not counted'}`,
+      canvas,
+    ),
+    because && labelled('  Unknown', because.split('\n', 1).join(), canvas),
+    ...(episodes ? episodeLines(episodes) : []).map((line, at) => labelled(at === 0 ? '  Episodes' : '', line, canvas)),
+    labelledCommand('  Replay', replay, canvas),
   );
 }
 

@@ -86,6 +86,11 @@ export interface TestResult {
    * result. `results.json` does not have this field.
    */
   readonly shortRuns?: ShortRuns;
+  /**
+   * If `harness test` has made a run with episodes after its first one. If that was invalid, this is its result.
+   * `results.json` does not have this field.
+   */
+  readonly episodeRun?: EpisodeRun;
   /** If a replay has repeated a failure of real processes. */
   readonly repeats?: Repeats;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */
@@ -114,6 +119,17 @@ export interface Nearby {
   readonly file?: string | undefined;
   /** A violation of another kind in the original test. It does not change the verdict. */
   readonly other?: { readonly checker: string; readonly because: string; readonly replay: string };
+}
+
+export interface EpisodeRun {
+  /** Its verdict. An unknown one does not change that of the first run. */
+  readonly valid: Validity;
+  /** Why it could not decide. */
+  readonly because?: string;
+  /** The orders of statements and the kills that it has tried. */
+  readonly episodes?: TriedEpisodes;
+  /** The command that makes only this run. */
+  readonly replay: string;
 }
 
 export interface ShortRuns {

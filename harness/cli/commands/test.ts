@@ -1,18 +1,19 @@
-/** `harness test`: runs one test and perhaps short ones after it, or a series with consecutive seeds, and prints the result. */
+/** `harness test`: runs one test and perhaps episodes and short runs after it, or a series with consecutive seeds, and prints the result. */
 
+import { episodePlanAfter, episodeRunOf } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
 import { runAndReport } from '../../actions/test.ts';
-import { UserError } from '../../core/errors.ts';
+import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { type TestPlan, withFabric } from '../../plan/plan.ts';
+import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
 import { detailsText, endingText, verdictText } from '../../report/summary.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
-import { keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
+import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
@@ -35,7 +36,7 @@ export const test: Command = {
     'test-count': {
       group: 'Repetition:',
       describe:
-        'Make this many runs with consecutive seeds, and store only those that fail; 1 makes a single run, without the short runs that can follow it',
+        'Make this many runs with consecutive seeds, and store only those that fail; 1 makes a single run, without the episodes and short runs that can follow it',
     },
     ...JOBS_FLAG,
     ...CAUSE_FLAGS,
@@ -62,6 +63,9 @@ export const test: Command = {
     const prepared = await prepareFabric(requested.fabric);
     if ('code' in prepared) return prepared.code;
     const plan = withFabric(requested, prepared.fabric);
+    if (own?.simulationObstacle !== undefined && !values.has('env') && !session.isJson) {
+      session.warn(`using real processes (--env ${plan.env}), because ${own.simulationObstacle}`);
+    }
     const outputs = await CiOutputs.prepare(values, session);
     const causes = causeFinderOf(values, session);
     if (testCount > 1) {
@@ -91,12 +95,13 @@ interface OneRun extends Pick<RunOptions, 'console'> {
   readonly replay: string;
   readonly outputs: CiOutputs;
   readonly causes: CauseFinder;
-  /** Left out: no short runs follow. */
+  /** Left out: neither episodes nor short runs follow. */
   readonly short?: ShortRunOptions | undefined;
 }
 
 export async function runOne(run: OneRun, session: Session): Promise<number> {
-  const result = await withShortRuns(await runAndStore(run, session), run, session);
+  const first = await runAndStore(run, session);
+  const result = await withShortRuns(await withEpisodes(first, run, session), run, session);
   // The verdict is printed before the cause is searched, which takes some seconds.
   session.print(`${verdictText(result, session)}\n`);
   const cause = await run.causes.find(result);
@@ -125,10 +130,30 @@ function runAndStore(run: OneRun, session: Session): Promise<TestResult> {
   ).finally(() => progress.end());
 }
 
+/** Returns the run with episodes if it is invalid, or else the first run. The store keeps that run as its latest one. */
+async function withEpisodes(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
+  const { short, store } = run;
+  if (short === undefined || first.valid === false || first.interrupted) return first;
+  const plan = episodePlanAfter({ plan: run.plan, target: short.target }, short.given);
+  if (plan === undefined) return first;
+  const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
+  try {
+    const second = await runAndStore({ ...run, plan, replay }, session);
+    if (second.valid === false) keepOrDrop(first, keeping);
+    else discard(second, keeping);
+    return { ...(second.valid === false ? second : first), episodeRun: episodeRunOf(second) };
+  } catch (error) {
+    // A system may not start behind the gate. The first run stands.
+    if (!(error instanceof StartFailure)) throw error;
+    return { ...first, episodeRun: { valid: 'unknown', because: error.message, replay } };
+  }
+}
+
 /** Returns the first invalid run, or else the first run. The store keeps that run as its latest one. */
 async function withShortRuns(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
   const { short, store } = run;
-  if (short === undefined || first.valid === false || first.interrupted) return first;
+  if (short === undefined || first.valid === false || first.interrupted || first.plan.env !== DEFAULTS.env)
+    return first;
   const { makeShortRuns } = await import('../../actions/short-runs.ts');
   const signal = session.io.interrupted;
   const progress = new Progress(session);
@@ -143,5 +168,5 @@ async function withShortRuns(first: TestResult, run: OneRun, session: Session): 
   const { plan, replay } = failure;
   const stored = await keepByRepeating(failure, keeping, () => runAndStore({ ...run, plan, replay }, session));
   keepOrDrop(first, keeping);
-  return { ...stored, shortRuns };
+  return { ...stored, shortRuns, ...(first.episodeRun && { episodeRun: first.episodeRun }) };
 }

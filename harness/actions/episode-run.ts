@@ -1,0 +1,41 @@
+/**
+ * The run with episodes that `harness test` makes after the random load of a target with rules. A target without rules
+ * has its episodes in the first run, so without this one a first rule would end the search for narrow races.
+ */
+import { KILL } from '../../nemesis/kill.ts';
+import type { FixedOptions } from '../campaign/fixed-draws.ts';
+import { environmentOf } from '../definitions/names.ts';
+import { optionsIn } from '../environments/options.ts';
+import { DEFAULTS, defaultsFor, EPISODES_BY_DEFAULT, type TestPlan } from '../plan/plan.ts';
+import { obstacleToEpisodes, planOf } from '../plan/plan-of.ts';
+import type { Targeted } from '../plan/test.ts';
+import type { EpisodeRun, TestResult } from '../runner/result.ts';
+
+/** Undefined if the target can have no episodes. Of the faults that the user has `given`, only kills fit into them. */
+export function episodePlanAfter({ plan, target }: Targeted, given: FixedOptions): TestPlan | undefined {
+  const { workload, env, fabric, seed } = plan;
+  if (obstacleToEpisodes(workload, target, environmentOf(target, env, plan)) !== undefined) return undefined;
+  const { upgradeTo: _ofUpgrades, ...kept } = given;
+  return planOf({
+    ...defaultsFor(target),
+    ...kept,
+    ...optionsIn(plan),
+    target,
+    env,
+    fabric,
+    seed,
+    nemesis: plan.nemesis.split(',').includes(KILL) ? KILL : DEFAULTS.nemesis,
+    episodes: EPISODES_BY_DEFAULT,
+  });
+}
+
+export function episodeRunOf({ valid, interrupted, checkers, tested, replay }: TestResult): EpisodeRun {
+  if (interrupted && valid !== false) return { valid: 'unknown', because: 'It was interrupted.', replay };
+  const [because] = Object.values(checkers).flatMap((one) => (one.valid === 'unknown' ? one.because : []));
+  return {
+    valid,
+    ...(valid === 'unknown' && because !== undefined && { because }),
+    ...(tested?.episodes && { episodes: tested.episodes }),
+    replay,
+  };
+}
