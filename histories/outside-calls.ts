@@ -52,6 +52,8 @@ export type OutsideCall = {
   readonly html?: string;
   /** The first number of 4 to 8 digits that is alone in its line, or else the first one in the text or the subject. */
   readonly code?: string;
+  /** All candidates for `code`, in the order of the text and then of the subject. */
+  readonly codes?: readonly string[];
 
   /** The URLs in a mail, or in the body of a call. */
   readonly links?: readonly string[];
@@ -59,6 +61,8 @@ export type OutsideCall = {
   readonly link?: string;
   /** Of the links: a parameter with `token` in its name, or else the longest value or part of a path with 16 characters. */
   readonly token?: string;
+  /** All candidates for `token`, in the order of the links. */
+  readonly tokens?: readonly string[];
 };
 
 /** A call with its place in the history. */

@@ -11,18 +11,21 @@ import { didYouMean } from '../core/input.ts';
 import { isSecret } from '../core/secret-variables.ts';
 import { servicesOf } from '../placeholders/named-services.ts';
 import { hasInvalidPlaceholder, NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
-import { callNames } from '../placeholders/stand-ins.ts';
+import { callNames, MAIL } from '../placeholders/stand-ins.ts';
+import { CANDIDATES } from '../workloads/api/guessed-values.ts';
 import { COLUMNS, columnsOfCalls, tablesIn } from '../workloads/api/rule-query.ts';
 import { BUILT_IN_INPUTS, namedBy, type RequestShape, shapeOf, shapesOf, textsOf } from '../workloads/api/shapes.ts';
 import { isHeaderText } from './api-client.ts';
 import { databaseFor, databasesOf } from './inspector.ts';
 import type { Problem } from './problems.ts';
+import { standInAddresses, withConstantAddresses } from './stand-in-addresses.ts';
 
 /** Placeholders and tables of requests have these names already. */
 const RESERVED = [...Object.keys(COLUMNS), 'headers', 'settings', 'secret'];
 
 export function* apiProblems(definition: AnyDefinition): Generator<Problem> {
-  const { requests, rules = {} } = definition;
+  const { rules = {} } = definition;
+  const requests = definition.requests && withConstantAddresses(definition.requests, definition.outside);
   if (requests === undefined) {
     const field = (['rules', 'databases', 'ignore'] as const).find((name) => definition[name] !== undefined);
     if (field !== undefined)
@@ -100,12 +103,19 @@ function* stepProblems(shape: RequestShape, shapes: readonly RequestShape[]): Ge
 
 function* textProblems(
   shape: RequestShape,
-  { settings = {}, outside }: AnyDefinition,
+  { settings = {}, outside, requests = {} }: AnyDefinition,
   shapes: readonly RequestShape[],
 ): Generator<Problem> {
   const others = shapes.filter((other) => other !== shape).map(({ name }) => `${name}.body.FIELD`);
   const ofSettings = Object.keys(settings).map((name) => `settings.${name}`);
-  const known = [...new Set([...shape.inputs.keys(), ...BUILT_IN_INPUTS.keys(), ...ofSettings])];
+  const known = [
+    ...new Set([
+      ...shape.inputs.keys(),
+      ...BUILT_IN_INPUTS.keys(),
+      ...ofSettings,
+      ...standInAddresses(requests, outside).keys(),
+    ]),
+  ];
   for (const [place, text] of textsOf(shape.definition)) {
     const path = ['requests', shape.name, ...place];
     if (hasInvalidPlaceholder(text)) {
@@ -144,6 +154,12 @@ function referenceProblem(
   if (inputs.has(step) && (rest.length === 0 || Array.isArray(inputs.get(step)))) return undefined;
   if (calls.includes(step)) {
     const columns = Object.keys(columnsOfCalls(step)).filter((column) => column !== 'at_ms');
+    // No columns, because a rule may join a table that has one of these names.
+    columns.push(
+      ...Object.values(CANDIDATES).filter(
+        (list) => !columns.includes(list) && (step === MAIL || list !== CANDIDATES.code),
+      ),
+    );
     return columns.includes(rest[0] ?? '') ? undefined : `; ${name}.${step} has: ${columns.join(', ')}`;
   }
   const next = uses.includes(step) ? shapes.find((shape) => shape.name === step) : undefined;

@@ -16,6 +16,7 @@ import { usedHeaders } from '../workloads/api/shapes.ts';
 import { meaningOfAnswer, throwUnlessOk, untestedPage } from './http-answers.ts';
 import { textOf } from './http-body.ts';
 import { HttpSender, pathOf, type SenderOptions } from './http-sender.ts';
+import { standInAddresses, withConstantAddresses } from './stand-in-addresses.ts';
 
 interface ApiClientOptions extends SenderOptions {
   readonly requests: ApiRequests;
@@ -29,12 +30,15 @@ export class ApiClient implements AnyClient {
   readonly #tokens: AnswerTokens;
   readonly #options: ApiClientOptions;
   readonly #keptHeaders: ReadonlyMap<string, readonly string[]>;
+  readonly #addresses: FilledRequest['values'];
 
   constructor(endpoints: Pick<Addresses, 'route' | 'nodes'>, node: NodeId, options: ApiClientOptions) {
     this.#sender = new HttpSender(endpoints, node, options);
     this.#node = node;
     this.#options = options;
-    const { requests } = options;
+    const { outside } = options.definition;
+    const requests = withConstantAddresses(options.requests, outside);
+    this.#addresses = Object.fromEntries(standInAddresses(requests, outside, endpoints.route));
     this.#tokens = new AnswerTokens(requests);
     this.#keptHeaders = new Map(Object.keys(requests).map((name) => [name, usedHeaders(name, requests)]));
   }
@@ -47,7 +51,8 @@ export class ApiClient implements AnyClient {
     const { requests, wallMs = Date.now } = this.#options;
     const written = requests[f];
     if (written === undefined) throw new TypeError(`there is no request ${f}`);
-    const { values: given, timeoutMs, cookies = [] } = value as FilledRequest;
+    const { values: drawn, timeoutMs, cookies = [] } = value as FilledRequest;
+    const given = { ...this.#addresses, ...drawn };
     const { request, values } = withPlainCookies(withLink(written, given), given);
     refuseUnsendable(request, values);
     const keptHeaders = this.#keptHeaders.get(f);
@@ -63,8 +68,7 @@ export class ApiClient implements AnyClient {
     this.#tokens.note(f, answer);
     const { ok = '2xx', fail, unknown } = request;
     const advice = `requests.${f}.fail if the request was refused and changed nothing, or else to ok or unknown`;
-    const isAnonymous = cookies.length === 0 && request.after === undefined;
-    throwUnlessOk(answer, meaningOfAnswer({ ...answer, isAnonymous }, { fail, ok, unknown }), advice);
+    throwUnlessOk(answer, meaningOfAnswer(answer, { fail, ok, unknown }), advice);
     const { status, text, body = text, headers } = answer;
     const page = untestedPage(answer, ok);
     return {

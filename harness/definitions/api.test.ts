@@ -131,7 +131,7 @@ describe('the client as a browser', () => {
   const NOW = 'Wed, 01 Jan 2025 00:00:00 GMT';
 
   /** A path without a page cannot be reached. */
-  async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}, jar = 2) {
+  async function browse(request: ApiRequest, pages: { readonly [path: string]: Page }, values = {}) {
     const sent: string[] = [];
     // As in containers, a node has routes only to its own ports.
     const route = (_from: string, to: string) => (to === 'api' ? { host: to, port: 80 } : expect.unreachable());
@@ -153,7 +153,7 @@ describe('the client as a browser', () => {
       { name: 'admin', value: '2', path: '/a' },
     ];
     const outcome = await client
-      .invoke({ f: 'it', value: { values, cookies: cookies.slice(0, jar) } })
+      .invoke({ f: 'it', value: { values, cookies } })
       .catch((error: Error) => `${error.name === 'DidNotHappen' ? 'fail' : 'info'}: ${error.message}`);
     return { outcome, sent };
   }
@@ -180,7 +180,7 @@ describe('the client as a browser', () => {
     [{ fail: '3xx' }, '/there', /fail: answered 302/, 1],
     [{}, 'http://api/there', /"status":200/, 2],
     [{}, 'http://example.com/there', /info: unexplained.*which is no node/, 1],
-    [{}, '/login?next=/', /info: unexplained.*may be a refusal: test the body/, 2],
+    [{}, '/login?next=/', /"status":200.*"page":"\/login/, 2],
     [{ fail: { page: '/there' } }, '/there', /fail: answered 200/, 2],
     [{ fail: { page: { not: '/there' } } }, '/there', /"page":"\/there"/, 2],
     [{ ok: { page: '/orders/*' } }, '/orders/7', /^{"status":200,"body":""}$/, 2],
@@ -198,26 +198,6 @@ describe('the client as a browser', () => {
     } as const;
     const { outcome, sent } = await browse({ request: 'POST /', ...lists }, pages);
     expect([JSON.stringify(outcome), sent.length]).toEqual([expect.stringMatching(expected), count]);
-  });
-
-  test('suggests after if a request without cookies is sent to the login', async () => {
-    const pages = { '/': [302, { location: '/login' }], '/login': [200] } as const;
-    expect((await browse({ request: 'POST /' }, pages, {}, 0)).outcome).toContain('name that under after');
-  });
-
-  test.each([
-    ...['/login.php', '/session/new', '/cart?error_code=7', '/pay?status=failed', '/access-denied'].map((to) => [
-      to,
-      0,
-    ]),
-    ...['/orders/7', '/login/done', '/errands', '/pay?error=false', '/start?from=login'].map((to) => [to, 200]),
-  ])('the page %s counts as %i', async (location, status) => {
-    const { outcome } = await browse(
-      { request: 'POST /' },
-      { '/': [302, { location: `${location}` }], [`${location}`]: [200] },
-    );
-    const page = expect.any(String);
-    expect(outcome).toEqual(status === 0 ? expect.stringContaining('may be a refusal') : { status, body: '', page });
   });
 
   test.each([

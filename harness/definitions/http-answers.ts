@@ -13,8 +13,6 @@ export interface HttpAnswer extends ExchangeAnswer {
   readonly hasGraphQlErrors?: boolean;
   /** The path of this answer, if the request itself was answered with 301, 302 or 303. */
   readonly redirectedTo?: string;
-  /** The request came after no other one, and had no cookie. */
-  readonly isAnonymous?: boolean;
 }
 
 /** Whether an answer, or one of a batch, has a list `errors` that is not empty. */
@@ -38,19 +36,9 @@ export function meaningOfAnswer<M extends string>(
   if (answer.hasGraphQlErrors && isSuccess(answer)) return 'unknown';
   const meaning = meaningOf(answer.status, lists);
   if (answer.redirectedTo === undefined) return meaning;
-  if (meaning === 'ok' && REFUSING_PAGE.test(answer.redirectedTo)) {
-    const page = answer.redirectedTo.replaceAll(/=[^&]*/g, '=...');
-    const login = answer.isAnonymous ? 'if it needs the cookie of a login, name that under after; or ' : '';
-    const advice = `${login}test the body or the page under ok or fail, or list the status of the redirect`;
-    throw unexplained(answer, `only after a redirect to ${page}, which may be a refusal: ${advice}`);
-  }
   // A page that cannot be shown does not undo the request before it.
   return meaning === 'fail' ? 'unknown' : meaning;
 }
-
-/** Many servers refuse with a redirect to such a page, which has the status 200. */
-const REFUSING_PAGE =
-  /\/(?:wp-)?(?:log|sign)[-_]?[io]n(?:\.\w+|\/)?(?:\?|$)|\/sessions?\/new\b|[/?&=_-](?:err(?:ors?)?|fail(?:ed|ure)?|denied|forbidden|unauthori[sz]ed|invalid|expired)(?![a-z\d]|=(?:0|false)(?:&|$))/i;
 
 /** The kind of page after a redirect, unless a test under `ok` has accepted the answer. */
 export const untestedPage = (answer: HttpAnswer, ok: Answers): string | undefined =>

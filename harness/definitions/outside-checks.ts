@@ -74,8 +74,12 @@ export function unreachableStandIn(definition: AnyDefinition, env: string): Prob
   if (env !== 'local' && env !== 'docker') {
     return { path: ['outside'], text: `environment ${env} has no stand-ins: choose --env sim, local or docker` };
   }
-  const used = placeholdersIn(JSON.stringify(rest));
-  const host = hosts.find((one) => !used.some((name) => name.startsWith(`${one}.`)));
+  const all = JSON.stringify(rest);
+  const isIn = (part: string, one: string): boolean => placeholdersIn(part).some((name) => name.startsWith(`${one}.`));
+  // As a proxy, one stand-in answers for all hosts of HTTP.
+  const proxies = all.match(/"http_proxy":"[^"]*"/gi)?.join() ?? '';
+  const hasProxy = hosts.some((one) => isIn(proxies, one));
+  const host = hosts.find((one) => !isIn(all, one) && (outside[one] === MAIL || !hasProxy));
   if (host === undefined) return undefined;
   const example = outside[host] === MAIL ? `{{${host}.host}} and {{${host}.port}}` : `{{${host}.url}}`;
   const text = `with --env ${env}, the name ${host} does not lead to its stand-in: pass ${example} to the system, or choose --env sim`;

@@ -20,7 +20,7 @@ import {
   serviceNamed,
   urlAt,
 } from './named-services.ts';
-import { MAIL, portOfStandIn } from './stand-ins.ts';
+import { addressPlaceholders, portOfStandIn } from './stand-ins.ts';
 
 type Port = readonly [name: string, number: number];
 
@@ -188,13 +188,10 @@ function servicePlaceholders(name: string, fields: ServiceFields): readonly (rea
 
 /** `{{pay.example.url}}` and the like. Environments route to a stand-in by its host name, as they do to a node. */
 function standInPlaceholders(host: string, standIn: StandIn): readonly (readonly [string, Resolver])[] {
-  const at = ({ self, context }: Scope): Endpoint => context.route(self, host, portOfStandIn(standIn));
-  return [
-    [`${host}.url`, (scope) => `${standIn === MAIL ? 'smtp' : 'http'}://${hostAndPort(at(scope))}`],
-    [`${host}.host`, (scope) => at(scope).host],
-    [`${host}.port`, (scope) => String(at(scope).port)],
-    [`${host}.address`, (scope) => hostAndPort(at(scope))],
-  ];
+  return addressPlaceholders(host, standIn).map(([name, valueAt]) => [
+    name,
+    ({ self, context }) => String(valueAt(context.route(self, host, portOfStandIn(standIn)))),
+  ]);
 }
 
 /** One placeholder for each port, such as `port.peer`, and one without a suffix for the first port. */

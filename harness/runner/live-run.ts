@@ -36,6 +36,7 @@ import { NemesisLoop } from './nemesis-loop.ts';
 import type { NodeLogs } from './node-logs.ts';
 import { openClient, openInspector } from './open-client.ts';
 import { eventOfCall } from './outside-calls.ts';
+import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { ClusterProgress } from './progress.ts';
 import { probeFormerVictims } from './promises/final-probe.ts';
@@ -405,6 +406,12 @@ export class LiveRun {
   }
 
   #phasesOf(context: RunContext): Promise<void> {
+    const [phases, inspector] = [this.#plannedPhases(context), this.#inspector];
+    if (inspector === undefined || context.plan.reproduction !== undefined) return phases;
+    return phases.then(() => probePages(context, inspector));
+  }
+
+  #plannedPhases(context: RunContext): Promise<void> {
     this.#companion?.start();
     if (hasEpisodes(context.plan)) {
       return runEpisodes({

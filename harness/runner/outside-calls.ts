@@ -13,9 +13,11 @@ const MIN_LENGTH = 8;
 
 /** Rules and later requests need the tokens, so these are hidden only where the run is stored or shown. */
 export function eventOfCall(call: OutsideCall): { readonly f: string; readonly value: Json } {
-  const { headers, token, query, body, answer } = call;
+  const { headers, token, tokens = [], query, body, answer } = call;
   const credentials = Object.entries(headers ?? {}).filter(([name]) => CREDENTIAL_HEADER.test(name));
   const all = [...credentials.map(([, text]) => withoutScheme(text)), ...credentialsIn({ token, query, body, answer })];
+  // A target may choose any candidate. Words such as `email-verification` are parts of a path.
+  all.push(...tokens.filter((one) => !/^[a-z]+(?:[-_.][a-z]+)+$/.test(one)));
   for (const text of all) if (text.length >= MIN_LENGTH) hideToken(text);
   return { f: CALL_EVENT, value: call };
 }

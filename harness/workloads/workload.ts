@@ -90,6 +90,8 @@ export interface Companion {
   prepare?(send: (invocation: Invocation) => Promise<'ok' | 'fail' | 'info'>, options: LoadOptions): Promise<boolean>;
   /** @internal Where 0.2.0 would have sent other requests so far. */
   readonly changedMeanings?: ReadonlySet<ChangedMeaning>;
+  /** @internal The names of the requests whose answers have set a cookie, which the history does not tell. */
+  readonly cookieSetters?: ReadonlySet<string>;
   /** The load begins. */
   start(): void;
   /** @internal For episodes: checks between two of them. With `isPatient`, it waits as `finish` does. */

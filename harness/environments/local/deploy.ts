@@ -62,7 +62,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     const processes = new Map<NodeId, NodeProcesses>();
     const clock = new RealClock();
     gateProxy = await GateProxy.open({ request, fabric, clock });
-    outsidePorts = await OutsidePorts.open({ request, fabric, clock }, gateProxy);
+    outsidePorts = await OutsidePorts.open({ request, fabric, clock }, gateProxy, processes);
     const deployment: LocalDeployment = {
       processes,
       request,

@@ -98,9 +98,10 @@ class ProxyFabric implements Fabric {
 
   async intercept(to: NodeId, port: number, accept: Accept): Promise<Interception> {
     if (!this.#nodes.includes(to)) {
-      // All nodes have one address, so only the port tells who calls.
-      const own = await Promise.all(this.#nodes.map((from) => this.#serve((socket) => accept(from, socket))));
-      return { endpointFor: (from) => ({ host: HOST, port: own[this.#nodes.indexOf(from)] ?? 0 }), close() {} };
+      // All nodes have one address, so only the port tells who calls. Requests give the port of the runner to any node.
+      const callers = [...this.#nodes, RUNNER];
+      const own = await Promise.all(callers.map((from) => this.#serve((socket) => accept(from, socket))));
+      return { endpointFor: (from) => ({ host: HOST, port: own[callers.indexOf(from)] ?? 0 }), close() {} };
     }
     const behind = this.listen(to, port).port;
     this.#interceptors.set(behind, accept);

@@ -26,6 +26,11 @@ export type NewIds = () => { readonly unique: number; readonly uuid: string };
 
 const failure = (status: number, message: string): Answer => ({ status, body: { error: { message } } });
 
+export function withoutAnswer({ method, path }: Request): Match {
+  const answer = failure(501, `the target has no answer to ${method} ${path} under outside`);
+  return { label: '(no answer)', take: () => ({ name: null, outcome: 'fail', answer }) };
+}
+
 export class CannedAnswers {
   readonly #all: readonly { name: string; canned: CannedAnswer; pattern: RegExp; params: readonly string[] }[];
   readonly #newIds: NewIds;
@@ -41,10 +46,7 @@ export class CannedAnswers {
   find(request: Request): Match {
     const line = `${request.method} ${request.path}`;
     const found = this.#all.find(({ pattern }) => pattern.test(line));
-    if (found === undefined) {
-      const answer = failure(501, `the target has no answer to ${line} under outside`);
-      return { label: '(no answer)', take: () => ({ name: null, outcome: 'fail', answer }) };
-    }
+    if (found === undefined) return withoutAnswer(request);
     const { name, canned, pattern } = found;
     const [, ...parts] = pattern.exec(line) ?? [];
     const params = Object.fromEntries(found.params.map((param, i) => [param, percentDecoded(parts[i] ?? '')]));

@@ -62,7 +62,7 @@ export function formOf(pairs: Iterable<readonly [string, string]>): Fields {
 /** `message` is what follows DATA. */
 export function mailOf(
   message: string,
-): Pick<CallFields, 'subject' | 'text' | 'html' | 'code' | 'query' | keyof Links> {
+): Pick<CallFields, 'subject' | 'text' | 'html' | 'code' | 'codes' | 'query' | keyof Links> {
   const { subject = '', text: plain, html = '' } = parsedMail(message);
   const text = plain || textOfHtml(html);
   const found = linksIn([plain ?? '', html]);
@@ -73,9 +73,17 @@ export function mailOf(
       .flatMap(parametersOf),
   );
   const words = `${text}\n${subject}`.replaceAll(URL_IN_TEXT, '');
-  const [, code] =
-    /^[ \t]*(\d{4,8})[ \t\r]*$/m.exec(words) ?? /(?<![\w.@#-])(\d{4,8})(?![\w@-]|\.\d)/.exec(words) ?? [];
-  return { subject, text: bounded(text), html: bounded(html), links: [], ...found, query, ...(code && { code }) };
+  const codes = words.match(/(?<![\w.@#-])\d{4,8}(?![\w@-]|\.\d)/g)?.slice(0, MAX_CANDIDATES) ?? [];
+  const [, code = codes[0]] = /^[ \t]*(\d{4,8})[ \t\r]*$/m.exec(words) ?? [];
+  return {
+    subject,
+    text: bounded(text),
+    html: bounded(html),
+    links: [],
+    ...found,
+    query,
+    ...(code && { code, codes }),
+  };
 }
 
 function parsedMail(message: string): Pick<ReturnType<typeof extract>, 'subject' | 'text' | 'html'> {
@@ -104,14 +112,14 @@ const URL_IN_TEXT = /\b[a-z][a-z\d+.-]{1,30}:\/\/[^\s<>"']+/gi;
 const TAG_WITHOUT_LINK =
   /<(?:img|link|html|meta|!doctype)\b[^<>]*>|\b(?:src|background|xmlns[:\w]*)="[^"]*"|url\([^()]*\)/gi;
 const TOKEN = /^[\w.~+/=%:-]{16,}$/;
-const MAX_LINKS = 50;
+const MAX_CANDIDATES = 50;
 
-type Links = Pick<CallFields, 'links' | 'link' | 'token'>;
+type Links = Pick<CallFields, 'links' | 'link' | 'token' | 'tokens'>;
 
 /** Empty if the texts have no link. */
 export function linksIn(texts: readonly string[]): Links {
   const all = texts.flatMap((text) => withoutEntities(text.replaceAll(TAG_WITHOUT_LINK, ' ')).match(URL_IN_TEXT) ?? []);
-  const links = [...new Set(all.map((link) => link.replace(/[.,;:!?)\]]{1,4}$/, '')))].slice(0, MAX_LINKS);
+  const links = [...new Set(all.map((link) => link.replace(/[.,;:!?)\]]{1,4}$/, '')))].slice(0, MAX_CANDIDATES);
   const candidates = links.flatMap((link) => {
     const parts = (link.split('?')[0] ?? '').split('/').slice(3);
     const pairs = [...parametersOf(link), ...parts.map((part) => ['', percentDecoded(part)] as const)];
@@ -121,9 +129,10 @@ export function linksIn(texts: readonly string[]): Links {
       return isToken ? [{ link, token, rank: isNamed ? Number.MAX_SAFE_INTEGER : token.length }] : [];
     });
   });
+  const tokens = [...new Set(candidates.map(({ token }) => token))].slice(0, MAX_CANDIDATES);
   const [best] = candidates.sort((a, b) => b.rank - a.rank);
   const link = best?.link ?? links[0];
-  return link === undefined ? {} : { links, link, ...(best && { token: best.token }) };
+  return link === undefined ? {} : { links, link, ...(best && { token: best.token, tokens }) };
 }
 
 /** Also those after `#`, where single-page applications have them. */

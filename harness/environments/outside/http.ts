@@ -2,7 +2,7 @@
 import { STATUS_CODES } from 'node:http';
 import { HTTPParser } from 'http-parser-js';
 import { stringifyJson } from '../../core/json.ts';
-import type { Answer, CannedAnswers } from './canned-answers.ts';
+import { type Answer, type CannedAnswers, withoutAnswer } from './canned-answers.ts';
 import { bodyOf, formOf, linksIn, textsIn } from './contents.ts';
 import { type Incoming, isTls, MAX_CALL_BYTES, type Session, type Step, USES_TLS, unreadable } from './session.ts';
 
@@ -19,11 +19,14 @@ export class HttpSession implements Session {
   readonly greeting = [];
   readonly #parser = new HTTPParser(HTTPParser.REQUEST);
   readonly #answers: CannedAnswers;
+  readonly #hosts: ReadonlyMap<string, CannedAnswers>;
   readonly #steps: Step[] = [];
   /** Of the call that is being read. */
   #size = 0;
 
-  constructor(answers: CannedAnswers) {
+  /** As a proxy, it gives the answers of `hosts`. It passes nothing on. */
+  constructor(answers: CannedAnswers, hosts: ReadonlyMap<string, CannedAnswers>) {
+    this.#hosts = hosts;
     this.#answers = answers;
     const chunks: Buffer[] = [];
     let head: Head | undefined;
@@ -52,12 +55,19 @@ export class HttpSession implements Session {
     return this.#steps.splice(0);
   }
 
-  #incoming({ method, url, headers, isLast }: Head, content: Buffer): Incoming {
+  #incoming({ method, url: asked, headers, isLast }: Head, content: Buffer): Incoming {
+    if (method === 'CONNECT')
+      return unreadable('it asks for a tunnel, which a stand-in as a proxy does not open', BAD_REQUEST);
+    const [, name, url = ''] = /^(?:https?:\/\/(?:[^/?]*@)?([^/?:]*)(?::\d*)?)?(.*)$/is.exec(asked) ?? [];
+    // A placeholder gives the numeric address of the stand-in.
+    const host = name === undefined || /^[\d.]+$/.test(name) ? undefined : name.toLowerCase();
+    const answers = host === undefined ? this.#answers : this.#hosts.get(host);
     const [path = '', search = ''] = url.split(/\?(.*)/);
     const body = bodyOf(content, headers);
-    const request = { method, path, query: formOf(new URLSearchParams(search)), headers, body };
-    const { label, take } = this.#answers.find(request);
+    const request = { method, path: path || '/', query: formOf(new URLSearchParams(search)), headers, body };
+    const { label, take } = answers?.find(request) ?? withoutAnswer(request);
     return {
+      host,
       label,
       bytes: Buffer.concat([
         Buffer.from(`${method} ${url} HTTP/1.1\r\ncontent-length: ${content.length}\r\n\r\n`),

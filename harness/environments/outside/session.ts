@@ -19,6 +19,8 @@ export interface Reply {
 }
 
 export interface Incoming {
+  /** Set if the stand-in is asked as the proxy for this host. */
+  readonly host?: string | undefined;
   /** Without its values: `POST /v1/charges/:id`. */
   readonly label: string;
   /** The call in its protocol, without credentials, for explanations. */

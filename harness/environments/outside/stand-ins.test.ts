@@ -63,6 +63,12 @@ describe('canned answers', () => {
     expect(answer).toMatch(/^HTTP\/1.1 201 Created\r\n.*\r\nx-of: a\?\?b:c\r\n.*\r\n\r\nok$/s);
   });
 
+  test.each(['pay.test', 'u:p@PAY.test:8080', '127.0.0.1:4000'])('as a proxy, it answers for %s', (host) => {
+    const { calls, connect } = world();
+    connect()(http(`GET http://${host}/any/1?a=b`));
+    expect(calls).toMatchObject([{ name: 'other', host: 'pay.test', path: '/any/1', query: { a: 'b' } }]);
+  });
+
   const FORM = 'content-type: application/x-www-form-urlencoded\r\n';
   test.each<readonly [string | Buffer, string, unknown]>([
     [
@@ -88,6 +94,8 @@ describe('canned answers', () => {
   test.each([
     [http('GET /v1/charges'), 501],
     [http('POST /v1/charges/1/2/refund'), 501],
+    [http('GET http://other.test/any/1'), 501],
+    [http('CONNECT pay.test:443'), 400],
     ['EHLO me\r\n', 400],
     ['\x16\x03\x01', 400],
   ])('%s has no answer, and is recorded', (sent, status) => {

@@ -69,9 +69,15 @@ export class StandIns implements OutsideFaults {
   accept(host: string, node: NodeId, wire: Wire): Caller {
     const { gate, offersTls } = this.#options;
     const answers = this.#answers.get(host);
-    const session = answers ? new HttpSession(answers) : new SmtpSession(host, offersTls);
+    const session = answers ? new HttpSession(answers, this.#answers) : new SmtpSession(host, offersTls);
     const route = { from: node, server: host, protocol: 'outside' } as const;
-    return new Caller({ session, wire, gate, route, take: (incoming) => this.#take(host, node, incoming) });
+    return new Caller({
+      session,
+      wire,
+      gate,
+      route,
+      take: (incoming) => this.#take(incoming.host ?? host, node, incoming),
+    });
   }
 
   #take(host: string, node: NodeId, incoming: Incoming): Taken {

@@ -122,7 +122,9 @@ export class RealCluster implements Cluster {
     const { fabric, request } = this.#parts.deployment;
     const clock = new ProcessClock(new NodeCounters());
     const random = request.random.fork(`client/${name}`);
-    return { ...addressesOf(this.nodes, fabric), clock, timers: clock, random };
+    const addresses = addressesOf(this.nodes, fabric);
+    const outside = this.#parts.deployment.outsidePorts?.addressesFor(RUNNER, addresses);
+    return { ...addresses, ...outside, clock, timers: clock, random };
   }
 
   release(client: NodeId): void {

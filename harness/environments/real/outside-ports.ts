@@ -5,8 +5,10 @@ import type { Addresses } from '../../../targets/target.ts';
 import { portOfStandIn } from '../../placeholders/stand-ins.ts';
 import type { Traffic } from '../gate/traffic.ts';
 import { StandIns } from '../outside/stand-ins.ts';
-import type { Interception } from './fabric.ts';
+import { type Interception, RUNNER } from './fabric.ts';
 import type { GateProxy, Surroundings } from './gate-proxy.ts';
+import type { NodeProcesses } from './processes.ts';
+import { findHolders, tcpSockets } from './reach.ts';
 
 export class OutsidePorts {
   readonly standIns: StandIns;
@@ -17,7 +19,11 @@ export class OutsidePorts {
   #connections = 0;
 
   /** Undefined if the target has no stand-in. */
-  static async open(surroundings: Surroundings, proxy: GateProxy | undefined): Promise<OutsidePorts | undefined> {
+  static async open(
+    surroundings: Surroundings,
+    proxy: GateProxy | undefined,
+    processes: ReadonlyMap<NodeId, NodeProcesses> = new Map(),
+  ): Promise<OutsidePorts | undefined> {
     const { request, fabric, clock } = surroundings;
     const outside = request.program.kind === 'service' ? request.program.outside : undefined;
     if (outside === undefined) return undefined;
@@ -29,7 +35,8 @@ export class OutsidePorts {
     );
     try {
       for (const [host, standIn] of Object.entries(outside)) {
-        const accept = (from: NodeId, socket: Socket) => ports.#accept(host, from, socket);
+        const accept = (from: NodeId, socket: Socket) =>
+          ports.#accept(host, from === RUNNER ? (callerOf(socket, processes) ?? from) : from, socket);
         ports.#hosts.set(host, await fabric.intercept(host, portOfStandIn(standIn), accept));
       }
     } catch (error) {
@@ -77,4 +84,14 @@ export class OutsidePorts {
     for (const event of ['end', 'error']) socket.on(event, () => caller.ended());
     socket.on('close', () => this.#sockets.delete(socket)).resume();
   }
+}
+
+/** An address in a request is the same for all replicas, so on loopback only the other end of the socket tells who calls. */
+function callerOf(socket: Socket, processes: ReadonlyMap<NodeId, NodeProcesses>): NodeId | undefined {
+  const ends = tcpSockets().filter((one) => one.localPort === socket.remotePort && one.remotePort === socket.localPort);
+  for (const [node, own] of processes) {
+    const pids = own.find().map(({ pid }) => pid);
+    if (findHolders(ends, pids).size > 0) return node;
+  }
+  return undefined;
 }

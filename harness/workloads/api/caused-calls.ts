@@ -20,7 +20,7 @@ import { type RequestShape, textsOf } from './shapes.ts';
 import { isDistinct } from './witness.ts';
 
 /** A placeholder that leads to a call: `pay.order.charge.answer.id` has the steps `pay`, `order` to its cause. */
-function callPlace(placeholder: string, names: readonly string[]) {
+export function callPlace(placeholder: string, names: readonly string[]) {
   const steps = placeholder.split('.');
   const end = steps.findIndex((step) => [...names, 'body', 'headers', 'cookies'].includes(step));
   const name = steps[end] ?? '';

@@ -107,10 +107,12 @@ function companionOf({ requests, rules, callNames, isEncoded }: Described, host:
     if (cookies !== undefined && cookieHeaderIn(request.headers) === undefined) changedMeanings.add('cookies');
     if (isEncoded?.(request, values)) changedMeanings.add('encoding');
   };
+  const cookieSetters = new Set<string>();
   return {
     changedMeanings,
+    cookieSetters,
     invoke: (client, invocation) =>
-      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings, onSend }),
+      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings, onSend, cookieSetters }),
     ...(onceIn(requests).length > 0 && {
       prepare: (perform, { keyPrefix }) => sendSetup(requests, perform, { clock: host.clock, keyPrefix }),
     }),
@@ -130,13 +132,14 @@ interface Known {
   readonly jars: Jars;
   readonly calls: CausedCalls;
   readonly settings: Settings;
+  readonly cookieSetters: Set<string>;
   onSend(request: ApiRequest, filled: FilledRequest): void;
 }
 
 async function send(
   client: AnyClient,
   { f, value }: Invocation,
-  { shapes, ledger, tokens, jars, calls, settings, onSend }: Known,
+  { shapes, ledger, tokens, jars, calls, settings, onSend, cookieSetters }: Known,
 ): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
@@ -179,6 +182,7 @@ async function send(
   onSend(shape.definition, filled);
   const { cookies: received = [], ...answer } = (await client.invoke({ f, value: filled })) as ClientAnswer;
   jars.keep(value.request, jar, received);
+  if (received.length > 0) cookieSetters.add(f);
   tokens.noteAnswer(f, answer);
   return { ...value, ...answer };
 }

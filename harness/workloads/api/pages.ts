@@ -17,15 +17,58 @@ export const kindOfPage = (path: string): string =>
 const NO_REDIRECT = 'no redirect';
 const SHOWN_PAGES = 4;
 
-/** A sentence about the first request that counted as a success with different kinds of page. */
-export function doubtAboutPages(history: readonly Op[]): string | undefined {
+/** The event before the requests of runner/page-probe.ts, with the value null, and the one with what it has found. */
+export const PAGE_PROBE = 'page-probe';
+
+export type PageDoubt = {
+  readonly request: string;
+  readonly page: string;
+  /** Whether the request was watched alone, and changed nothing. Otherwise its effect could not be watched. */
+  readonly wasWatched: boolean;
+};
+
+const isProbeEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === PAGE_PROBE;
+
+/** The run without the probe after its end. */
+export function beforeProbe(history: readonly Op[]): readonly Op[] {
+  const end = history.findIndex(isProbeEvent);
+  return end < 0 ? history : history.slice(0, end);
+}
+
+/** The kind of page to which each request has always led, if the target does not list it. */
+export const onlyPages = (history: readonly Op[]): ReadonlyMap<string, string> =>
+  new Map(
+    [...pagesIn(history)].flatMap(([name, [page = NO_REDIRECT, other]]) =>
+      page === NO_REDIRECT || other !== undefined ? [] : [[name, page] as const],
+    ),
+  );
+
+/** Sentences about the first request whose successes may be refusals. */
+export const doubtAboutPages = (history: readonly Op[]): string | undefined =>
+  differentPages(history) ?? pageWithoutEffect(history);
+
+function pageWithoutEffect(history: readonly Op[]): string | undefined {
+  const doubt = history.findLast(isProbeEvent)?.value as PageDoubt | null | undefined;
+  if (!doubt) return undefined;
+  const { request, page, wasWatched } = doubt;
+  const seen = wasWatched ? 'wrote nothing when it was sent alone' : 'no database showed whether it had an effect';
+  return printable(
+    `The request ${request} always led to the page ${page}, and ${seen}, so that page may be a refusal. If it needs the cookie of a login, name that under after. If the page is a success, write ok: { page: '${page}' }.`,
+  );
+}
+
+function pagesIn(history: readonly Op[]): ReadonlyMap<string, ReadonlySet<string>> {
   const pages = new Map<string, Set<string>>();
   for (const { type, process, f, value } of history) {
     if (type !== 'ok' || process === 'nemesis') continue;
     const { page = NO_REDIRECT } = value as RequestAnswer;
     pages.set(f, (pages.get(f) ?? new Set<string>()).add(page));
   }
-  const [name, kinds = []] = [...pages].find(([, { size }]) => size > 1) ?? [];
+  return pages;
+}
+
+function differentPages(history: readonly Op[]): string | undefined {
+  const [name, kinds = []] = [...pagesIn(history)].find(([, { size }]) => size > 1) ?? [];
   if (name === undefined) return undefined;
   const sorted = [...kinds].sort();
   const shown = joinNames(sorted.length > SHOWN_PAGES ? [...sorted.slice(0, SHOWN_PAGES), 'others'] : sorted);

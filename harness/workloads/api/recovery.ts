@@ -15,6 +15,7 @@ import { RETRY_DELAY_MS } from '../ending.ts';
 import type { JudgingOptions } from '../workload.ts';
 import { groupBy } from './evaluation.ts';
 import { isAnswer, isRefusal, NOT_SENT } from './ledger.ts';
+import { beforeProbe } from './pages.ts';
 import { ENOUGH_REFUSALS, endsAfterHealing, isFault, named, Refusals } from './refusals.ts';
 import { isRuleEvent } from './rule-event.ts';
 import type { RequestShape } from './shapes.ts';
@@ -28,7 +29,8 @@ export const withRefusalsAsService = (
   }: Pick<JudgingOptions, 'recoverySeconds' | 'reproduction'>,
 ): AnyChecker => ({
   ...liveness,
-  async check(history, signal): Promise<Verdict> {
+  async check(whole, signal): Promise<Verdict> {
+    const history = beforeProbe(whole);
     const working = succeededIn(history.filter(({ value }) => !isSentOnce(value)));
     if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
     // A request that has never succeeded says nothing about the recovery.

@@ -15,6 +15,7 @@ import { msToNs } from '../../core/time.ts';
 import { count, duration, printable } from '../../core/wording.ts';
 import { answerForms } from './answer-forms.ts';
 import { leavesOf } from './caused-calls.ts';
+import { guessesOf } from './guessed-values.ts';
 import { answerIn, Ledger } from './ledger.ts';
 import { doubtAboutPages } from './pages.ts';
 import { succeededIn } from './recovery.ts';
@@ -181,7 +182,9 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
     name: 'requests',
     summary: 'Each named request has succeeded.',
     async check(history) {
-      const evidence = { answers: answerForms(history) };
+      const guesses = new Set(shapes.flatMap((shape) => guessesOf(shape, history)));
+      const unseen = [...guesses].map((guess) => `other values where ${guess}`);
+      const evidence = { answers: answerForms(history), ...(unseen.length > 0 && { unseen }) };
       const wrong = wrongPaths(history, shapes);
       if (wrong.length > 0)
         return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' '), evidence };
@@ -192,10 +195,13 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
       if (broken === undefined) return { valid: true, evidence };
       const own = history.filter(({ process, f }) => process !== 'nemesis' && f === broken.name);
       const statuses = own.flatMap((op) => answerIn(op)?.status ?? []);
+      const [guess] = guessesOf(broken, history);
       const advice =
         statuses.length > 0 && statuses.every((status) => status >= 500)
           ? 'The service itself fails: check its log, its variables and its tables.'
-          : 'Correct its path, headers and body, or its answers under ok.';
+          : guess !== undefined
+            ? `${guess}: write the right one in its place.`
+            : 'Correct its path, headers and body, or its answers under ok.';
       const because =
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`

@@ -26,7 +26,7 @@ export const CELLS: readonly Cell[] = [
   ['none', USERS, true, 'liveness'],
   ['locks-only-the-buyer', USERS, false, 'rule:one-use'],
   ['mixes-sessions', USERS, false, 'rule:one-user'],
-  ['asks-for-login', USERS, 'unknown', 'exceptions'],
+  ['asks-for-login', USERS, 'unknown', 'requests'],
   ['refuses-by-redirect', USERS, 'unknown', 'rule:one-use'],
   ['repeats-call-with-key', 'all', true, 'rule:notified-once'],
   ['repeats-call', 'all', false, 'rule:notified-once'],
