@@ -244,6 +244,12 @@ export function openReproduction(reference: string): JsonObject | undefined {
   throw new UserError(`${reference}: not a reproduction: it has no field reproduction; create one with harness shrink`);
 }
 
+/** A path of the file that is still right after the next run, which moves the link `latest`. */
+export function lastingPath(file: string): string {
+  const folder = dirname(file);
+  return basename(folder) === latestName ? join(resolveDirectory(folder) ?? folder, basename(file)) : file;
+}
+
 /** Whether the run was shrunk. */
 export const hasReproduction = ({ path }: Pick<OpenedRun, 'path'>): boolean => isFile(join(path, reproductionFile));
 

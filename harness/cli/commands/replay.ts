@@ -5,7 +5,7 @@
  */
 
 import { type JsonObject, type OpenedRun, openRun } from '../../../histories/index.ts';
-import { openReproduction } from '../../../histories/runs/opened-run.ts';
+import { lastingPath, openReproduction } from '../../../histories/runs/opened-run.ts';
 import { isService } from '../../../targets/target.ts';
 import { replayRealRun, replayReproduction } from '../../actions/replay.ts';
 import { runAndReport } from '../../actions/test.ts';
@@ -104,7 +104,7 @@ async function replayOfFile(file: string, stored: JsonObject, session: Session):
   if (choice !== undefined) session.warn(choice);
   const isReal = plan.env !== DEFAULTS.env && plan.reproduction === undefined;
   const realFailure = isReal ? findingIn(stored, plan, file).failure : undefined;
-  return { plan, target, stored, realFailure, again: replayLineOf(file) };
+  return { plan, target, stored, realFailure, again: replayLineOf(lastingPath(file)) };
 }
 
 async function replayRun(original: OpenedRun, values: Values, session: Session): Promise<number> {

@@ -24,6 +24,9 @@ describe('harness shrink', () => {
     expect(out).toMatch(/\nWithout bug {3}passes/);
     expect(out.replaceAll(/[\s\\]+/g, ' ')).toContain(`Replay npx harness replay ${run.run}/reproduction.json`);
     expect(existsSync(`${run.run}/reproduction.json`)).toBe(true);
+    // The replay becomes the latest run, so its own replay line must not go through that link.
+    const { result } = await sandbox.json(inStore(`replay ${sandbox.path('store/latest/reproduction.json')}`));
+    expect(result.replay).toBe(`npx harness replay ${run.run}/reproduction.json`);
   });
 
   /** Presses Ctrl+C when the search shows its progress. */
