@@ -94,7 +94,7 @@ async function inputOf(
   const { config, command } = await configured(new Values(argv), given, commands, io);
   const { flags } = command;
   const known = Object.keys(flags);
-  refuseUnknown(argv, positional === undefined ? known : [...known, positional.name], `harness ${name}`);
+  refuseUnknown(argv, [...known, ...namesOf(positional)], `harness ${name}`);
   for (const [flag, { isSwitch }] of Object.entries(flags)) {
     if (isSwitch && argv[flag] !== undefined && argv[flag] !== true) {
       throw new UserError(`--${flag} takes no value`);
@@ -108,9 +108,14 @@ async function inputOf(
   return { positional: positionals[0], positionals, values: new Values(typed, config, replaced) };
 }
 
+const namesOf = (positional: Command['positional']): readonly string[] =>
+  [positional?.name, positional?.formerName].filter((name) => name !== undefined);
+
 function positionalsOf({ name, positional }: Command, argv: Typed): readonly string[] {
   if (positional === undefined) return [];
-  const given = [argv[positional.name]].flat().filter((value) => value !== undefined);
+  const given = namesOf(positional)
+    .flatMap((key) => argv[key])
+    .filter((value) => value !== undefined);
   // yargs reads a lone dash as a flag without a value.
   const words = given.map((value) => (value === true ? '-' : String(value)));
   if (!words.some(isBlank)) return words;

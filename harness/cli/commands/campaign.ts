@@ -108,7 +108,8 @@ export const campaign: Command = {
   name: 'campaign',
   summary: 'Search for bugs in many runs with varied plans, on all cores; can be resumed and sharded',
   positional: {
-    name: 'plan',
+    name: 'file',
+    formerName: 'plan',
     describe: 'Campaign file, such as campaign.yaml, with the options that runs draw from; default: the flags',
   },
   subcommands: [campaignMerge],
