@@ -19,6 +19,9 @@ test.each(names)('%s', async (name) => {
   // The end of a fault is added to the ten steps, and may split an operation into two.
   const { messages, faults } = plan.reproduction;
   expect(found.steps.length).toBeLessThanOrEqual(10 + messages.length + faults.length + 1);
+  const wrong = found.steps.findIndex(({ isViolation }) => isViolation);
+  const node = found.steps[wrong]?.node;
+  if (found.kind === 'stale-read' && node !== undefined) expect(found.focus).toMatchObject({ step: wrong + 1, node });
   titles.set(name, `${name}: ${found.cause}\n`);
 });
 

@@ -3,6 +3,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { expect, test, vi } from 'vitest';
+import type { Story } from '../explain/story.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
@@ -34,6 +35,15 @@ test.each([false, true])('restarts need new processes only with newProcesses: %s
   expect(result.counts.starts).toBeGreaterThan(4);
   // The others only repeat events.
   expect(pids().length).toBe(newProcesses ? Number(result.counts.starts) + 2 : 4);
+});
+
+test('inspect offers the events of the node that gave the wrong answer', async () => {
+  // The nodes do not replicate, so each client reads only what was written at its own node.
+  const { result } = await sandbox.json(`${targetWith('none', {}, { nodes: [3, 3] })} --key-count 1`);
+  const { witness, next } = (await sandbox.json<Story>(`inspect ${result.run} --no-shrink`)).result;
+  const node = `n${(Number(witness.find(({ isCulprit }) => isCulprit)?.process) % 3) + 1}`;
+  expect(node).not.toBe('n1');
+  expect(next.map(({ command }) => command).join()).toContain(`--node ${node} --out ${node}.events`);
 });
 
 test('a body arrives byte for byte, and the standard error is the log', async () => {

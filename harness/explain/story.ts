@@ -10,7 +10,7 @@ import { isHealing } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { nodesWithEvents } from '../../histories/runs/node-events.ts';
 import { nodesIn } from '../../histories/states.ts';
-import { UserError } from '../core/errors.ts';
+import { UserError, warnIfRefused } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
@@ -18,6 +18,7 @@ import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
 import { count, duration, joinNames, number, shellWord } from '../core/wording.ts';
 import { isStalled } from '../runner/last-statuses.ts';
 import { START } from '../runner/start-collision.ts';
+import { nodeThatAnswered } from './answers.ts';
 import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
 import { foundIn } from './old-verdicts.ts';
@@ -96,7 +97,7 @@ export function explainViolation(
   return explanationOf(foundIn(verdict, history), states);
 }
 
-function otherViolations(others: readonly StoredVerdict[]): readonly string[] {
+export function otherViolations(others: readonly StoredVerdict[]): readonly string[] {
   if (others.length === 0) return [];
   return [`Other checkers found violations too: ${joinNames(others.map(({ checker }) => checker))}.`];
 }
@@ -105,11 +106,11 @@ function otherViolations(others: readonly StoredVerdict[]): readonly string[] {
 const MARGIN = 0.2;
 const MIN_MARGIN_NS = 300 * NS_PER_MS;
 
-function windowOf(witness: readonly WitnessOperation[]): Window | undefined {
+export function windowOf(witness: readonly WitnessOperation[], minMarginNs = MIN_MARGIN_NS): Window | undefined {
   if (witness.length === 0) return undefined;
   const fromNs = Math.min(...witness.map((operation) => operation.fromNs));
   const toNs = Math.max(...witness.map((operation) => operation.toNs ?? operation.fromNs));
-  const margin = Math.max(MIN_MARGIN_NS, MARGIN * (toNs - fromNs));
+  const margin = Math.max(minMarginNs, MARGIN * (toNs - fromNs));
   return { fromNs: Math.max(0, Math.round(fromNs - margin)), toNs: Math.round(toNs + margin) };
 }
 
@@ -138,8 +139,6 @@ function nextSteps(
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
   const canShrink = isBad && run.plan.env === 'sim' && !isReproduction;
-  const withEvents = nodesWithEvents(run.path);
-  const inLockstep = withEvents.find((node) => node === (culprit?.node ?? culprit?.process)) ?? withEvents[0];
   const page = { what: 'Open the report in a browser', command: `npx harness report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
@@ -147,22 +146,7 @@ function nextSteps(
     { what: 'Replay this run', command: `npx harness replay ${path}` },
     ...(replay === undefined ? [] : [{ what: rerunText(isReproduction), command: replay }]),
     ...(canShrink ? [{ what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }] : []),
-    ...(isBad && inLockstep !== undefined
-      ? [
-          {
-            what: 'Export the events of a node, for its own debugger',
-            command: `npx harness export ${path} --node ${inLockstep} --out ${inLockstep}.events`,
-          },
-        ]
-      : []),
-    ...(isBad && run.plan.env === 'sim' && inLockstep === undefined
-      ? [
-          {
-            what: 'Step through its code (debugger)',
-            command: `npx harness debug ${path} --at ${Math.floor(focusNs / NS_PER_MS) / 1000}`,
-          },
-        ]
-      : []),
+    ...(isBad && run.plan.env === 'sim' ? [debuggerStep(run, focusNs, culprit)] : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
       ? [{ what: 'Judge the recorded history', command: `npx harness check ${path}` }]
@@ -172,6 +156,35 @@ function nextSteps(
       command: `npx harness inspect ${path} --checker ${shellWord(checker)}`,
     })),
   ];
+}
+
+/** Names a node only if the run shows that it gave the wrong answer, or broke the invariant. */
+function debuggerStep(run: OpenedRun, focusNs: number, culprit: WitnessOperation | undefined): NextStep {
+  const path = shellPath(run.path);
+  const inLockstep = nodesWithEvents(run.path);
+  const node = culprit && nodeOf(culprit, run);
+  if (inLockstep.length === 0) {
+    const only = node === undefined || typeof culprit?.process === 'string' ? '' : ` --node ${shellWord(node)}`;
+    return {
+      what: 'Step through its code (debugger)',
+      command: `npx harness debug ${path} --at ${Math.floor(focusNs / NS_PER_MS) / 1000}${only}`,
+    };
+  }
+  const known = inLockstep.find((one) => one === node || inLockstep.length === 1);
+  return {
+    what: `Export the events of ${known ?? `a NODE (${inLockstep.join(', ')})`}, for its own debugger`,
+    command: `npx harness export ${path} --node ${known ?? 'NODE'} --out ${known ?? 'NODE'}.events`,
+  };
+}
+
+function nodeOf({ node, process, fromNs, toNs, kind }: WitnessOperation, run: OpenedRun): string | undefined {
+  if (typeof process === 'string') return process;
+  if (node !== undefined || toNs === undefined || kind !== undefined) return node;
+  const log = warnIfRefused(
+    () => run.messages(),
+    () => undefined,
+  );
+  return log && nodeThatAnswered(log, { process, fromNs, toNs });
 }
 
 const rerunText = (isReproduction: boolean): string =>

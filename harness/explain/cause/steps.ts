@@ -172,7 +172,7 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
     symptom: withClient(violation.headline),
     steps: stepsOf(moments, violation, telling),
     untold: passes && needed.filter((event) => !isTold(event)).length,
-    focus: focusOf(moments, suspicion, traced, sources.again),
+    focus: focusOf(moments, suspicion, traced, sources.again ?? staleAnswerIn(moments, violation)),
     interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, passes !== undefined)),
     picture: pictureOf(moments, traced),
   };
@@ -303,15 +303,19 @@ function receptionsAmong(
     .map(({ one, message }) => [one, message]);
 }
 
+/** In a stale read, the election and the write at other nodes look suspicious, although those nodes did right. */
+const staleAnswerIn = (moments: readonly Moment[], { kind }: Violation): Turn | undefined =>
+  kind === 'stale-read' ? moments.find(({ isViolation }) => isViolation)?.turn : undefined;
+
 /**
- * The turn that got the wrong value again, or else the most suspicious one that a step tells. A debugger cannot stop in
+ * The turn that is known to be `wrong`, or else the most suspicious one that a step tells. A debugger cannot stop in
  * a client, or in the start of a node.
  */
 function focusOf(
   moments: readonly Moment[],
   { shares }: Suspicion,
   { plan }: Trace,
-  again: Turn | undefined,
+  wrong: Turn | undefined,
 ): Focus | undefined {
   const [best] = moments
     .flatMap(({ turn }, at) => {
@@ -320,7 +324,7 @@ function focusOf(
       return [
         {
           focus: { step: at + 1, node: turn.host, atNs: turn.timeNs },
-          share: turn === again ? 1 : (shares.get(turn) ?? 0),
+          share: turn === wrong ? Number.MAX_VALUE : (shares.get(turn) ?? 0),
         },
       ];
     })
