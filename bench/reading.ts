@@ -5,7 +5,7 @@
  * Times are processor time of all threads, and the median of the rounds.
  *
  * `-- --operations N` and `--rounds N` change the size. `--other FOLDER` also measures another built checkout, and
- * `--keep FOLDER` leaves the files there.
+ * `--keep FOLDER` leaves the files there. `--report` compares `harness report` with `harness check` of the same files.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -21,6 +21,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     other: { type: 'string' },
     keep: { type: 'string' },
+    report: { type: 'boolean' },
   },
 });
 const [CLIENTS, KEYS] = [10, 5_000];
@@ -28,6 +29,8 @@ const MAX_RATIO = { jsonl: 3, edn: 4 };
 const MAX_MEGABYTES = 500;
 /** Of both time and memory. */
 const MAX_CSV_RATIO = 1.5;
+const MAX_REPORT_RATIO = 2;
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const EPOCH_MS = Date.UTC(2026, 2, 1);
 
 interface Usage {
@@ -44,7 +47,34 @@ const files = {
 };
 try {
   writeHistories(Number(values.operations));
-  const roots = [fileURLToPath(new URL('../..', import.meta.url)), ...(values.other ? [resolve(values.other)] : [])];
+  if (values.report) compareReports();
+  else compareReaders();
+} finally {
+  if (values.keep === undefined) rmSync(folder, { recursive: true, force: true });
+}
+
+function compareReports(): void {
+  console.log(
+    `${Number(values.operations).toLocaleString('en')} operations; goal: ${MAX_REPORT_RATIO} times the check`,
+  );
+  for (const format of ['jsonl', 'edn', 'csv'] as const) {
+    const page = join(folder, `${format}.html`);
+    const rounds = Array.from({ length: Number(values.rounds) }, () => ({
+      check: measureCheck(ROOT, files[format]),
+      report: measureCheck(ROOT, files[format], ['report', '--out', page]),
+    }));
+    const [check, report] = [usageOf(rounds.map((one) => one.check)), usageOf(rounds.map((one) => one.report))];
+    const compared = (field: keyof Usage, unit: string): string => {
+      const ratio = report[field] / check[field];
+      return `check ${check[field].toFixed(1)} ${unit}, report ${report[field].toFixed(1)} ${unit}, ${ratio.toFixed(2)} times: ${verdict(ratio <= MAX_REPORT_RATIO)}`;
+    };
+    const size = `page ${(statSync(page).size / 1e6).toFixed(1)} MB`;
+    console.log([format.padEnd(5), compared('seconds', 's'), compared('megabytes', 'MB'), size].join('  '));
+  }
+}
+
+function compareReaders(): void {
+  const roots = [ROOT, ...(values.other ? [resolve(values.other)] : [])];
   const cases = roots.flatMap((root) =>
     (root === roots[0] ? (['jsonl', 'edn', 'csv', 'dates'] as const) : (['jsonl', 'edn'] as const)).map((format) => ({
       root,
@@ -77,8 +107,6 @@ try {
     ];
     console.log(columns.join('  '));
   }
-} finally {
-  if (values.keep === undefined) rmSync(folder, { recursive: true, force: true });
 }
 
 /** Writes a linearizable history with unique values: each operation takes effect when it completes. */
@@ -147,9 +175,9 @@ function measureParse(): number {
   return Number(spawnSync(process.execPath, ['--expose-gc', '-e', program, files.jsonl], { encoding: 'utf8' }).stdout);
 }
 
-function measureCheck(root: string, file: string): Usage {
+function measureCheck(root: string, file: string, command = ['check']): Usage {
   const measure = new URL('reading/measure.js', import.meta.url).href;
-  const words = ['--import', measure, join(root, 'bin', 'harness.js'), 'check', file];
+  const words = ['--import', measure, join(root, 'bin', 'harness.js'), ...command, file];
   const { status, stdout, output } = spawnSync(process.execPath, words, {
     cwd: folder,
     encoding: 'utf8',

@@ -34,7 +34,7 @@ export async function checkWithCore<V extends Vocabulary, S>(
     throw new UserError('expected the history as an array of events; decodeHistory reads one from a text');
   const check = (operations: readonly Operation<V>[]): Promise<LinearizabilityResult> => {
     if (isBuiltIn(model)) assertUnderstood(operations as readonly Operation[], model.name);
-    return checkOperations(isBuiltIn(model) ? withEqualValuesShared(withStepsShared(operations)) : operations, model, {
+    return checkOperations(isBuiltIn(model) ? withValuesShared(operations) : operations, model, {
       ...options,
       core,
     });
@@ -43,6 +43,9 @@ export async function checkWithCore<V extends Vocabulary, S>(
 }
 
 /** Built-in models compare values with `===`, but the search compares states by their contents. */
+export const withValuesShared = <V extends Vocabulary>(operations: readonly Operation<V>[]): readonly Operation<V>[] =>
+  withEqualValuesShared(withStepsShared(operations));
+
 function withEqualValuesShared<V extends Vocabulary>(operations: readonly Operation<V>[]): readonly Operation<V>[] {
   if (!operations.some((one) => hasCollection(one.input) || (one.outcome === 'ok' && hasCollection(one.output))))
     return operations;

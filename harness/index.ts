@@ -90,6 +90,7 @@ export {
   type SqlWorkload,
   sqlClient,
 } from './library/sql-client.ts';
+export { type VisualizeOptions, visualize } from './library/visualize.ts';
 export { DEFAULTS, type TestPlan } from './plan/plan.ts';
 export { bugOf } from './plan/plan-of.ts';
 export {

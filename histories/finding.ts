@@ -101,6 +101,8 @@ export type FindingOperation = {
   readonly toNs?: number;
   /** The index of the completion in the history. */
   readonly completion?: number;
+  /** In a history file: the line of the invocation, and that of the completion if it is another one. */
+  readonly lines?: readonly number[];
   /** `read -> 4` */
   readonly text: string;
 };
@@ -147,6 +149,7 @@ const isOperation = (one: unknown): boolean =>
   [one.id, one.fromNs].every(Number.isFinite) &&
   [one.role, one.text, one.node ?? ''].every(isText) &&
   [one.toNs, one.completion].every(isOptionalNumber) &&
+  isListOf(one.lines ?? [], Number.isFinite) &&
   (isText(one.process) || Number.isFinite(one.process));
 
 const isAffected = (one: unknown): boolean => isFields(one) && isText(one.how) && isListOf(one.ids, Number.isFinite);

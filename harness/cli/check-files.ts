@@ -16,6 +16,7 @@ export async function checkFiles(words: readonly string[], io: Io): Promise<numb
   if (
     input === undefined ||
     input.positionals.some((path) => sizeOfPlainFile(path) === undefined) ||
+    input.values.has('junit') ||
     findConfig(io.cwd) !== undefined
   )
     return undefined;

@@ -141,8 +141,8 @@ function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Cho
 }
 
 /** elle-cli calls Jepsen's events in JSON `json`. */
-export function formatOf(values: Values): string | undefined {
-  const format = eitherOf(values, 'format', 'f');
+export function formatOf(values: Values, flag: string): string | undefined {
+  const format = eitherOf(values, flag, 'f');
   return format === 'json' ? 'jepsen-json' : format === 'tsv' ? 'csv' : format;
 }
 

@@ -7,6 +7,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import { UserError } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { count, printable } from '../core/wording.ts';
+import type { JUnitSuite } from '../report/formats/junit.ts';
 import { verdictWord } from '../report/layout.ts';
 import { exitCodeOf, type Session } from './command.ts';
 import { crashReport } from './crash.ts';
@@ -17,9 +18,11 @@ export interface Checked {
   readonly valid: Validity;
   readonly why: string | undefined;
   readonly json: JsonObject;
+  /** Only with --junit. */
+  readonly suite?: JUnitSuite | undefined;
 }
 
-type Outcome = { readonly exitCode: number; readonly why: string; readonly json: JsonObject };
+type Outcome = Pick<Checked, 'json' | 'suite'> & { readonly exitCode: number; readonly why: string };
 
 /** From the worst. A history that was not judged comes before a violation, because it may have one too. */
 const KINDS = [
@@ -34,7 +37,7 @@ export async function checkMany(
   references: readonly string[],
   check: (reference: string) => Promise<Checked>,
   session: Session,
-): Promise<number> {
+): Promise<{ readonly exitCode: number; readonly outcomes: readonly Outcome[] }> {
   if (references.indexOf('-') !== references.lastIndexOf('-'))
     throw new UserError('standard input can be read only once: name - only once');
   const { steps, interrupted } = session.io;
@@ -73,7 +76,7 @@ export async function checkMany(
     counts: Object.fromEntries(kinds.map(({ name, size }) => [name, size]).reverse()),
     results: outcomes.map(({ json, exitCode }) => ({ ...json, exitCode })),
   });
-  return worst;
+  return { exitCode: worst, outcomes };
 }
 
 async function outcomeOf(
@@ -82,8 +85,8 @@ async function outcomeOf(
   session: Session,
 ): Promise<Outcome> {
   try {
-    const { valid, why = '', json } = await check(source);
-    return { exitCode: exitCodeOf(valid), why, json: session.isJson ? json : {} };
+    const { valid, why = '', json, suite } = await check(source);
+    return { exitCode: exitCodeOf(valid), why, suite, json: session.isJson ? json : {} };
   } catch (error) {
     if (session.io.interrupted.aborted) throw error;
     if (error instanceof UserError)

@@ -89,7 +89,7 @@ export class CiOutputs {
     const run = { ...openRun(result.run), results: result as unknown as Json };
     if (this.#junit !== undefined) {
       const { suiteOf } = await import('../report/formats/junit.ts');
-      await this.#writeJunit([suiteOf(run)]);
+      await this.writeJunit([suiteOf(run)]);
     }
     if (this.#summary !== undefined) {
       const { formats } = await import('../report/formats/index.ts');
@@ -98,7 +98,7 @@ export class CiOutputs {
   }
 
   async writeSeries(series: Series, plan: TestPlan, runs: readonly SeriesRun[]): Promise<void> {
-    if (this.#junit !== undefined) await this.#writeJunit([seriesSuite(series, plan, runs)]);
+    if (this.#junit !== undefined) await this.writeJunit([seriesSuite(series, plan, runs)]);
     if (this.#summary === undefined) return;
     const { seriesMarkdown } = await import('../report/formats/markdown.ts');
     const { counts, failures, seed, testCount, servers } = series;
@@ -115,11 +115,11 @@ export class CiOutputs {
 
   /** Writes test suites and a summary that the command has already formatted. */
   async write(suites: readonly JUnitSuite[], markdown: string): Promise<void> {
-    await this.#writeJunit(suites);
+    await this.writeJunit(suites);
     this.#append(markdown);
   }
 
-  async #writeJunit(suites: readonly JUnitSuite[]): Promise<void> {
+  async writeJunit(suites: readonly JUnitSuite[]): Promise<void> {
     if (this.#junit === undefined) return;
     const { junitXml } = await import('../report/formats/junit.ts');
     try {

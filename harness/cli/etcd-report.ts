@@ -49,6 +49,9 @@ export async function openEtcdReport(path: string): Promise<Decoded | undefined>
   return { ...decoded, warnings: [...warnings, ...decoded.warnings] };
 }
 
+export const hasEtcdClients = (path: string): boolean =>
+  namesIn(path).some((name) => CLIENT.test(name) || CLIENT_FILES.includes(name));
+
 /** Does not wait for another thread, because most paths are small files. */
 function namesIn(path: string): readonly string[] {
   try {

@@ -19,7 +19,7 @@ import { readInputPieces } from '../../histories/runs/input-file.ts';
 import { UserError } from '../core/errors.ts';
 import { lookUp } from '../core/input.ts';
 import type { Session } from './command.ts';
-import { openEtcdReport } from './etcd-report.ts';
+import { hasEtcdClients, openEtcdReport } from './etcd-report.ts';
 import { Progress } from './progress.ts';
 
 export type HistorySource =
@@ -67,6 +67,12 @@ export async function openSource(
     name,
     ...(await readWithProgress(path, { ...options, ...(model === undefined ? {} : { model }) }, session)),
   };
+}
+
+/** Whether the reference can only mean a run of this harness. It reads no history. */
+export async function namesRun(reference: string, store: string): Promise<boolean> {
+  if (isHarnessRun(reference)) return true;
+  return isRun(reference, store) && !hasEtcdClients(reference) && (await fileOf(reference)) === undefined;
 }
 
 function statOf(path: string): Stats | undefined {

@@ -3,8 +3,21 @@
  * file system become one sentence that names the flag to change. Pipes and devices such as `--out /dev/stdout` are
  * written directly.
  */
-import { accessSync, appendFileSync, constants, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import {
+  accessSync,
+  appendFileSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { codeOf, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
 import { DEFAULT_STORE } from '../../histories/store.ts';
 import { UserError } from '../core/errors.ts';
@@ -39,9 +52,13 @@ export function appendOutput(path: string, text: string, flag: string): void {
   attempt(path, flag, () => appendFileSync(path, text));
 }
 
-function attempt(path: string, flag: string, work: () => void): void {
+/** A path in a new temporary folder, for output that the user gave no place. */
+export const temporaryOutput = (name: string, flag: string): string =>
+  attempt(join(tmpdir(), name), flag, () => join(mkdtempSync(join(tmpdir(), 'harness-page-')), name));
+
+function attempt<T>(path: string, flag: string, work: () => T): T {
   try {
-    work();
+    return work();
   } catch (cause) {
     const reason = REASONS[codeOf(cause) ?? ''];
     if (reason === undefined) throw cause;
@@ -107,4 +124,16 @@ function makeDirectory(path: string, requested = path): void {
   }
   makeDirectory(dirname(path), requested);
   withStoreError('create', path, () => mkdirSync(path));
+}
+
+/** Refuses an output that would replace the history from which it is made. */
+export function assertOtherFile(path: string, input: string, flag: string): void {
+  if (
+    existsSync(path) &&
+    existsSync(input) &&
+    statSync(input).isFile() &&
+    statSync(path).isFile() &&
+    realpathSync(path) === realpathSync(input)
+  )
+    throw new UserError(`cannot write ${path}: it is the history that is read; name another file with ${flag}`);
 }

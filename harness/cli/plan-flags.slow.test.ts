@@ -16,9 +16,9 @@ import { expectRefusal, Sandbox } from '../testing/cli.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
-// `check` takes no settings, and gives a checker's option the name of the setting that means the same.
+// The commands that judge files take no settings, and give a checker's option the name of the setting that means the same.
 const flagsOfOthers = commands
-  .filter(({ name }) => name !== 'check')
+  .filter(({ name }) => !['check', 'inspect', 'report', 'export'].includes(name))
   .flatMap(({ flags }) => Object.entries(flags))
   .filter(([, { group }]) => group !== 'Target settings:');
 const taken = new Set(['help', 'version', ...flagsOfOthers.map(([flag]) => flag)]);

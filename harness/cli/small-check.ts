@@ -20,6 +20,15 @@ export function smallFilesIn(words: readonly string[]): number {
   return sizes.every((size) => size <= MAX_FILE_BYTES) ? sizes.length : 0;
 }
 
+/** Whether another command checks a history that could fill the heap. In Jepsen's folder, that is `history.edn`. */
+export function showsLargeHistory([command = '', ...words]: readonly string[]): boolean {
+  const isLarge = (word: string): boolean =>
+    word === '-' || (sizeOfPlainFile(word) ?? sizeOfPlainFile(`${word}/history.edn`) ?? 0) > MAX_FILE_BYTES;
+  const isInput = (word: string, at: number): boolean =>
+    words[at - 1] !== '--out' && !sizeOfPlainFile(`${word}/plan.json`);
+  return ['inspect', 'report', 'export'].includes(command) && words.filter(isInput).some(isLarge);
+}
+
 /** Returns the exit code, or undefined if the check needs its thread. */
 export async function trySmallCheck(words: readonly string[], io: Io): Promise<number | undefined> {
   if (smallFilesIn(words) !== 1 || (await arePromisesTracked())) return undefined;

@@ -11,7 +11,7 @@ import { PACKAGE_VERSION } from '../core/versions.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { currentNamespaces } from '../environments/real/inside.ts';
 import { exitWhenWritten, processIo } from './io.ts';
-import { trySmallCheck } from './small-check.ts';
+import { showsLargeHistory, trySmallCheck } from './small-check.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
   if (words.length === 1 && words[0] === '--version') return console.log(PACKAGE_VERSION);
@@ -22,6 +22,8 @@ export async function start(words: readonly string[] = process.argv.slice(2)): P
       (await trySmallCheck(words, io)) ?? (await (await import('./own-thread.ts')).runInOwnThread(words, io));
     return await exitWhenWritten(code);
   }
+  if (isMainThread && showsLargeHistory(words))
+    return await exitWhenWritten(await (await import('./own-thread.ts')).runInOwnThread(words, processIo()));
   if (!isMainThread && (await (await import('./own-thread.ts')).runAsOwnThread())) return;
   const fabric = currentNamespaces() === undefined ? requestedFabric(words) : undefined;
   const code = fabric === undefined ? undefined : await runInNamespaces(fabric);

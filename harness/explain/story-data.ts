@@ -42,6 +42,8 @@ export interface WitnessOperation {
   readonly process: number | string;
   /** The node through which it was answered, if the history has it. */
   readonly node?: string;
+  /** Its lines in a history file. */
+  readonly lines?: readonly number[];
   readonly fromNs: number;
   /** Undefined if the operation never returned: its outcome is unknown. */
   readonly toNs: number | undefined;

@@ -36,3 +36,14 @@ export function cutLines({ cuts, omittedCuts }: Stall): readonly string[] {
   );
   return omittedCuts === 0 ? lines : [...lines.slice(0, -1), `(${omittedCuts} more)`, ...lines.slice(-1)];
 }
+
+/** `read -> 1 (lines 5, 6)`. Only the operations of a history file have lines. */
+export const withLines = (text: string, lines: WitnessOperation['lines']): string =>
+  lines === undefined ? text : `${text} (${lines.length === 1 ? 'line' : 'lines'} ${lines.join(', ')})`;
+
+/** Replaces the numbers of processes in a sentence of a checker. A value in quotes is the user's text, and stays. */
+export const withClientNames = (text: string, nameOf: (process: number) => string | undefined): string =>
+  text.replaceAll(/"(?:[^"\\]|\\.)*"|\b([Cc]lient) (\d+)\b/g, (whole, word?: string, process?: string) => {
+    const name = word === undefined ? undefined : nameOf(Number(process));
+    return name === undefined ? whole : `${word} ${name}`;
+  });

@@ -37,12 +37,13 @@ export function explanationOf(found: Found, states: readonly StateChange[] = [])
   const { kind, operations, facts, tried = [], dependencies = [] } = found.finding;
   const key = textOf(facts.part) ?? (facts.key === undefined ? undefined : valueText(facts.key));
   const witness = operations.map((operation): WitnessOperation => {
-    const { id, process, node, role, fromNs, toNs } = operation;
+    const { id, process, node, lines, role, fromNs, toNs } = operation;
     const isCulprit = role === 'culprit' || (role === 'holding' && kind === 'two-holders');
     const shown = {
       id,
       process,
       ...(node !== undefined && { node }),
+      ...(lines && { lines }),
       fromNs,
       toNs,
       text: operationText(operation),

@@ -75,10 +75,12 @@ function operationTable(operations: readonly FindingOperation[], canvas: Canvas,
   const hasTimes = times.every(isTimed);
   const { unit, instant } = clockOf(times);
   const hasNodes = operations.some(({ node }) => node !== undefined);
+  const hasLines = operations.some(({ lines }) => lines !== undefined);
   const rows = operations.map((operation) => {
-    const { id, completion = id, fromNs, toNs, process, node = '', role } = operation;
+    const { id, completion = id, fromNs, toNs, process, node = '', role, lines = [] } = operation;
     const text = operationText(operation);
     return [
+      ...(hasLines ? [lines.join(',')] : []),
       hasTimes ? instant(fromNs) : String(id),
       toNs === undefined ? '...' : hasTimes ? instant(toNs) : String(completion),
       String(process),
@@ -87,11 +89,15 @@ function operationTable(operations: readonly FindingOperation[], canvas: Canvas,
     ];
   });
   const who = operations.some(({ process }) => typeof process === 'string') ? 'who' : 'client';
-  const head = hasTimes ? [`from (${unit})`, `to (${unit})`] : ['call', 'return'];
+  const head = [
+    ...(hasLines ? ['line'] : []),
+    ...(hasTimes ? [`from (${unit})`, `to (${unit})`] : ['call', 'return']),
+    who,
+  ];
   return table(
-    [...head, who, ...(hasNodes ? ['node'] : []), 'operation'],
+    [...head, ...(hasNodes ? ['node'] : []), 'operation'],
     rows,
-    { align: ['right', 'right', 'right'], indent },
+    { align: head.map(() => 'right'), indent },
     canvas,
   );
 }

@@ -3,6 +3,7 @@
  * text, not paths. The file name is only used in messages.
  */
 import { UserError } from '../../harness/core/errors.ts';
+import { countWhile } from '../../harness/core/lists.ts';
 import { WellFormedness } from '../history.ts';
 import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
@@ -79,7 +80,7 @@ export class HistoryReader {
   }
 
   readonly lineOf = (index: number): number => {
-    const at = this.#jumps.indices.findLastIndex((first) => first <= index);
+    const at = countWhile(this.#jumps.indices, (first) => first <= index) - 1;
     return (this.#jumps.lines[at] ?? 1) + index - (this.#jumps.indices[at] ?? 0);
   };
 

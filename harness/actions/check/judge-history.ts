@@ -23,7 +23,7 @@ import { judgeByModel } from './judge-model.ts';
 import { judgeReadings } from './judge-readings.ts';
 import { hasTransactions, levelsText } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
-import { coarseTimesOf, legendOf, withOwnClients } from './legend.ts';
+import { coarseTimesOf, inTermsOfFile, legendOf } from './legend.ts';
 
 export const judgeFile = (file: FileToJudge): Promise<Judgement> => judgeReadings(file, judgeReading);
 
@@ -33,7 +33,7 @@ async function judgeReading(file: FileToJudge): Promise<Judgement> {
   const checkers = judged.checkers && withExtents(judged.checkers, file.history);
   const extended = { ...withExtent(judged, file.history), ...(checkers && { checkers }) };
   const notes = [...ignoredReads(file), ...legendOf(file, judged), ...coarseTimesOf(file, judged)];
-  return withNotes(withOwnClients(file, extended), [...notes, ...(file.facts?.notes ?? [])]);
+  return withNotes(inTermsOfFile(file, { ...extended, reading: file }), [...notes, ...(file.facts?.notes ?? [])]);
 }
 
 function ignoredReads({ history }: FileToJudge): readonly string[] {
@@ -251,7 +251,7 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
   return blocks.filter((block) => block !== '').join('\n\n');
 }
 
-function meaning({ valid, checkers, isolation, dependsOn }: Judgement): string {
+export function meaning({ valid, checkers, isolation, dependsOn }: Judgement): string {
   if (dependsOn !== undefined) return 'the file can be read in more than one way';
   if (checkers !== undefined) {
     const all = Object.values(checkers);

@@ -35,7 +35,7 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
   const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
     judgeFittingHistory(read, { ...judging, model: by });
 
-  let judged = await judge(history);
+  let judged: JudgedHistory & Pick<Judgement, 'hasOtherStart'> = await judge(history);
   const notes: string[] = [];
   if (judged.valid === false && file.model === undefined && readsOnlyEmpty(history))
     return { ...withoutVerdict(judged, ONLY_EMPTY), source: name, notes };
@@ -58,6 +58,7 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
     if (fits !== undefined) {
       const { because, finding, witness } = withOrigin(fits.violation, history);
       judged = { ...judged, because, finding, witness: witness as unknown as Json };
+      if (blockedOf(judged) !== blocked) judged = { ...judged, hasOtherStart: true };
       if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
     }
   }

@@ -158,6 +158,7 @@ function undecided(judged: Judgement, because: string, doubts: readonly Doubt[])
     operations,
     elapsedMs,
     because: printable(because),
+    reading: judged.reading,
     dependsOn: doubts.map(({ name }) => name),
     ...(assumed && { assumed }),
     ...(promises && { promises }),

@@ -95,23 +95,22 @@ function withFittingFirstValues(
   return { result: { ...result, unknownBecause }, notes: [] };
 }
 
+export const levelsText = (isolation: IsolationJudgement, canvas: Canvas): string =>
+  levelRows(isolation)
+    .map(([label, text]) => labelled(label, text, canvas))
+    .join('\n');
+
 /** What held, and for the weakest level that did not, the anomaly with the fewest transactions. */
-export function levelsText({ levels, anomalies }: IsolationJudgement, canvas: Canvas): string {
+export function levelRows({ levels, anomalies }: IsolationJudgement): readonly [label: string, text: string][] {
   const unknown = levelNames.filter((level) => levels[level] === 'unknown');
   // The reason is in the verdict.
-  if (unknown.length === levelNames.length) return '';
-  const lines = [labelled('Levels held', heldText(strongestOf(levels)), canvas)];
+  if (unknown.length === levelNames.length) return [];
+  const rows: [string, string][] = [['Levels held', heldText(strongestOf(levels))]];
   for (const level of weakestViolated(levels)) {
     const anomaly = anomalyAgainst(level, anomalies);
-    lines.push(
-      labelled(
-        'Violated',
-        `${level}, and all that imply it${anomaly === undefined ? '' : `: ${nameText(anomaly)}`}`,
-        canvas,
-      ),
-    );
+    rows.push(['Violated', `${level}, and all that imply it${anomaly === undefined ? '' : `: ${nameText(anomaly)}`}`]);
   }
-  if (anomalies.length > 1) lines.push(labelled('Anomalies', anomalies.map(nameText).join(', '), canvas));
-  if (unknown.length > 0) lines.push(labelled('Not known', unknown.join(', '), canvas));
-  return lines.join('\n');
+  if (anomalies.length > 1) rows.push(['Anomalies', anomalies.map(nameText).join(', ')]);
+  if (unknown.length > 0) rows.push(['Not known', unknown.join(', ')]);
+  return rows;
 }

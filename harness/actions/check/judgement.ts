@@ -63,6 +63,10 @@ export interface Judgement {
   readonly dependsOn?: readonly string[];
   /** Assumptions that the verdict depends on, one sentence each. */
   readonly notes?: readonly string[];
+  /** The events that were judged, because a file may have several readings. It is not printed as JSON. */
+  readonly reading?: Pick<Decoded, 'history' | 'lineOf' | 'facts'> | undefined;
+  /** The violation was found from another start state than that of `model`. It is not printed as JSON. */
+  readonly hasOtherStart?: true;
   /** Only for transactions. */
   readonly isolation?: IsolationJudgement;
   /** The verdicts of all checkers of a stored run, or of those that were chosen for a file. */

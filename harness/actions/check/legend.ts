@@ -1,8 +1,9 @@
 /** Says how the clients, transactions and times of an explanation are found in a file that names them in another way. */
 import type { Facts } from '../../../histories/codecs/decoded.ts';
-import type { Finding } from '../../../histories/finding.ts';
+import type { Finding, FindingOperation } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
-import { joinNames, printable } from '../../core/wording.ts';
+import { printable } from '../../core/wording.ts';
+import { withClientNames } from '../../explain/telling.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 const MOST_ENTRIES = 12;
@@ -19,16 +20,14 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
     return name === undefined ? [] : [`client ${process} is ${printable(JSON.stringify(name))}`];
   });
   const lines = facts.lacksRealTime && lineOf ? shown.map(({ id }) => `T${id} begins on line ${lineOf(id)}`) : [];
-  const rows = facts.hasRows && lineOf ? [...new Set(shown.map(({ id }) => lineOf(id)))].sort((a, b) => a - b) : [];
-  // A whole file of JSON may be one line.
-  const entries = [...clients, ...lines, ...(rows.length > 1 ? [`see the lines ${joinNames(rows)}`] : [])];
+  const entries = [...clients, ...lines];
   return [
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),
     ...(facts.lacksTimes || facts.lacksRealTime ? ['The file has no times, so those above show only an order.'] : []),
   ];
 }
 
-const isNumber = (name: string): boolean => /^(?:0|[1-9]\d{0,14})$/.test(name);
+export const isNumber = (name: string): boolean => /^(?:0|[1-9]\d{0,14})$/.test(name);
 
 /** Programs read the process of a finding as a number, except for tables. */
 function shownProcess({ processNames, hasRows }: Facts, process: number | string): number | string {
@@ -37,15 +36,19 @@ function shownProcess({ processNames, hasRows }: Facts, process: number | string
   return isNumber(name) ? Number(name) : hasRows ? printable(name) : process;
 }
 
-/** Names the clients of a violation as the file does. Checkers know only processes, and a client may have several. */
-export function withOwnClients({ facts = {} }: FileToJudge, judged: Judgement): Judgement {
+/** Gives a violation the lines and the clients of the file. Checkers know only processes, and a client may have several. */
+export function inTermsOfFile({ facts = {}, lineOf }: FileToJudge, judged: Judgement): Judgement {
   const names = facts.processNames;
-  if (names === undefined || judged.valid !== false) return judged;
-  // A value in quotes is the user's text.
+  if (judged.valid !== false) return judged;
+  const located = (one: FindingOperation): FindingOperation => ({
+    ...one,
+    process: shownProcess(facts, one.process),
+    ...(lineOf && one.id >= 0 && { lines: [...new Set([lineOf(one.id), lineOf(one.completion ?? one.id)])] }),
+  });
   const told = (text: string): string =>
-    text.replaceAll(/"(?:[^"\\]|\\.)*"|\b([Cc]lient) (\d+)\b/g, (whole, word?: string, process?: string) => {
-      const name = names.get(Number(process));
-      return name === undefined ? whole : `${word} ${isNumber(name) ? name : printable(JSON.stringify(name))}`;
+    withClientNames(text, (process) => {
+      const name = names?.get(process);
+      return name === undefined || isNumber(name) ? name : printable(JSON.stringify(name));
     });
   const renamed = <T extends { readonly because?: string; readonly finding?: Finding }>(found: T): T => {
     const { because, finding } = found;
@@ -53,7 +56,7 @@ export function withOwnClients({ facts = {} }: FileToJudge, judged: Judgement): 
       ...finding,
       headline: told(finding.headline),
       details: finding.details.map(told),
-      operations: finding.operations.map((one) => ({ ...one, process: shownProcess(facts, one.process) })),
+      operations: finding.operations.map(located),
       ...(finding.dependencies && {
         dependencies: finding.dependencies.map((step) => ({ ...step, because: told(step.because) })),
       }),

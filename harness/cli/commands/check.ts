@@ -1,28 +1,10 @@
-/**
- * `harness check`: checks a stored run again, or a history file of any known format. A stored run is judged by all
- * checkers of its plan. A file is judged by the model, levels or checkers that the flags name, or that fit its
- * operations.
- */
-import { levelNames } from '../../../checkers/isolation/levels.ts';
-import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
-import { checkerNames } from '../../../checkers/table.ts';
-import { assertFits, historyFormats } from '../../../histories/index.ts';
-import { withSharedValues } from '../../../histories/values.ts';
-import { checkReport, judgeFile } from '../../actions/check/judge-history.ts';
-import type { Choices, FileToJudge, Judgement } from '../../actions/check/judgement.ts';
-import { UserError } from '../../core/errors.ts';
+import { checkReport } from '../../actions/check/judge-history.ts';
+import type { Judgement } from '../../actions/check/judgement.ts';
 import type { JsonObject } from '../../core/json.ts';
-import { number } from '../../core/wording.ts';
-import { judgeFittingHistory } from '../../runner/judge.ts';
-import { CHECKER_FLAGS, choicesOf, columnsOf, ELLE_FLAGS, formatOf, NIL_READINGS } from '../check-flags.ts';
 import { type Checked, checkMany } from '../check-many.ts';
-import type { Command, Session } from '../command.ts';
+import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
-import { type HistorySource, openSource } from '../history-source.ts';
-import { factsBeside } from '../jepsen-run.ts';
-import { storeOf } from '../output-file.ts';
-import { Progress } from '../progress.ts';
-import { JUDGING_FLAGS, judgingOf, modelNames } from '../shared-flags.ts';
+import { HISTORY_FLAGS, historyJudge } from '../judged-source.ts';
 
 export const check: Command = {
   name: 'check',
@@ -34,57 +16,15 @@ export const check: Command = {
     ifMissing: 'harness check needs a history: name a run directory, "latest", a file, or - for standard input',
   },
   flags: {
-    model: {
-      group: 'Judging:',
-      describe:
-        'Model to check against, with an optional start state (cas-register:0); default: the model that fits the operations',
-      isConfigurable: false,
-      values: () => modelNames(),
-    },
-    checker: {
-      group: 'Judging:',
-      describe:
-        'Checkers for a file, separated by commas; harness list checkers shows them; default: what fits the operations',
-      isConfigurable: false,
-      values: () => checkerNames,
-    },
-    nil: {
-      group: 'Judging:',
-      describe:
-        'Meaning of a read of nil in a file: the object was unset or empty (seen), or the value is not known (unknown)',
-      isConfigurable: false,
-      values: () => Object.keys(NIL_READINGS),
-    },
-    assume: {
-      group: 'Judging:',
-      describe:
-        'How to read the ambiguous parts of a file, such as order=times,field.ttl=ignored; an unknown verdict names the choices',
-      isConfigurable: false,
-    },
-    format: {
-      group: 'Judging:',
-      describe: `Format of the file: ${historyFormats.join(', ')}; default: detected from the content`,
-      isConfigurable: false,
-      values: () => historyFormats,
-    },
-    columns: {
-      group: 'Judging:',
-      describe:
-        'Which column of a table has which role, such as op=verb,start=sent,end=done; if it has no header, list all roles, such as op,key,value,start,end',
-      isConfigurable: false,
-    },
-    level: {
-      group: 'Judging:',
-      describe: 'Isolation level that transactions must have; also --consistency-models, as in elle-cli',
-      fallback: 'strict-serializable',
-      isConfigurable: false,
-      values: () => levelNames,
-    },
-    ...JUDGING_FLAGS,
-    ...CHECKER_FLAGS,
-    ...ELLE_FLAGS,
+    ...HISTORY_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
+    junit: {
+      group: 'Output:',
+      describe: 'Also write the verdicts to this file as JUnit XML, with a test suite for each history',
+      // A configuration names the file of `harness test`, which a check must not replace.
+      isConfigurable: false,
+    },
     ...OUTPUT_FLAGS,
   },
   examples: [
@@ -97,88 +37,32 @@ export const check: Command = {
     ['- --json < history.edn', 'Read standard input and print JSON'],
   ],
   async run({ positional = '', positionals, values }, session) {
-    const choices = { ...choicesOf(values, session.warn), needsNoNotes: positionals.length > 1 && !session.isJson };
-    const model =
-      choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
-    const judging = judgingOf(values);
-    const reading = { store: storeOf(values), format: formatOf(values), columns: columnsOf(values), model };
-    const judge = async (reference: string): Promise<Judgement> => {
-      const source = await openSource({ reference, ...reading }, session);
-      const progress = new Progress(session);
-      const bounds = { ...judging, ...checkProgress(source, progress) };
-      return judgeSource(source, choices, bounds, session).finally(() => progress.end());
+    const { open, judge } = historyJudge(values, session, { needsNoNotes: positionals.length > 1 && !session.isJson });
+    const junit = values.has('junit')
+      ? await (await import('../shown-history.ts')).junitOfCheck(positionals, values, session)
+      : undefined;
+    const checkOne = async (reference: string) => {
+      const source = await open(reference);
+      const judgement = await judge(source);
+      return { judgement, ...checkedOf(judgement), suite: junit?.suiteOf({ reference, source, judgement }) };
     };
-    if (positionals.length > 1)
-      return checkMany(positionals, async (reference) => checkedOf(await judge(reference)), session);
-    const judgement = await judge(positional);
-    session.print(checkReport(judgement, session));
-    session.printJson(checkedOf(judgement).json);
-    return exitCodeOf(judgement.valid);
+    if (positionals.length > 1) {
+      const { exitCode, outcomes } = await checkMany(positionals, checkOne, session);
+      return (await junit?.write(outcomes, exitCode)) ?? exitCode;
+    }
+    const checked = await checkOne(positional);
+    session.print(checkReport(checked.judgement, session));
+    session.printJson(checked.json);
+    const exitCode = exitCodeOf(checked.valid);
+    return (await junit?.write([checked], exitCode)) ?? exitCode;
   },
 };
 
-function checkedOf({ isolation, ...rest }: Judgement): Checked {
+function checkedOf({ isolation, reading: _, hasOtherStart: _start, ...rest }: Judgement): Checked {
   const { valid, checkers = {} } = rest;
   const deciding = [rest, ...Object.values(checkers)].flatMap((one) => {
     if (one.valid !== valid || one.valid === true) return [];
     return (one.valid === false ? one.finding?.headline : undefined) ?? one.because ?? [];
   });
   return { valid, why: deciding[0], json: { ...rest, ...isolation } as unknown as JsonObject };
-}
-
-/**
- * Shows how many operations are decided, because a search can take minutes. The number of operations is known only for
- * files.
- */
-function checkProgress(source: HistorySource, progress: Progress): Pick<LinearizableOptions, 'onProgress'> {
-  const total =
-    source.kind === 'file' ? source.history.reduce((sum, { type }) => sum + Number(type === 'invoke'), 0) : undefined;
-  if (total === undefined) return {};
-  progress.update('checking', 0, total);
-  return {
-    onProgress: (decided) => progress.update(`${number(decided)} operations decided`, decided, total),
-  };
-}
-
-async function judgeSource(
-  source: HistorySource,
-  choices: Choices & Pick<FileToJudge, 'needsNoNotes'>,
-  bounds: LinearizableOptions,
-  session: Session,
-): Promise<Judgement> {
-  const judging = { ...bounds, signal: session.io.interrupted };
-  if (source.kind === 'file') {
-    for (const warning of source.warnings) session.warn(warning);
-    const beside = await factsBeside(source.name);
-    const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
-    return judgeFile({
-      ...source,
-      ...choices,
-      fitting: source.model,
-      facts: { ...source.facts, ...beside, notes },
-      judging,
-    });
-  }
-  const { model, nil, levels, first, checkers, options = {} } = choices;
-  if (nil !== undefined)
-    throw new UserError('--nil applies only to history files: a stored run records what each read returned');
-  if (Object.keys(choices.assumed ?? {}).length > 0)
-    throw new UserError('--assume applies only to history files: a stored run has one meaning');
-  const isAsFile =
-    levels !== undefined ||
-    (first !== undefined && typeof first !== 'object') ||
-    checkers !== undefined ||
-    Object.values(options).some((one) => one !== undefined);
-  if (model === undefined && !isAsFile) {
-    // Loads all targets, which the check of a file does not need.
-    const { rejudgeRun } = await import('../../actions/check/judge-run.ts');
-    return rejudgeRun(source.run, bounds, { signal: judging.signal, cwd: session.io.cwd, warn: session.warn });
-  }
-  const { history, warnings } = source.run.history();
-  for (const warning of warnings) session.warn(warning);
-  const name = source.run.historyPath;
-  if (model === undefined || isAsFile) return judgeFile({ ...choices, name, history, isNilSeen: true, judging });
-  // The start state of the objects is that of the model.
-  assertFits(history, model, name);
-  return { source: name, ...(await judgeFittingHistory(withSharedValues(history), { ...judging, model })) };
 }

@@ -1,20 +1,27 @@
-/** `harness export`: writes a stored run in a format that other tools read, to a file or to standard output. */
+/** `harness export`: writes a stored run or a history file in a format that other tools read, to a file or to standard output. */
 import { extname, resolve } from 'node:path';
-import { openRun } from '../../../histories/index.ts';
+import { historyFormats, openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { lookUp } from '../../core/input.ts';
-import { type FormatName, formatNames, formats, type PlotName, plotNames } from '../../report/formats/index.ts';
+import { type FormatName, formatNames, formats, isFile, type PlotName, plotNames } from '../../report/formats/index.ts';
 import { labelledPath } from '../../report/layout.ts';
 import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import type { Values } from '../config.ts';
 import { EXIT } from '../io.ts';
+import { HISTORY_FLAGS } from '../judged-source.ts';
 import { assertWritable, storeOf, writeOutput } from '../output-file.ts';
+import { FILE_FLAGS, INPUT_FORMAT, judgeIfFile } from '../shown-history.ts';
+
+const { format: inputFormat = HISTORY_FLAGS.format, ...fileFlags } = FILE_FLAGS;
 
 export const exportRun: Command = {
   name: 'export',
-  summary: 'Export a stored run as Jepsen EDN, JUnit XML, Markdown for a bug report, or a plot (SVG, PNG)',
-  positional: { name: 'run', describe: 'Run directory, its path in the store, or "latest" (the default)' },
+  summary: 'Export a run or history file as Jepsen EDN, JUnit XML, Markdown for a bug report, or a plot (SVG, PNG)',
+  positional: {
+    name: 'run',
+    describe: 'Run directory, its path in the store, or "latest" (the default); or a history that harness check reads',
+  },
   flags: {
     format: {
       group: 'Format:',
@@ -39,6 +46,8 @@ export const exportRun: Command = {
       describe: 'File to write; default: standard output',
       isConfigurable: false,
     },
+    ...fileFlags,
+    [INPUT_FORMAT]: inputFormat,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
     ...OUTPUT_FLAGS,
@@ -46,6 +55,7 @@ export const exportRun: Command = {
   examples: [
     ['latest --out history.edn', 'Write a history for tools that read Jepsen, such as Knossos and Elle'],
     ['latest --out bug.md', 'Write a bug report, with versions, witness, steps and the replay command'],
+    ['history.edn --out bug.md', 'Write a bug report for a history that was recorded elsewhere'],
     ['latest --format junit', 'Print JUnit XML for CI'],
     ['latest --plot witness --out failure.svg', 'Draw the violation'],
     ['latest --node n2 --out n2.events', 'Write what a node in lockstep has read, for its own debugger'],
@@ -59,8 +69,10 @@ export const exportRun: Command = {
     if (out === undefined && session.isJson)
       throw new UserError('--json needs a file for the export: name one with --out');
     if (out !== undefined) assertWritable(resolve(session.io.cwd, out), '--out');
-    const run = openRun(positional, storeOf(values));
-    const written = await formats[format].write(run, plot, values.text('node'));
+    const shown =
+      (await judgeIfFile(positional, values, session, { formatFlag: INPUT_FORMAT })) ??
+      openRun(positional, storeOf(values));
+    const written = await formats[format].write(shown, plot, values.text('node'));
     if (out === undefined) {
       session.io.stdout.write(String(written));
       return EXIT.valid;
@@ -68,7 +80,11 @@ export const exportRun: Command = {
     const path = resolve(session.io.cwd, out);
     writeOutput(path, written, '--out');
     session.print(labelledPath('Written', path, session));
-    session.printJson({ run: run.path, format, file: path });
+    session.printJson({
+      ...(isFile(shown) ? { source: shown.name, valid: shown.valid } : { run: shown.path }),
+      format,
+      file: path,
+    });
     return EXIT.valid;
   },
 };
@@ -80,6 +96,10 @@ function formatOf(values: Values, out: string | undefined): FormatName {
     if (named === undefined || named === 'events') return 'events';
     throw new UserError(`--node applies only to the format events, not to ${named}`);
   }
+  if (named !== 'edn' && historyFormats.some((name) => name === named))
+    throw new UserError(
+      `harness export cannot write ${named}: to read a file in this format, use --${INPUT_FORMAT} ${named}`,
+    );
   if (named !== undefined) return lookUp<FormatName>('format', known, named);
   if (out === undefined)
     throw new UserError(

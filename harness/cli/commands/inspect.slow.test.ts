@@ -47,7 +47,7 @@ describe('harness inspect', () => {
     expectRefusal(await sandbox.run(`inspect ${store}`), /there is no latest run; run a test first/);
     await sandbox.run('test --time-limit 1 --seed 1');
     expectRefusal(await sandbox.run(`inspect latest --checker linearisable ${store}`), /did you mean linearizable\?/);
-    expectRefusal(await sandbox.run(`inspect nowhere ${store}`), /nowhere: no such directory, and no such run/);
+    expectRefusal(await sandbox.run(`inspect nowhere ${store}`), /nowhere: no such file, and no such run/);
     const plan = sandbox.path('store', 'latest', 'plan.json');
     writeFileSync(plan, readFileSync(plan, 'utf8').replace('"version": 1', '"version": 99'));
     expectRefusal(await sandbox.run(`inspect ${store}`), /expected version 1, got 99; open this run with the version/);

@@ -1,13 +1,13 @@
-/** `harness inspect`: explains a stored run to a reader who does not know how the checkers work, or prints the summary of a campaign. */
+/** `harness inspect`: explains a stored run or a history file to a reader who does not know how the checkers work, or prints the summary of a campaign. */
 
 import { openRun } from '../../../histories/index.ts';
 import { causeOfRun } from '../../actions/explain.ts';
-import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { storedVerdicts } from '../../explain/stored-verdicts.ts';
-import { planLine, storyOf } from '../../explain/story.ts';
+import { storyOfFile } from '../../explain/file-story.ts';
+import { type StoredVerdict, storedVerdicts } from '../../explain/stored-verdicts.ts';
+import { planLine, type Story, storyOf } from '../../explain/story.ts';
 import { findCampaign } from '../../report/campaign/folder.ts';
 import { campaignSummary } from '../../report/campaign/summary.ts';
 import { page } from '../../report/terminal/page.ts';
@@ -17,6 +17,7 @@ import { CAUSE_FLAGS, searchContextOf } from '../explaining.ts';
 import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
 import { columnsOf } from '../session.ts';
+import { FILE_FLAGS, judgeIfFile, refuseFlagsForCampaign } from '../shown-history.ts';
 
 const LATEST = 'latest';
 /** Columns. In a wider diagram it is hard to follow the line of a process. */
@@ -25,15 +26,18 @@ const MAX_DIAGRAM_WIDTH = 160;
 export const inspect: Command = {
   name: 'inspect',
   summary:
-    'Explain what went wrong in a stored run: the violation, a diagram, the faults around it, and the next steps',
+    'Explain what went wrong in a run or history file: the violation, a diagram, the faults around it, and the next steps',
   positional: {
     name: 'run',
-    describe: 'Run directory, its path in the store, or "latest" (the default); or the folder or name of a campaign',
+    describe:
+      'Run directory, its path in the store, or "latest" (the default); a campaign; or a history that harness check reads',
   },
   flags: {
+    ...FILE_FLAGS,
     checker: {
       group: 'Explanation:',
-      describe: 'Checker whose verdict to explain; default: the first one that is not valid',
+      describe:
+        'Checker whose verdict to explain; default: the first one that is not valid. For a file: the checkers that judge it',
       isConfigurable: false,
     },
     verbose: {
@@ -50,18 +54,29 @@ export const inspect: Command = {
   examples: [
     ['', 'Explain the newest run'],
     ['latest --checker linearizable', 'Explain the verdict of one checker'],
+    ['history.edn', 'Explain a history that was recorded elsewhere'],
     ['latest --json', 'Print the explanation as JSON'],
   ],
   async run({ positional = LATEST, values }, session) {
     const campaign = findCampaign(positional, storeOf(values));
     if (campaign !== undefined) {
-      if (values.text('checker') !== undefined) {
-        throw new UserError(`${positional} is a campaign: remove --checker, or name one of its runs`);
-      }
+      refuseFlagsForCampaign(positional, values);
       const { openCampaign } = await import('../../report/campaign/stored.ts');
       const { report, json } = openCampaign(campaign);
       session.print(campaignSummary(report, session));
       session.printJson(json);
+      return EXIT.valid;
+    }
+    const file = await judgeIfFile(positional, values, session, { flagOfRuns: 'checker' });
+    if (file !== undefined) {
+      const story = storyOfFile(file);
+      session.print(
+        page(
+          { story, run: file.name, label: 'History', plan: file.summary, pictureWidth: pictureWidth(session) },
+          session,
+        ),
+      );
+      session.printJson({ source: file.name, ...story, ...sizeOf(story, file.verdicts) } as unknown as Json);
       return EXIT.valid;
     }
     const run = openRun(positional, storeOf(values));
@@ -74,19 +89,21 @@ export const inspect: Command = {
     const story = { ...told, next: withDebugStep(told.next, run, cause) };
     const about = { run: run.path, plan: planLine(run), pictureWidth: pictureWidth(session) };
     session.print(page({ story, cause, ...about, isVerbose: values.isOn('verbose') }, session));
-    const { affected, extent } =
-      storedVerdicts(run.results).find(({ checker }) => checker === told.checker)?.finding ?? {};
     session.printJson({
       run: run.path,
       ...story,
-      ...(affected && { affected }),
-      ...(extent && { extent }),
+      ...sizeOf(story, storedVerdicts(run.results)),
       ...(cause && causeFields(cause)),
     } as unknown as Json);
     // Success means that the run was explained, also if the run is invalid.
     return EXIT.valid;
   },
 };
+
+function sizeOf(story: Story, verdicts: readonly StoredVerdict[]) {
+  const { affected, extent } = verdicts.find(({ checker }) => checker === story.checker)?.finding ?? {};
+  return { ...(affected && { affected }), ...(extent && { extent }) };
+}
 
 /** Diagrams use the full width of the terminal, up to a limit. Text lines stay shorter. */
 function pictureWidth({ io, width }: Session): number {

@@ -70,7 +70,7 @@ function Latencies({ operations }: { readonly operations: Operations }) {
 function Quantiles({ operations }: { readonly operations: Operations }) {
   const page = usePage();
   const spec = useMemo((): PlotSpec => {
-    const data = quantilesOverTime(operations, page.run.report.endNs);
+    const data = quantilesOverTime(operations, page.run.report.endNs, page.run.report.file?.startNs);
     const all = data
       .slice(1)
       .flat()
@@ -91,7 +91,7 @@ function Quantiles({ operations }: { readonly operations: Operations }) {
 function Throughput({ operations }: { readonly operations: Operations }) {
   const page = usePage();
   const spec = useMemo((): PlotSpec => {
-    const data = throughput(operations, page.run.report.endNs);
+    const data = throughput(operations, page.run.report.endNs, page.run.report.file?.startNs);
     const most = data.slice(1).reduce((max, column) => Math.max(max, ...column), 1);
     return {
       data: data as uPlot.AlignedData,

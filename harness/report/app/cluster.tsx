@@ -50,6 +50,7 @@ export function Cluster() {
   const page = usePage();
   const lanes = useMemo(() => lanesOf(page.run.report), [page]);
   const spec = useMemo(() => clusterSpec(lanes), [lanes]);
+  if (lanes.length === 0 && page.run.report.file) return null;
   if (lanes.length === 0)
     return <p class="empty">The run had no faults, and the states of the nodes were not stored.</p>;
   const fills = new Set<string>(lanes.flatMap(({ intervals }) => intervals.map(({ fill }) => fill)));

@@ -71,14 +71,17 @@ export class OperationList {
   /** By function, for operations without a model. */
   readonly #descriptions: readonly (ObjectDescription | undefined)[];
   readonly #values: OperationValues;
+  readonly #given: { readonly [id: number]: string } | undefined;
   readonly #texts = new Map<number, string>();
 
   static async of({ report, operations, values }: Run): Promise<OperationList | undefined> {
     const all = await values();
-    return operations && all && new OperationList(operations, all, modelNamed(report.model));
+    return operations && all && new OperationList(operations, all, report);
   }
 
-  private constructor(operations: Operations, values: OperationValues, model: AnyModel | undefined) {
+  private constructor(operations: Operations, values: OperationValues, report: Report) {
+    const model = modelNamed(report.model);
+    this.#given = report.file?.texts;
     this.operations = operations;
     this.#values = values;
     const isKnown = operations.fs.every((f) => model?.fs.includes(f));
@@ -137,7 +140,7 @@ export class OperationList {
   text(at: number): string {
     const known = this.#texts.get(at);
     if (known !== undefined) return known;
-    const text = this.#textOf(at);
+    const text = this.#given?.[this.operations.id[at] ?? -1] ?? this.#textOf(at);
     this.#texts.set(at, text);
     return text;
   }
@@ -186,19 +189,19 @@ export const QUANTILES = [0.5, 0.95, 0.99, 1] as const;
 /**
  * Latencies of successful operations in milliseconds, by the time of the invocation. The first column has the times.
  */
-export function quantilesOverTime(operations: Operations, endNs: number): (number | null)[][] {
-  const length = intervalNs(operations, endNs);
-  const intervals: number[][] = Array.from({ length: Math.ceil(endNs / length) }, () => []);
+export function quantilesOverTime(operations: Operations, endNs: number, startNs = 0): (number | null)[][] {
+  const length = intervalNs(operations, endNs - startNs);
+  const intervals: number[][] = Array.from({ length: Math.ceil((endNs - startNs) / length) }, () => []);
   const ok = KINDS.indexOf('ok');
   for (let i = 0; i < operations.count; i++) {
     if (operations.kind[i] !== ok) continue;
     const callNs = operations.callNs[i] ?? 0;
-    intervals[Math.min(intervals.length - 1, Math.floor(callNs / length))]?.push(
+    intervals[Math.min(intervals.length - 1, Math.floor((callNs - startNs) / length))]?.push(
       nsToMs((operations.endNs[i] ?? 0) - callNs),
     );
   }
   const sorted = intervals.map((latencies) => Float64Array.from(latencies).sort());
-  const middles = sorted.map((_, at) => nsToSeconds((at + 0.5) * length));
+  const middles = sorted.map((_, at) => nsToSeconds(startNs + (at + 0.5) * length));
   const nearestRank = (latencies: Float64Array, q: number): number | null =>
     latencies[Math.max(0, Math.ceil(q * latencies.length) - 1)] ?? null;
   return [middles, ...QUANTILES.map((q) => sorted.map((latencies) => nearestRank(latencies, q)))];
@@ -207,16 +210,16 @@ export function quantilesOverTime(operations: Operations, endNs: number): (numbe
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
 /** Completed operations per second, with a column per outcome. The first column has the times. */
-export function throughput(operations: Operations, endNs: number): number[][] {
-  const length = intervalNs(operations, endNs);
-  const counts = OUTCOMES.map(() => new Array<number>(Math.ceil(endNs / length)).fill(0));
+export function throughput(operations: Operations, endNs: number, startNs = 0): number[][] {
+  const length = intervalNs(operations, endNs - startNs);
+  const counts = OUTCOMES.map(() => new Array<number>(Math.ceil((endNs - startNs) / length)).fill(0));
   for (let i = 0; i < operations.count; i++) {
     const column = counts[OUTCOMES.findIndex((outcome) => outcome === KINDS[operations.kind[i] ?? 0])];
     if (column === undefined) continue;
-    const at = Math.min(column.length - 1, Math.floor((operations.endNs[i] ?? 0) / length));
+    const at = Math.min(column.length - 1, Math.floor(((operations.endNs[i] ?? 0) - startNs) / length));
     column[at] = (column[at] ?? 0) + 1;
   }
-  const middles = (counts[0] ?? []).map((_, at) => nsToSeconds((at + 0.5) * length));
+  const middles = (counts[0] ?? []).map((_, at) => nsToSeconds(startNs + (at + 0.5) * length));
   return [middles, ...counts.map((column) => column.map((count) => (count * NS_PER_S) / length))];
 }
 

@@ -38,8 +38,12 @@ export function Explorer() {
       ) : (
         <Bars operations={operations} />
       )}
-      <h2 id="messages">Messages</h2>
-      <Diagram />
+      {page.run.report.file === undefined && (
+        <>
+          <h2 id="messages">Messages</h2>
+          <Diagram />
+        </>
+      )}
     </section>
   );
 }

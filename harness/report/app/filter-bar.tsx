@@ -13,17 +13,17 @@ import { useObservable, usePromise } from './store.ts';
 const MAX_KEYS = 1_000;
 
 export function FilterBar() {
-  const { run, filter } = usePage();
+  const { run, filter, witness } = usePage();
   const list = useOperationList();
   const now = useObservable(filter);
-  const keys = useMemo(() => (list === undefined ? [] : keysIn(list)), [list]);
+  const keys = useMemo(() => (list === undefined ? [] : keysIn(list, witness.keys())), [list, witness]);
   const clients = Array.from({ length: run.operations?.rows ?? 0 }, (_, row) => String(row));
   // Without messages, it is not known which node answered an operation.
   const nodes = run.report.messages === undefined ? [] : run.report.nodes.map(({ node }) => node);
   return (
     <search class="toolbar">
       <Choice name="key" values={keys} />
-      <Choice name="client" values={clients} />
+      <Choice name="client" values={clients} labels={run.operations?.clients?.labels} />
       <Choice name="node" values={nodes} />
       {now !== EVERYTHING && (
         <button type="button" onClick={() => filter.set(EVERYTHING)}>
@@ -37,9 +37,10 @@ export function FilterBar() {
 interface ChoiceProps {
   readonly name: 'key' | 'client' | 'node';
   readonly values: readonly string[];
+  readonly labels?: readonly string[] | undefined;
 }
 
-function Choice({ name, values }: ChoiceProps) {
+function Choice({ name, values, labels = values }: ChoiceProps) {
   const { filter } = usePage();
   const now = useObservable(filter);
   if (values.length < 2) return null;
@@ -52,9 +53,9 @@ function Choice({ name, values }: ChoiceProps) {
         onChange={({ currentTarget }) => change(filter, { [name]: currentTarget.value })}
       >
         <option value="">all</option>
-        {values.map((value) => (
+        {values.map((value, at) => (
           <option key={value} value={value}>
-            {value}
+            {labels[at]}
           </option>
         ))}
       </select>
@@ -89,8 +90,9 @@ function keyIn(list: OperationList, at: number): string {
   return value === undefined ? '' : nameText(value);
 }
 
-function keysIn(list: OperationList): readonly string[] {
-  const keys = new Set<string>();
+/** The keys of the witness are among them, however many keys there are. */
+function keysIn(list: OperationList, witness: Iterable<number>): readonly string[] {
+  const keys = new Set(Array.from(witness, (at) => keyIn(list, at)));
   for (let at = 0; at < list.operations.count && keys.size < MAX_KEYS; at++) keys.add(keyIn(list, at));
   keys.delete('');
   return [...keys].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));

@@ -5,6 +5,7 @@ import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import './cause.css';
 import './violation.css';
+import type { Report } from '../html/data.ts';
 import { CausePage } from './cause-page.tsx';
 import { Charts } from './charts.tsx';
 import { Explorer } from './explorer.tsx';
@@ -56,17 +57,19 @@ function WholeRun({ onCause }: WholeRunProps) {
         <StoryPanel story={report.story} />
         <TestedPanel tested={report.tested} />
         <Explorer />
-        <LogPanel report={report} />
-        <section aria-labelledby="charts">
-          <h2 id="charts">Charts of the whole run</h2>
-          {operations === undefined ? (
-            <p class="empty">There are no operations to show.</p>
-          ) : (
-            <Charts operations={operations} />
-          )}
-        </section>
+        {hasSection(report, 'log') && <LogPanel report={report} />}
+        {hasSection(report, 'charts') && (
+          <section aria-labelledby="charts">
+            <h2 id="charts">Charts of the whole run</h2>
+            {operations === undefined ? (
+              <p class="empty">There are no operations to show.</p>
+            ) : (
+              <Charts operations={operations} />
+            )}
+          </section>
+        )}
         <VerdictsPanel verdicts={report.verdicts} />
-        <PlanPanel report={report} />
+        {hasSection(report, 'plan') && <PlanPanel report={report} />}
       </main>
     </>
   );
@@ -81,6 +84,11 @@ const SECTIONS = [
   ['checkers', 'Checkers'],
   ['plan', 'Plan'],
 ] as const;
+
+function hasSection({ file }: Report, id: (typeof SECTIONS)[number][0]): boolean {
+  if (file === undefined) return true;
+  return id === 'charts' ? file.hasClock : id !== 'messages' && id !== 'log' && id !== 'plan';
+}
 
 function Header({ onCause }: WholeRunProps) {
   const { run, scheme } = usePage();
@@ -102,7 +110,7 @@ function Header({ onCause }: WholeRunProps) {
       <p class="muted">{summary}</p>
       <p class="muted">{run.report.run}</p>
       <nav aria-label="Parts of this report">
-        {SECTIONS.map(([id, name]) => (
+        {SECTIONS.filter(([id]) => hasSection(run.report, id)).map(([id, name]) => (
           <a key={id} href={`#${id}`}>
             {name}
           </a>

@@ -47,7 +47,7 @@ export function useOperationList(): OperationList | undefined {
 export async function readPage(): Promise<Page> {
   const run = await readRun();
   const { report, operations } = run;
-  const view = new TimeWindow(nsToSeconds(report.endNs));
+  const view = new TimeWindow(nsToSeconds(report.endNs), nsToSeconds(report.file?.startNs ?? 0));
   const { window, witness } = report.story;
   const byId = new Map<number, boolean>();
   // A held lock has the id of the operation that acquired it, so two entries of the witness can have the same id.
@@ -92,9 +92,10 @@ export class TimeWindow {
   readonly #listeners = new Set<() => void>();
   #isDue = false;
 
-  constructor(endSeconds: number) {
-    this.first = -0.01 * endSeconds;
-    this.last = 1.01 * endSeconds;
+  constructor(endSeconds: number, startSeconds = 0) {
+    const margin = 0.01 * (endSeconds - startSeconds);
+    this.first = startSeconds - margin;
+    this.last = endSeconds + margin;
     this.#min = this.first;
     this.#max = this.last;
   }

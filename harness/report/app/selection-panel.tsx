@@ -4,6 +4,7 @@
  * none.
  */
 import { useEffect, useState } from 'preact/hooks';
+import { withValuesShared } from '../../../checkers/check.ts';
 import { checkOperations, type LinearizabilityResult } from '../../../checkers/linearizable/check.ts';
 import { type Core, loadCore } from '../../../checkers/linearizable/core.ts';
 import { Limits } from '../../../checkers/linearizable/limits.ts';
@@ -14,6 +15,7 @@ import type { AnyModel } from '../../../checkers/models/index.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { nodeThatAnswered } from '../../explain/answers.ts';
+import { withClientNames } from '../../explain/telling.ts';
 import { type OperationList, OUTCOME_WORDS } from './data.ts';
 import { useOperationList, usePage } from './page.ts';
 import { useObservable, usePromise } from './store.ts';
@@ -47,7 +49,7 @@ function Selected({ list, at }: { readonly list: OperationList; readonly at: num
       </h3>
       <dl>
         <dt>client</dt>
-        <dd>{clientText(operations.process[at] ?? 0, operations.rows)}</dd>
+        <dd>{clientText(operations.process[at] ?? 0, operations)}</dd>
         {node !== undefined && (
           <>
             <dt>answered by</dt>
@@ -56,6 +58,12 @@ function Selected({ list, at }: { readonly list: OperationList; readonly at: num
         )}
         <dt>operation</dt>
         <dd>{operations.id[at]}</dd>
+        {operations.line !== undefined && (
+          <>
+            <dt>line</dt>
+            <dd>{operations.line[at]}</dd>
+          </>
+        )}
         <dt>invoked</dt>
         <dd>{instant(callNs)}</dd>
         <dt>returned</dt>
@@ -67,7 +75,7 @@ function Selected({ list, at }: { readonly list: OperationList; readonly at: num
         </dd>
       </dl>
       {list.model === undefined ? (
-        <p class="empty">There is no model for these operations, so the checker cannot order them.</p>
+        <p class="empty">This page has no model for these operations, so it cannot order them.</p>
       ) : (
         <Known list={list} at={at} />
       )}
@@ -212,7 +220,7 @@ async function prefixUpTo(list: OperationList, at: number): Promise<Prefix | und
   if (model === undefined) return undefined;
   const until = operations.endAt[at] ?? 0;
   const key = model.partition?.(list.operation(at));
-  const whole: Operation[] = [];
+  const ofKey: Operation[] = [];
   const busy = new Set<number>();
   for (let i = 0; i < operations.count && (operations.callAt[i] ?? 0) < until; i++) {
     // At the same instant invocations are sorted before completions. So a process can have its next invocation in this
@@ -222,8 +230,9 @@ async function prefixUpTo(list: OperationList, at: number): Promise<Prefix | und
     if ((operations.endAt[i] ?? 0) > until) busy.add(process);
     if (list.outcome(i) === 'fail') continue;
     const operation = list.operation(i);
-    if (key === undefined || model.partition?.(operation) === key) whole.push(operation);
+    if (key === undefined || model.partition?.(operation) === key) ofKey.push(operation);
   }
+  const whole = withValuesShared(ofKey);
   const seen = whole.map((operation) => (operation.return <= until ? operation : opened(operation)));
   const returned = seen.filter(({ outcome }) => outcome === 'ok').length;
   const shared = {
@@ -239,7 +248,9 @@ async function prefixUpTo(list: OperationList, at: number): Promise<Prefix | und
   const result = await judged(seen, model);
   if (result.valid === true) return { ...shared, valid: true, order: stepsOf(result, seen, model) };
   if (result.valid === 'unknown') return { ...shared, valid: 'unknown', because: result.because };
-  return { ...shared, valid: false, because: result.because, states: result.witness.prefix.states };
+  // The checker knows only the numbers of the processes.
+  const because = withClientNames(result.because, (process) => operations.clients?.names[process]);
+  return { ...shared, valid: false, because, states: result.witness.prefix.states };
 }
 
 function opened({ id, process, f, input, call, callTime }: Operation): Operation {

@@ -81,12 +81,14 @@ export function WitnessTable({
   operation = ({ text }) => <code>{text}</code>,
   client = String,
 }: WitnessTableProps) {
+  const hasLines = story.witness.some(({ lines }) => lines !== undefined);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a table that scrolls sideways must be reachable by keys
     <section class="wide" tabIndex={0} aria-label="Operations that show the violation">
       <table>
         <thead>
           <tr>
+            {hasLines && <th scope="col">line</th>}
             <th scope="col">from</th>
             <th scope="col">to</th>
             <th scope="col">client or node</th>
@@ -96,6 +98,7 @@ export function WitnessTable({
         <tbody>
           {story.witness.map((one) => (
             <tr key={`${one.id} ${one.text}`} class={one.isCulprit ? 'culprit' : ''}>
+              {hasLines && <td class="number">{one.lines?.join(', ')}</td>}
               <td class="number">{instant(one.fromNs)}</td>
               <td class="number">{one.toNs === undefined ? 'never returned' : instant(one.toNs)}</td>
               <td class="who">{client(one.process)}</td>

@@ -55,7 +55,9 @@ function Witness({ story }: { readonly story: Story }) {
       )}
       <WitnessTable
         story={story}
-        client={(process) => (typeof process === 'number' ? clientText(process, rows) : process)}
+        client={(process) =>
+          typeof process === 'number' && !run.report.file ? clientText(process, { rows }) : String(process)
+        }
         operation={({ id, text }) =>
           placeOf(id) === undefined ? (
             <code>{text}</code>

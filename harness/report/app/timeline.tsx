@@ -48,7 +48,7 @@ export function operationLines(list: OperationList | undefined, operations: Oper
   const error = list?.error(at);
   return [
     list?.text(at) ?? operations.fs[operations.f[at] ?? 0] ?? '',
-    `client ${clientText(operations.process[at] ?? 0, operations.rows)}, operation ${operations.id[at]}`,
+    `client ${clientText(operations.process[at] ?? 0, operations)}, ${operations.line ? `line ${operations.line[at]}` : `operation ${operations.id[at]}`}`,
     `${instant(from)} to ${end}`,
     ...(kind === 'ok' ? [] : [OUTCOME_WORDS[kind]]),
     ...(error === undefined ? [] : [error]),
@@ -57,7 +57,7 @@ export function operationLines(list: OperationList | undefined, operations: Oper
 
 function timelineSpec(operations: Operations, page: Page, list: () => OperationList | undefined): PlotSpec {
   const { rows } = operations;
-  const labels = Array.from({ length: rows }, (_, row) => `client ${row}`);
+  const labels = Array.from({ length: rows }, (_, row) => rowLabel(operations.clients?.labels[row] ?? String(row)));
   const find = (u: uPlot, x: number, y: number): number | undefined => {
     const reach = u.posToVal(REACH_PIXELS, 'x') - u.posToVal(0, 'x');
     return operationAt(operations, rowAt(u, y, rows), u.posToVal(x, 'x'), reach);
@@ -82,6 +82,12 @@ function timelineSpec(operations: Operations, page: Page, list: () => OperationL
     },
     tap: (u, x, y) => page.selected.set(find(u, x, y)),
   };
+}
+
+/** The axis has room for about nine characters. Long names often differ only at their ends. */
+function rowLabel(name: string): string {
+  if (/^\d{1,3}$/.test(name)) return `client ${name}`;
+  return name.length > 9 ? `…${name.slice(-7)}` : name;
 }
 
 const MAX_TEXTS = 600;
@@ -121,17 +127,14 @@ function drawHolds(
   colours: Palette,
 ): void {
   ctx.fillStyle = colours.held;
-  for (const { process, fromNs, toNs } of holdsOf(run.report.story)) {
+  for (const { id, fromNs, toNs } of holdsOf(run.report.story)) {
     const left = x(nsToSeconds(fromNs));
     const right = x(nsToSeconds(toNs ?? run.report.endNs));
-    ctx.fillRect(left, top(process % operations.rows), Math.max(1, right - left), height);
+    ctx.fillRect(left, top(operations.row[operations.id.indexOf(id)] ?? 0), Math.max(1, right - left), height);
   }
 }
 
-export const holdsOf = ({ witness }: Story) =>
-  witness.flatMap(({ kind, process, fromNs, toNs }) =>
-    kind === 'holding' && typeof process === 'number' ? [{ process, fromNs, toNs }] : [],
-  );
+export const holdsOf = ({ witness }: Story) => witness.filter(({ kind }) => kind === 'holding');
 
 /** The witness and the selected operation, with a minimum width so that they are always visible. */
 function drawMarks(

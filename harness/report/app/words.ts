@@ -1,6 +1,7 @@
 /** Formats instants and durations for the page. */
 import { nsToMs, nsToSeconds } from '../../core/time.ts';
 import { duration } from '../../core/wording.ts';
+import type { Operations } from '../html/operations.ts';
 
 export { count, duration, number } from '../../core/wording.ts';
 
@@ -19,5 +20,5 @@ export function tick(seconds: number, step: number): string {
  * A client of unknown outcome is replaced by another one with a higher number, whose operations are in the same row of
  * the timeline: `47 (in the row of client 7)`.
  */
-export const clientText = (process: number, rows: number): string =>
-  process < rows ? String(process) : `${process} (in the row of client ${process % rows})`;
+export const clientText = (process: number, { rows, clients }: Pick<Operations, 'rows' | 'clients'>): string =>
+  clients?.names[process] ?? (process < rows ? String(process) : `${process} (in the row of client ${process % rows})`);

@@ -8,33 +8,47 @@ import { objectOf, stringifyJson } from '../../core/json.ts';
 import { isMadeWith } from '../../core/versions.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { hasCause, recordedCause } from '../../explain/cause-search.ts';
+import { type JudgedFile, storyOfFile, timelineOf } from '../../explain/file-story.ts';
 import { textOf } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { reportedTested } from '../html/tested.ts';
-import { junitXml, suiteOf } from './junit.ts';
+import { junitXml, suiteOf, suiteOfFile } from './junit.ts';
 import { markdownOf } from './markdown.ts';
+
+type Shown = OpenedRun | JudgedFile;
+
+export const isFile = (shown: Shown): shown is JudgedFile => 'verdicts' in shown;
 
 interface Format {
   readonly summary: string;
   readonly ending: string;
-  write(run: OpenedRun, plot: PlotName, node?: string): Promise<string | Uint8Array>;
+  write(run: Shown, plot: PlotName, node?: string): Promise<string | Uint8Array>;
 }
 
 export const formats = {
   edn: {
     summary: "the history as Jepsen's history.edn",
     ending: '.edn',
-    write: async (run) => encodeEdn(run.history().history),
+    async write(run) {
+      if (!isFile(run)) return encodeEdn(run.history().history);
+      // The EDN would have only one of the readings, and so a definite verdict.
+      if (run.isAmbiguous)
+        throw new UserError(
+          `${run.name} can be read in more than one way: add the flag that harness check names for it`,
+        );
+      return encodeEdn(run.history);
+    },
   },
   junit: {
     summary: 'the verdicts as JUnit XML',
     ending: '.xml',
-    write: async (run) => junitXml([suiteOf(run)]),
+    write: async (run) => junitXml([isFile(run) ? suiteOfFile(run) : suiteOf(run)]),
   },
   github: {
     summary: 'the violation as Markdown, for a bug report or a job summary on GitHub',
     ending: '.md',
     async write(run) {
+      if (isFile(run)) return markdownOf({ story: storyOfFile(run), plan: titleOf(run), replay: run.check });
       const story = storyOf(run);
       const { replay, madeWith = run.plan.madeWith } = objectOf(run.results);
       // The story says which files are damaged.
@@ -57,7 +71,10 @@ export const formats = {
   events: {
     summary: 'the standard input of one node in lockstep',
     ending: '.events',
-    write: async (run, _plot, node?: string) => readNodeEvents(run.path, node),
+    async write(run, _plot, node?: string) {
+      if (isFile(run)) throw new UserError(`${run.name} has no events of nodes: name a run of a target with lockstep`);
+      return readNodeEvents(run.path, node);
+    },
   },
   svg: { summary: 'a plot', ending: '.svg', write: plotted },
   png: {
@@ -74,13 +91,22 @@ export const formats = {
 export type FormatName = keyof typeof formats;
 export const formatNames = Object.keys(formats) as readonly FormatName[];
 
-async function plotted(run: OpenedRun, plot: PlotName): Promise<string> {
+const titleOf = ({ name, summary }: JudgedFile): string => `${name}: ${summary}`;
+
+async function plotted(run: Shown, plot: PlotName): Promise<string> {
   const { svgOf } = await import('./plots.ts');
-  const { history } = run.history();
-  const story = storyOf(run);
+  const story = isFile(run) ? storyOfFile(run) : storyOf(run);
   if (plot === 'witness' && story.witness.length === 0) {
-    throw new UserError(`${run.path}: this run has no violation to draw; plot its latency or its throughput instead`);
+    const subject = isFile(run) ? `${run.name}: this history` : `${run.path}: this run`;
+    throw new UserError(`${subject} has no violation to draw; plot its latency or its throughput instead`);
   }
+  if (isFile(run)) {
+    const { events, faults, note } = timelineOf(run);
+    if (note !== undefined && plot !== 'witness')
+      throw new UserError(`${run.name}: its times show only an order, so it has no ${plot}; use --plot witness`);
+    return svgOf(plot, { history: events(), faults, story, title: titleOf(run) });
+  }
+  const { history } = run.history();
   return svgOf(plot, { history, story, title: planLine(run) });
 }
 

@@ -7,7 +7,9 @@ import type { Validity } from '../../../checkers/checker.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { objectOf } from '../../core/json.ts';
 import { withPackages } from '../../core/optional-package.ts';
+import { printable } from '../../core/wording.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
+import { type JudgedFile, storyOfFile } from '../../explain/file-story.ts';
 import { numberOf, type StoredVerdict, scalarOf, storedVerdicts, textOf } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { styleOf } from '../layout.ts';
@@ -106,3 +108,33 @@ function unjudged(run: OpenedRun): JUnitCase {
 }
 
 const classOf = ({ test, plan }: OpenedRun): string => `harness.${scalarOf(plan.env) ?? 'env'}.${test}`;
+
+/** A history file as a suite with one case per checker. */
+export function suiteOfFile(file: JudgedFile): JUnitSuite {
+  const name = printable(file.name);
+  const cases = file.verdicts.map((verdict): JUnitCase => {
+    const shared = { name: verdict.checker, className: classOfFile(name), valid: verdict.valid };
+    if (verdict.valid === true) return shared;
+    if (verdict.valid === 'unknown') return { ...shared, message: printable(verdict.because ?? file.meaning) };
+    const story = storyOfFile(file, verdict);
+    const text = page(
+      { story, run: name, label: 'History', plan: file.summary, pictureWidth: WIDTH },
+      { style: styleOf(false), width: WIDTH },
+    );
+    return { ...shared, message: story.headline, text };
+  });
+  return { name, properties: { checked: file.summary }, seconds: file.elapsedMs / 1000, cases, replay: file.check };
+}
+
+/** A file that was refused must not count as passed. */
+export function unjudgedSuite(path: string, why = 'the history was not judged'): JUnitSuite {
+  const [name, message] = [printable(path), printable(why)];
+  return {
+    name,
+    properties: {},
+    seconds: 0,
+    cases: [{ name: 'history', className: classOfFile(name), valid: 'unknown', message }],
+  };
+}
+
+const classOfFile = (name: string): string => `harness.check.${name}`;

@@ -8,7 +8,7 @@ import { printable } from '../../core/wording.ts';
 import type { Interleaving } from '../../explain/cause/services/interleaving.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Story } from '../../explain/story-data.ts';
-import { instant } from '../../explain/telling.ts';
+import { instant, withLines } from '../../explain/telling.ts';
 import { stepText } from '../cause.ts';
 import { gridOf } from '../interleaving-grid.ts';
 
@@ -77,13 +77,13 @@ const RECORDED = 'The steps are those of the recorded run, so it is not known wh
 function witnessMarkdown(witness: Story['witness']): string {
   const hasNodes = witness.some(({ node }) => node !== undefined);
   const shown = witness.filter(({ isCulprit }, at) => isCulprit || at >= witness.length - MAX_ROWS);
-  const rows = shown.map(({ isCulprit, fromNs, toNs, process, node = '', text }) => [
+  const rows = shown.map(({ isCulprit, fromNs, toNs, process, node = '', text, lines }) => [
     isCulprit ? '❌' : '',
     instant(fromNs),
     toNs === undefined ? 'never' : instant(toNs),
     String(process),
     ...(hasNodes ? [node] : []),
-    text,
+    withLines(text, lines),
   ]);
   const left = witness.length - shown.length;
   const head = ['', 'from', 'to', ...(hasNodes ? ['client', 'node'] : ['client or node']), 'operation'];

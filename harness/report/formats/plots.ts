@@ -7,7 +7,7 @@ import type { Op } from '../../../histories/op.ts';
 import { withPackages } from '../../core/optional-package.ts';
 import { NS_PER_MS, nsToMs, nsToSeconds } from '../../core/time.ts';
 import { attemptsOf } from '../../explain/attempts.ts';
-import { toldFaults } from '../../explain/faults.ts';
+import { type ToldFault, toldFaults } from '../../explain/faults.ts';
 import type { Story } from '../../explain/story-data.ts';
 import { FONT, type PlotName } from './index.ts';
 
@@ -74,9 +74,9 @@ function widthFor(seconds: number): number {
   return [0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60].find((width) => width >= rough) ?? 300;
 }
 
-function bandsOf(history: readonly Op[]): readonly Band[] {
+function bandsOf({ history, faults = toldFaults(history) }: Plotted): readonly Band[] {
   const endNs = history.at(-1)?.time ?? 0;
-  return toldFaults(history).map(({ lasts, fromNs, toNs }) => ({
+  return faults.map(({ lasts, fromNs, toNs }) => ({
     from: nsToSeconds(fromNs),
     to: nsToSeconds(Math.min(toNs, endNs)),
     lasts,
@@ -85,6 +85,8 @@ function bandsOf(history: readonly Op[]): readonly Band[] {
 
 interface Plotted {
   readonly history: readonly Op[];
+  /** Default: those that the nemeses of the harness have recorded. */
+  readonly faults?: readonly ToldFault[];
   readonly story: Story;
   /** `raft, workload register, environment sim, seed 3` */
   readonly title: string;
@@ -181,7 +183,7 @@ export async function svgOf(name: PlotName, plotted: Plotted): Promise<string> {
       grid: false,
       domain: [0, Math.max(0.001, nsToSeconds(plotted.history.at(-1)?.time ?? 0))],
     },
-    bands: bandsOf(plotted.history),
+    bands: bandsOf(plotted),
     background: (bands, caption) => [
       Plot.rectX(bands, { x1: 'from', x2: 'to', fill: BAND, fillOpacity: 0.14 }),
       // A fault that does not last has no width.

@@ -14,6 +14,8 @@ import type { Story } from '../../explain/story.ts';
 export interface Report {
   /** `<target>-<workload>/<timestamp>-<seed>` */
   readonly run: string;
+  /** Set for a history that was recorded elsewhere. `run` is then its name. */
+  readonly file?: ReportedFile;
   /** The plan in one line: `raft, workload register, environment sim, seed 3, ...` */
   readonly summary: string;
   /** How hard the system was tested, and the versions of its servers. Older results have none of this. */
@@ -39,6 +41,22 @@ export interface Report {
   readonly log: ReportedLog;
   readonly operations: OperationsHead | undefined;
   readonly messages: MessagesHead | undefined;
+}
+
+interface ReportedFile {
+  /** The time of the first event. The clock of a file need not begin at 0. */
+  readonly startNs: number;
+  /** If false, the times show only an order. */
+  readonly hasClock: boolean;
+  /** The texts of a user's model, by the index of the invocation. */
+  readonly texts: { readonly [id: number]: string } | undefined;
+}
+
+/** The clients of a file: the name and the row of each process, and the label of each row. */
+export interface Clients {
+  readonly names: readonly string[];
+  readonly rows: readonly number[];
+  readonly labels: readonly string[];
 }
 
 export interface ReportedLog {
@@ -111,6 +129,11 @@ export interface OperationsHead {
   readonly fs: readonly string[];
   readonly errors: readonly string[];
   readonly shapes: readonly string[];
+  /** Strings, fractions and large numbers in values. The values have indexes into this list. */
+  readonly atoms: readonly Json[];
+  /** Whether each operation has its line in a file. */
+  readonly hasLines: boolean;
+  readonly clients?: Clients;
 }
 
 export interface MessagesHead {

@@ -8,9 +8,9 @@ import { deflateRawSync } from 'node:zlib';
 import { type OpenedRun, reportFile } from '../../../histories/index.ts';
 import { writeFileAtomically } from '../../../histories/runs/json-file.ts';
 import { stringifyJson } from '../../core/json.ts';
-import { BLOCKS, type Block, placeOf } from './data.ts';
+import { BLOCKS, type Block, placeOf, type Report } from './data.ts';
 import { gatherReport, packMessages } from './gather.ts';
-import { packOperations } from './operations.ts';
+import { type PackedOperations, packOperations } from './operations.ts';
 import { template } from './template.ts';
 
 /** Writes the report into the run directory, or to the given path, and returns the path. */
@@ -46,6 +46,21 @@ export function reportHtml(run: OpenedRun): string {
     messages: packedMessages?.bytes ?? NOTHING,
   };
   return pageWith(blocks);
+}
+
+/** A page without messages. It keeps the resolution of its operations, however many they are. */
+export function pageOf(
+  report: Report,
+  { operations = NOTHING, values = NOTHING }: Partial<PackedOperations> = {},
+): string {
+  // The fastest level, because a file can have millions of operations.
+  const packed = (bytes: Uint8Array): Uint8Array => deflateRawSync(bytes, { level: 1 });
+  return pageWith({
+    report: packed(Buffer.from(stringifyJson(report))),
+    operations: packed(operations),
+    values: packed(values),
+    messages: NOTHING,
+  });
 }
 
 const NOTHING = new Uint8Array();

@@ -70,7 +70,7 @@ test('every pair of operations keeps its order, even if times are rounded to sec
 });
 
 test.each<[string, Json]>([
-  ['with a # in a string', { a: '#', '#': 1, b: '"#\\' }],
+  ['with a # in a string', { a: '#', '#': 1, $: '$', b: '"#\\' }],
   ['with fractions, negative and large numbers', [0.5, -1, 2 ** 53 - 1, -(2 ** 50), 1e300, 2 ** 49]],
   ['null', null],
   ['with nested lists and objects', { a: [{ b: [[]] }, {}], c: true }],
@@ -79,7 +79,7 @@ test.each<[string, Json]>([
   const bytes = new Writer();
   const writer = new ValueWriter(bytes);
   for (let i = 0; i < 3; i++) writer.write(value);
-  const reader = new ValueReader(new Reader(bytes.taken(), 0, 'test'), writer.shapes);
+  const reader = new ValueReader(new Reader(bytes.taken(), 0, 'test'), writer);
   for (let i = 0; i < 3; i++) expect(JSON.parse(reader.read())).toEqual(value);
   expect(writer.shapes).toHaveLength(1);
 });

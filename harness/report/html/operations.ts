@@ -6,10 +6,10 @@
 import { Reader, Writer } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
 import { ranksOf } from '../../../histories/operations.ts';
-import { type Json, stringifyJson } from '../../core/json.ts';
-import { KINDS, type OperationsHead } from './data.ts';
+import { isObject, type Json, stringifyJson } from '../../core/json.ts';
+import { type Clients, KINDS, type OperationsHead } from './data.ts';
 
-interface PackedOperations {
+export interface PackedOperations {
   readonly head: OperationsHead;
   readonly operations: Uint8Array;
   readonly values: Uint8Array;
@@ -25,44 +25,69 @@ const OTHER_OUTPUT = 2;
  */
 const MAX_ERRORS = 1_000;
 
-export function packOperations(history: readonly Op[], unitNs: number, concurrency: number): PackedOperations {
-  const events = inRealTime(history);
-  const bytes = new Writer();
-  const fs = new Numbering();
-  const errors = new Numbering(MAX_ERRORS);
-  let last = 0;
-  for (const { time } of events) {
-    const units = Math.floor(time / unitNs);
-    bytes.varint(units - last);
-    last = units;
+interface FileColumns {
+  /** Replaces the numbers of the processes. */
+  readonly numberOf?: (process: number) => number;
+  readonly lineOf?: ((index: number) => number) | undefined;
+}
+
+export function packOperations(
+  history: readonly Op[],
+  unitNs: number,
+  concurrency: number,
+  { numberOf = Number, lineOf }: FileColumns = {},
+): PackedOperations {
+  // One pass fills all columns, because a million events do not fit into the processor's cache.
+  const [times, kinds, functions, ids, lines, values] = [
+    new Writer(),
+    new Writer(),
+    new Writer(),
+    new Writer(),
+    new Writer(),
+    new Writer(),
+  ];
+  const [fs, errors, writer] = [new Numbering<string>(), new Numbering<string>(MAX_ERRORS), new ValueWriter(values)];
+  const completionAt = completionsOf(history);
+  const last = { units: 0, index: 0, line: 0 };
+  let [count, events, threads] = [0, 0, 1];
+  for (const at of inRealTime(history)) {
+    const op = history[at];
+    if (op === undefined || op.process === 'nemesis') continue;
+    const [units, process] = [Math.floor(op.time / unitNs), numberOf(op.process)];
+    events++;
+    times.varint(units - last.units);
+    last.units = units;
+    kinds.varint(process * KINDS.length + KINDS.indexOf(op.type));
+    if (op.type !== 'invoke') continue;
+    count++;
+    threads = Math.max(threads, process + 1);
+    functions.varint(fs.of(op.f));
+    // Indexes and lines are nearly sorted, so their differences are small numbers and need few bytes.
+    ids.varint(zigzag(op.index - last.index));
+    last.index = op.index;
+    if (lineOf !== undefined) {
+      const line = lineOf(op.index);
+      lines.varint(zigzag(line - last.line));
+      last.line = line;
+    }
+    writeValues(op, history[completionAt[at] ?? history.length], { values, writer, errors });
   }
-  for (const { process, type } of events) bytes.varint(Number(process) * KINDS.length + KINDS.indexOf(type));
-  const calls = events.filter(({ type }) => type === 'invoke');
-  for (const { f } of calls) bytes.varint(fs.of(f));
-  // The indexes are nearly sorted, so their differences are small numbers and need few bytes.
-  let index = 0;
-  for (const call of calls) {
-    bytes.varint(call.index >= index ? 2 * (call.index - index) : 2 * (index - call.index) - 1);
-    index = call.index;
-  }
-  const values = new Writer();
-  const writer = new ValueWriter(values);
-  const completions = completionsOf(events);
-  for (const call of calls) writeValues(call, completions.get(call), { values, writer, errors });
+  for (const column of [kinds, functions, ids, lines]) times.raw(column.taken());
+  const { shapes, atoms } = writer;
+  const rows = Math.max(1, Math.min(concurrency, threads));
   return {
     head: {
-      count: calls.length,
-      events: events.length,
+      count,
+      events,
       unitNs,
-      rows: Math.max(
-        1,
-        Math.min(concurrency, 1 + calls.reduce((most, { process }) => Math.max(most, Number(process)), 0)),
-      ),
+      rows,
       fs: fs.names,
       errors: errors.names,
-      shapes: writer.shapes,
+      shapes,
+      atoms,
+      hasLines: lineOf !== undefined,
     },
-    operations: bytes.taken(),
+    operations: times.taken(),
     values: values.taken(),
   };
 }
@@ -70,7 +95,7 @@ export function packOperations(history: readonly Op[], unitNs: number, concurren
 interface ValueColumns {
   readonly values: Writer;
   readonly writer: ValueWriter;
-  readonly errors: Numbering;
+  readonly errors: Numbering<string>;
 }
 
 function writeValues(call: Op, completion: Op | undefined, { values, writer, errors }: ValueColumns): void {
@@ -82,32 +107,37 @@ function writeValues(call: Op, completion: Op | undefined, { values, writer, err
     return;
   }
   const output: Json = completion.value;
-  const isSame = stringifyJson(output) === stringifyJson(call.value);
+  const isSame = isEqual(output, call.value);
   values.varint(isSame ? SAME_OUTPUT : OTHER_OUTPUT);
   if (!isSame) writer.write(output);
 }
 
-/** The client events in the order of the checkers: at the same instant, invocations come before completions. */
-function inRealTime(history: readonly Op[]): readonly Op[] {
-  const ranks = ranksOf(history);
-  return history
-    .map((op, at) => ({ op, rank: ranks[at] ?? at }))
-    .filter(({ op }) => op.process !== 'nemesis')
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ op }) => op);
+function isEqual(a: Json | undefined, b: Json | undefined): boolean {
+  if (a === b) return true;
+  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, at) => isEqual(item, b[at]));
+  if (!isObject(a) || !isObject(b)) return false;
+  for (const name in a) if (!Object.hasOwn(b, name) || !isEqual(a[name], b[name])) return false;
+  return Object.keys(a).length === Object.keys(b).length;
 }
 
-function completionsOf(events: readonly Op[]): Map<Op, Op> {
-  const open = new Begun<Op['process'], Op>();
-  const completions = new Map<Op, Op>();
-  for (const op of events) {
-    if (op.type === 'invoke') open.begin(op.process, op);
-    else {
-      const call = open.end(op.process);
-      if (call !== undefined) completions.set(call, op);
-    }
-  }
-  return completions;
+/** The positions of the events in the order of the checkers: at the same instant, invocations come before completions. */
+function inRealTime(history: readonly Op[]): Int32Array {
+  const order = new Int32Array(history.length);
+  ranksOf(history).forEach((rank, at) => {
+    order[rank] = at;
+  });
+  return order;
+}
+
+/** For the position of each invocation that of its completion, or else the length of the history. */
+function completionsOf(history: readonly Op[]): Int32Array {
+  const calls = new Map<Op['process'], number>();
+  const completionAt = new Int32Array(history.length).fill(history.length);
+  history.forEach(({ process, type }, at) => {
+    if (type === 'invoke') calls.set(process, at);
+    else completionAt[calls.get(process) ?? at] = at;
+  });
+  return completionAt;
 }
 
 /**
@@ -128,20 +158,20 @@ class Begun<P, T> {
   }
 }
 
-/** Assigns consecutive numbers to strings. */
-class Numbering {
-  readonly #numbers = new Map<string, number>();
+/** Assigns consecutive numbers to values. */
+class Numbering<T> {
+  readonly #numbers = new Map<T, number>();
   readonly #most: number;
 
   constructor(most = Number.POSITIVE_INFINITY) {
     this.#most = most;
   }
 
-  get names(): readonly string[] {
+  get names(): readonly T[] {
     return [...this.#numbers.keys()];
   }
 
-  of(name: string): number {
+  of(name: T): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
     if (this.#numbers.size >= this.#most) return this.#most - 1;
@@ -166,6 +196,9 @@ export interface Operations {
   readonly kind: Uint8Array;
   /** The index of the invocation in the history. */
   readonly id: Int32Array;
+  /** For a history file: the line of each invocation, and the clients. */
+  readonly line?: Int32Array | undefined;
+  readonly clients?: Clients | undefined;
   readonly callNs: Float64Array;
   /** The end of the run if the operation never completed. */
   readonly endNs: Float64Array;
@@ -177,7 +210,7 @@ export interface Operations {
 }
 
 export function readOperations(packed: Uint8Array, head: OperationsHead, runEndNs: number): Operations {
-  const { count, events, unitNs, fs, rows } = head;
+  const { count, events, unitNs, fs, rows, clients } = head;
   const reader = new Reader(packed, 0, 'the operations of this report');
   const times = new Float64Array(events);
   let last = 0;
@@ -197,10 +230,11 @@ export function readOperations(packed: Uint8Array, head: OperationsHead, runEndN
     if (what === 0) {
       open.begin(who, next);
       process[next] = who;
-      row[next] = who % rows;
+      const own = clients?.rows[who] ?? who % rows;
+      row[next] = own;
       callNs[next] = times[at] ?? 0;
       callAt[next] = at;
-      ofRow[who % rows]?.push(next);
+      ofRow[own]?.push(next);
       next++;
       continue;
     }
@@ -211,13 +245,11 @@ export function readOperations(packed: Uint8Array, head: OperationsHead, runEndN
     endAt[started] = at;
   }
   for (let i = 0; i < count; i++) f[i] = reader.varint();
-  for (let i = 0, index = 0; i < count; i++) {
-    const code = reader.varint();
-    index += code % 2 === 0 ? code / 2 : -(code + 1) / 2;
-    id[i] = index;
-  }
+  const line = head.hasLines ? new Int32Array(count) : undefined;
+  for (const column of line === undefined ? [id] : [id, line])
+    for (let i = 0; i < count; i++) column[i] = (column[i - 1] ?? 0) + unzigzag(reader.varint());
   const byRow = ofRow.map((operations) => Int32Array.from(operations));
-  return { count, fs, rows, process, row, f, kind, id, callNs, endNs, callAt, endAt, ofRow: byRow };
+  return { count, fs, rows, process, row, f, kind, id, line, clients, callNs, endNs, callAt, endAt, ofRow: byRow };
 }
 
 /** The input and the output of each operation, as JSON text. */
@@ -230,7 +262,7 @@ export interface OperationValues {
 
 export function readValues(packed: Uint8Array, head: OperationsHead): OperationValues {
   const bytes = new Reader(packed, 0, 'the values of this report');
-  const reader = new ValueReader(bytes, head.shapes);
+  const reader = new ValueReader(bytes, head);
   const inputs: string[] = [];
   const outputs: (string | undefined)[] = [];
   const errors: (string | undefined)[] = [];
@@ -245,15 +277,35 @@ export function readValues(packed: Uint8Array, head: OperationsHead): OperationV
   return { inputs, outputs, errors };
 }
 
-/** Larger numbers are kept in the shape, because their differences would not be exact. */
+/** Larger numbers are atoms, because their differences would not be exact. */
 const LARGEST = 2 ** 50;
 
+/** The shapes that begin with the same tokens. Following it is faster than building the text of each shape. */
+interface ShapeTree {
+  /** By the name of a field, by a constant such as null, or by one of TOKENS. */
+  readonly next: Map<string | number | boolean | null, ShapeTree>;
+  shape: number | undefined;
+}
+
+const TOKENS = { number: 0, atom: 1, list: 2, object: 3, end: 4 } as const;
+
+function after(tree: ShapeTree, token: string | number | boolean | null): ShapeTree {
+  const known = tree.next.get(token);
+  if (known !== undefined) return known;
+  const added = { next: new Map(), shape: undefined };
+  tree.next.set(token, added);
+  return added;
+}
+
 /**
- * Encodes JSON values in few bytes. A value is split into its shape, such as `{"key":#,"value":#}`, and its numbers.
- * Shapes are stored once, and each number as the difference to the previous number in the same place of the same shape.
+ * Encodes JSON values in few bytes. A value is split into its shape, such as `{"key":$,"value":#}`, and its numbers. A $
+ * is the number of an atom, such as a string. Shapes and atoms are stored once, and each number as the difference to the
+ * previous number in the same place of the same shape.
  */
 export class ValueWriter {
-  readonly #shapes = new Map<string, number>();
+  readonly shapes: string[] = [];
+  readonly #tree: ShapeTree = { next: new Map(), shape: undefined };
+  readonly #atoms = new Numbering<Json>();
   readonly #last: number[][] = [];
   readonly #bytes: Writer;
 
@@ -261,66 +313,80 @@ export class ValueWriter {
     this.#bytes = bytes;
   }
 
-  get shapes(): readonly string[] {
-    return [...this.#shapes.keys()];
+  get atoms(): readonly Json[] {
+    return this.#atoms.names;
   }
 
   write(value: Json): void {
     const numbers: number[] = [];
-    const shape = this.#numberOf(shapeOf(value, numbers));
-    this.#bytes.varint(shape);
-    const last = this.#last[shape] ?? [];
+    const leaf = this.#follow(this.#tree, value, numbers);
+    leaf.shape ??= this.shapes.push(shapeOf(value)) - 1;
+    this.#bytes.varint(leaf.shape);
+    const last = this.#last[leaf.shape] ?? [];
     numbers.forEach((number, slot) => {
       this.#bytes.varint(zigzag(number - (last[slot] ?? 0)));
     });
-    this.#last[shape] = numbers;
+    this.#last[leaf.shape] = numbers;
   }
 
-  #numberOf(shape: string): number {
-    const known = this.#shapes.get(shape);
-    if (known !== undefined) return known;
-    this.#shapes.set(shape, this.#shapes.size);
-    return this.#shapes.size - 1;
+  #follow(from: ShapeTree, value: Json | undefined, numbers: number[]): ShapeTree {
+    if (value === undefined || value === null || typeof value === 'boolean') return after(from, value ?? null);
+    if (typeof value !== 'object') {
+      const isNumber = isSmall(value);
+      numbers.push(isNumber ? Number(value) : this.#atoms.of(value));
+      return after(from, isNumber ? TOKENS.number : TOKENS.atom);
+    }
+    let tree = after(from, isObject(value) ? TOKENS.object : TOKENS.list);
+    if (isObject(value)) {
+      for (const name of Object.keys(value))
+        if (value[name] !== undefined) tree = this.#follow(after(tree, name), value[name], numbers);
+    } else for (const item of value) tree = this.#follow(tree, item, numbers);
+    return after(tree, TOKENS.end);
   }
 }
 
 export class ValueReader {
   readonly #parts: readonly (readonly string[])[];
+  readonly #atoms: readonly Json[];
   readonly #last: number[][] = [];
   readonly #bytes: Reader;
 
-  constructor(bytes: Reader, shapes: readonly string[]) {
+  constructor(bytes: Reader, { shapes, atoms }: Pick<OperationsHead, 'shapes' | 'atoms'>) {
     this.#bytes = bytes;
     this.#parts = shapes.map(partsOf);
+    this.#atoms = atoms;
   }
 
   /** The next value, as JSON. */
   read(): string {
     const shape = this.#bytes.varint();
-    const [first = '', ...rest] = this.#parts[shape] ?? [];
     const last = this.#last[shape] ?? [];
-    const numbers = rest.map((_, slot) => (last[slot] ?? 0) + unzigzag(this.#bytes.varint()));
-    this.#last[shape] = numbers;
-    return rest.reduce((text, part, slot) => `${text}${numbers[slot]}${part}`, first);
+    this.#last[shape] = last;
+    const texts = this.#parts[shape]?.map((part, at) => {
+      if (at % 2 === 0) return part;
+      const number = (last[at >> 1] ?? 0) + unzigzag(this.#bytes.varint());
+      last[at >> 1] = number;
+      return part === '#' ? number : stringifyJson(this.#atoms[number]);
+    });
+    return texts?.join('') ?? '';
   }
 }
 
-function shapeOf(value: Json | undefined, numbers: number[]): string {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && Math.abs(value) < LARGEST) {
-    numbers.push(value);
-    return '#';
-  }
-  if (typeof value !== 'object' || value === null) return stringifyJson(value ?? null);
-  if (Array.isArray(value)) return `[${value.map((item: Json) => shapeOf(item, numbers)).join(',')}]`;
+const isSmall = (value: Json): boolean => Number.isInteger(value) && Math.abs(Number(value)) < LARGEST;
+
+function shapeOf(value: Json | undefined): string {
+  if (value === undefined || value === null || typeof value === 'boolean') return String(value ?? null);
+  if (typeof value !== 'object') return isSmall(value) ? '#' : '$';
+  if (Array.isArray(value)) return `[${Array.from(value, shapeOf).join(',')}]`;
   const fields = Object.entries(value).filter(([, field]) => field !== undefined);
-  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${shapeOf(field, numbers)}`).join(',')}}`;
+  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${shapeOf(field)}`).join(',')}}`;
 }
 
-/** The texts around the numbers of a shape. A # inside a JSON string does not stand for a number. */
+/** Texts and the marks # and $, in turns. A mark inside the name of a field is text. */
 function partsOf(shape: string): string[] {
   const parts = [''];
-  for (const [token] of shape.matchAll(/"(?:[^"\\]|\\.)*"|#|[^"#]+/g)) {
-    if (token === '#') parts.push('');
+  for (const [token] of shape.matchAll(/"(?:[^"\\]|\\.)*"|[#$]|[^"#$]+/g)) {
+    if (token === '#' || token === '$') parts.push(token, '');
     else parts.push((parts.pop() ?? '') + token);
   }
   return parts;

@@ -13,8 +13,9 @@ interface Page {
   readonly story: Story;
   /** Undefined if it was not searched. */
   readonly cause?: Cause | undefined;
-  /** The run's directory. */
+  /** The run's directory, or a history file. */
   readonly run: string;
+  readonly label?: 'Run' | 'History';
   /** `raft, workload register, environment sim, seed 3` */
   readonly plan: string;
   /** In columns. A picture may be wider than the text. */
@@ -23,7 +24,10 @@ interface Page {
   readonly isVerbose?: boolean;
 }
 
-export function page({ story, cause, run, plan, pictureWidth, isVerbose = false }: Page, canvas: Canvas): string {
+export function page(
+  { story, cause, run, label = 'Run', plan, pictureWidth, isVerbose = false }: Page,
+  canvas: Canvas,
+): string {
   const { style, width } = canvas;
   const blocks = [
     [title(story, canvas), paragraph(plan, width)].join('\n'),
@@ -52,7 +56,7 @@ export function page({ story, cause, run, plan, pictureWidth, isVerbose = false 
       [...story.next.flatMap(({ what, command }) => [`  ${what}:`, style.cyan(commandLine(command, width, 4))])],
       canvas,
     ),
-    labelledPath('Run', run, canvas),
+    labelledPath(label, run, canvas),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
 }

@@ -5,7 +5,7 @@
  */
 
 import type { ClusterEvent, Story, WitnessOperation } from '../../explain/story-data.ts';
-import { instant } from '../../explain/telling.ts';
+import { instant, withLines } from '../../explain/telling.ts';
 import type { Canvas } from '../layout.ts';
 
 /** As many bars as fit on a screen. If the witness has more, the last ones are shown. */
@@ -76,7 +76,7 @@ function barOf(operation: WitnessOperation, scale: Scale, columns: number, style
     : kind === undefined
       ? (part: string) => part
       : (part: string) => style.cyan(part);
-  return { from, to: Math.max(from, to), glyphs, label: text, paint };
+  return { from, to: Math.max(from, to), glyphs, label: withLines(text, operation.lines), paint };
 }
 
 function axis(instants: readonly number[], columns: number, { isStretched }: Scale, style: Canvas['style']): string {

@@ -1,5 +1,5 @@
 /** The columns of the table of equal verdicts: ways to test a system. To add one, add an entry to `WAYS`. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installedCopy, type Outcome, Project, type Setting, type Verdict } from './project.ts';
 import { COMMON_WORD, type System } from './systems.ts';
@@ -94,6 +94,31 @@ async function testWithReason(project: Project, ...flags: string[]): Promise<Out
     : { ...outcome, verdict: `refused by ${refusing}` };
 }
 
+/** Judges only the history of a run, as a file. `words` get its name, and `verdictIn` reads what they have written. */
+const ofFile = (name: string, words: readonly string[], verdictIn: (out: string, project: Project) => unknown): Way =>
+  way(name, {
+    // A file does not say what its system promises, so it must be linearizable.
+    fits: ({ name }) => /^(?:register|protocol|lockstep)(?:-that-forgets)?$|^refused-but-stored$/.test(name),
+    async run(project) {
+      await test(project);
+      copyFileSync(join(project.storedRuns()[0] ?? '', 'history.jsonl'), project.path('recorded.jsonl'));
+      const { out, verdict } = await (words[0]?.startsWith('--')
+        ? project.node([...words, 'recorded.jsonl'])
+        : project.harness([...words, 'recorded.jsonl']));
+      return { out, verdict: out === '' ? verdict : String(verdictIn(out, project)) };
+    },
+  });
+
+const firstWord = (text: string) => /\b(?:VALID|INVALID|UNKNOWN)\b/.exec(text)?.[0].toLowerCase();
+const inJunit = (xml: string) => (xml.includes('<failure') ? 'invalid' : xml.includes('<error') ? 'unknown' : 'valid');
+
+const VISUALIZE = `import { readFileSync } from 'node:fs';
+  import { visualize } from 'consistency-harness';
+  import { models } from 'consistency-harness/checkers';
+  const history = readFileSync(process.argv[1], 'utf8').trim().split('\\n').map((line) => JSON.parse(line));
+  const { valid } = await visualize(history, { ...models['cas-register'], name: 'own' });
+  console.log({ true: 'VALID', false: 'INVALID' }[valid]);`;
+
 export const WAYS: readonly Way[] = [
   way('TypeScript', { run: testWithReason }),
   way('YAML', { setting: { file: 'target.yaml' }, fits: ({ code }) => code === undefined }),
@@ -169,6 +194,15 @@ export const WAYS: readonly Way[] = [
   way('check of an old plan', { run: checkElsewhere(test, makeOld) }),
   // A campaign stores only runs that fail.
   way("check of a campaign's run", { run: checkElsewhere(campaign), fits: ({ fails }) => fails !== undefined }),
+  ofFile('check of a file', ['check'], firstWord),
+  ofFile('check --junit', ['check', '--junit', 'a.xml'], (_, project) =>
+    inJunit(readFileSync(project.path('a.xml'), 'utf8')),
+  ),
+  ofFile('inspect of a file', ['inspect'], firstWord),
+  ofFile('report of a file', ['report', '--out', 'a.html'], firstWord),
+  ofFile('Markdown of a file', ['export', '--format', 'github'], firstWord),
+  ofFile('JUnit of a file', ['export', '--format', 'junit'], inJunit),
+  ofFile('visualize', ['--input-type=module', '--eval', VISUALIZE], firstWord),
   way('secret that is a common word', { setting: { secret: COMMON_WORD }, fits: hasPostgres }),
   way('without fsync', { setting: { postgres: { fsync: 'off' } }, fits: hasPostgres }),
 ];

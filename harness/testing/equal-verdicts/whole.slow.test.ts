@@ -6,6 +6,7 @@ testCells([
   ['wrapper', 'YAML'],
   ['protocol', 'adversary'],
   ['protocol-whose-count-falls', 'check'],
+  ['protocol-that-forgets', 'report of a file'],
   ['node-that-dies', 'check'],
   ['set-that-keeps-refused-adds', '.mjs'],
   ['set-with-outage', '--fail-fast'],

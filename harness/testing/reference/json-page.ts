@@ -11,6 +11,8 @@ type Fields = { readonly [field: string]: string };
 
 const VALID = "`true`, `false` or `'unknown'`";
 const RUN = 'The folder of the run';
+const SOURCE = 'For a history file: its path, in place of `run`';
+const OF_FILE: Fields = { source: SOURCE, valid: `For a history file: ${VALID}` };
 const INTERRUPTED = 'True if the user ended the command early';
 const WALL = 'The duration in real time';
 
@@ -116,6 +118,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   },
   inspect: {
     run: RUN,
+    source: SOURCE,
     verdict: `${VALID}; \`'none'\` if the run was not judged`,
     headline: 'The violation in one sentence',
     sentences: 'What clients saw, and why a correct system cannot behave like that',
@@ -140,8 +143,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     plan: 'The options that differ',
     difference: 'Where the runs begin to differ; null if they do not',
   },
-  export: { run: RUN, format: 'The format', file: 'The file that was written' },
-  report: { run: RUN, directory: 'For a campaign: its folder', report: 'The file that was written' },
+  export: { run: RUN, ...OF_FILE, format: 'The format', file: 'The file that was written' },
+  report: { run: RUN, ...OF_FILE, directory: 'For a campaign: its folder', report: 'The file that was written' },
   serve: {
     url: 'The address of the pages, with the token',
     origin: 'The same without the token',

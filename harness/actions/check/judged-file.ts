@@ -1,0 +1,65 @@
+/** Turns the judgement of a history into what `inspect`, `report`, `export` and JUnit show. It decides nothing. */
+import type { Json } from '../../core/json.ts';
+import { count, printable } from '../../core/wording.ts';
+import type { JudgedFile } from '../../explain/file-story.ts';
+import { storedVerdicts } from '../../explain/stored-verdicts.ts';
+import { capitalize } from '../../explain/telling.ts';
+import { meaning } from './judge-history.ts';
+import { levelRows } from './judge-transactions.ts';
+import type { Judgement } from './judgement.ts';
+import { isNumber } from './legend.ts';
+
+export function judgedFileOf(
+  judgement: Judgement,
+  { history, lineOf, facts = {} }: NonNullable<Judgement['reading']>,
+): JudgedFile {
+  const { source, valid, model, operations, isolation, assumed, notes = [], promises = {} } = judgement;
+  const rows = [
+    ...(isolation === undefined ? [] : levelRows(isolation)),
+    ...(assumed === undefined ? [] : [['Assumed', assumed]]),
+  ];
+  const isModelEnough = valid !== 'unknown' && !judgement.hasOtherStart && !facts.foundValues?.size;
+  const verdicts = verdictsOf(judgement);
+  const by =
+    model === null ? (isolation?.level ?? verdicts.map(({ checker }) => checker).join(', ')) : `model ${model}`;
+  return {
+    name: source,
+    history,
+    lineOf,
+    clientOf(process) {
+      const name = facts.processNames?.get(process) ?? String(process);
+      return isNumber(name) ? Number(name) : printable(name).replaceAll('\n', '\\n');
+    },
+    valid,
+    meaning: `${capitalize(meaning(judgement))}.`,
+    verdicts,
+    summary: printable(`${count(operations, 'operations')}, ${by}`),
+    notes: [
+      ...notes,
+      ...rows.map(([label, text]) => `${label}: ${text}.`),
+      ...Object.entries(promises).map(([name, promise]) => `Checker ${name}: ${promise}`),
+    ],
+    warnings: [],
+    isAmbiguous: judgement.dependsOn !== undefined,
+    model: isModelEnough ? (model ?? undefined) : undefined,
+    elapsedMs: judgement.elapsedMs,
+    next: [],
+  };
+}
+
+/** The first one is always the verdict of the whole history. */
+function verdictsOf({
+  valid,
+  because,
+  finding,
+  witness,
+  checkers,
+  model,
+  isolation,
+}: Judgement): JudgedFile['verdicts'] {
+  const all = storedVerdicts({ checkers } as Json);
+  if (all[0]?.valid === valid) return all;
+  const only = isolation === undefined ? (model === null ? undefined : 'linearizable') : 'isolation';
+  const checker = (all.length === 0 && only) || 'history';
+  return [{ checker, valid, because, finding, witness, evidence: {} }, ...all];
+}
