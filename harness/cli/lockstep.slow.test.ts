@@ -39,7 +39,7 @@ test.each([false, true])('restarts need new processes only with newProcesses: %s
 
 test('inspect offers the events of the node that gave the wrong answer', async () => {
   // The nodes do not replicate, so each client reads only what was written at its own node.
-  const { result } = await sandbox.json(`${targetWith('none', {}, { nodes: [3, 3] })} --key-count 1`);
+  const { result } = await sandbox.json(targetWith('none', {}, { nodes: [3, 3] }));
   const { witness, next } = (await sandbox.json<Story>(`inspect ${result.run} --no-shrink`)).result;
   const node = `n${(Number(witness.find(({ isCulprit }) => isCulprit)?.process) % 3) + 1}`;
   expect(node).not.toBe('n1');

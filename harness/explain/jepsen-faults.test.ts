@@ -7,7 +7,7 @@ test.each([
   ['start stop start', 'start 0-3, start 4-Infinity'],
   ['start-partition kill stop-partition start', 'start-partition 0-5, kill 2-7'],
   ['pause pause resume resume', 'pause 0-3, pause 2-5, resume at 6'],
-  ['stop-partition start-partition', 'stop-partition at 0, start-partition 2-Infinity'],
+  ['start-partition', 'start-partition 0-Infinity'],
   ['stop-db start-db stop-db', 'stop-db at 0, start-db at 2, stop-db at 4'],
   ['bump-clock kill', 'bump-clock at 0, kill at 2'],
 ])('%s', (actions, expected) => {

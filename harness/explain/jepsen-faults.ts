@@ -49,8 +49,9 @@ function actionsIn(events: readonly Op[]): readonly Action[] {
 function endingOf(f: string, names: readonly string[]): string | undefined {
   const [, verb, rest = ''] = /^(start|kill|pause)(-.*)?$/.exec(f) ?? [];
   if (verb === undefined) return undefined;
-  if (f === 'start-partition') return 'stop-partition';
   const ending = `${verb === 'kill' ? 'start' : verb === 'pause' ? 'resume' : 'stop'}${rest}`;
+  // The first action repairs nothing. It lasts also in a file that was cut off before its end.
+  if (verb === 'start' && f === names[0] && !names.includes(`kill${rest}`)) return ending;
   // After kill-db or stop-db, start-db repairs a fault.
   const isRepair = verb === 'start' && (names.includes(`kill${rest}`) || names.indexOf(ending) < names.indexOf(f));
   return names.includes(ending) && !isRepair ? ending : undefined;

@@ -128,7 +128,7 @@ describe('harness check', () => {
     });
     const { out } = await sandbox.run(`check ${file}`);
     expect(out).toMatch(
-      /^INVALID {2}the history is not linearizable\n\n(?:\S.*\n)+ +call +return +client +operation\n +2 +3 +1 +read -> 2/,
+      /^INVALID {2}the history is not linearizable\n\n(?:\S.*\n)+ +line +call +return +client +operation\n +3,4 +2 +3 +1 +read -> 2/,
     );
   });
 
