@@ -39,11 +39,16 @@ test.each([false, true])('restarts need new processes only with newProcesses: %s
 
 test('inspect offers the events of the node that gave the wrong answer', async () => {
   // The nodes do not replicate, so each client reads only what was written at its own node.
-  const { result } = await sandbox.json(targetWith('none', {}, { nodes: [3, 3] }));
-  const { witness, next } = (await sandbox.json<Story>(`inspect ${result.run} --no-shrink`)).result;
-  const node = `n${(Number(witness.find(({ isCulprit }) => isCulprit)?.process) % 3) + 1}`;
-  expect(node).not.toBe('n1');
-  expect(next.map(({ command }) => command).join()).toContain(`--node ${node} --out ${node}.events`);
+  const line = targetWith('none', {}, { nodes: [3, 3] });
+  const nodes = new Set<string>();
+  for (let seed = 1; nodes.size < 2 && seed < 20; seed++) {
+    const { result } = await sandbox.json(line.replace(/--seed \d+/, `--seed ${seed}`));
+    const { witness, next } = (await sandbox.json<Story>(`inspect ${result.run} --no-shrink`)).result;
+    const node = `n${(Number(witness.find(({ isCulprit }) => isCulprit)?.process) % 3) + 1}`;
+    expect(next.map(({ command }) => command).join()).toContain(`--node ${node} --out ${node}.events`);
+    nodes.add(node);
+  }
+  expect(nodes.size).toBe(2);
 });
 
 test('a body arrives byte for byte, and the standard error is the log', async () => {
