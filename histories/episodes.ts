@@ -15,7 +15,12 @@ export type Episode = {
 };
 
 /** `request` is a place in `requests`. `statement` has no values, so it fits other keys, too. */
-export type EpisodeStep = { readonly request: number; readonly statement: string };
+export type EpisodeStep = {
+  readonly request: number;
+  readonly statement: string;
+  /** It passes together with the next step, and the database decides how the two overlap. */
+  readonly withNext?: true;
+};
 
 /** The process that has sent this statement is killed when the database has run it, and does not get the answer. */
 export type EpisodeKill = {

@@ -1,7 +1,10 @@
 /** Chooses the steps of a race as an earlier one did. */
 import type { EpisodeStep } from '../../histories/episodes.ts';
-import { type Step, stepOf } from './orders.ts';
-import type { Chooser } from './race.ts';
+import { onlyStatementIn } from '../environments/wire/sql-text.ts';
+import { hasLabel, IMPLICIT_COMMIT } from './labels.ts';
+import { stepOf } from './orders.ts';
+import type { Chooser, Offer } from './race.ts';
+import { hadCommitStep, STORED_COMMIT } from './stored-commits.ts';
 
 export class Following implements Chooser {
   readonly #left: EpisodeStep[];
@@ -12,23 +15,45 @@ export class Following implements Chooser {
   }
 
   get missed(): readonly EpisodeStep[] {
-    return [...this.#missed, ...this.#left];
+    return [...this.#missed, ...this.#left].filter((step) => !isGreeting(step));
   }
 
   awaited(): number | undefined {
     return this.#left[0]?.request;
   }
 
-  choose(offered: readonly Step[]): Step {
+  choose(offered: readonly Offer[]): Offer {
     for (let planned = this.#left[0]; planned !== undefined; planned = this.#left[0]) {
       const step = offered.find(({ actor }) => actor === planned.request);
-      const isPlanned = ({ request, statement }: EpisodeStep) => request === step?.actor && statement === step.label;
-      // A statement that the order does not have runs when its request has the turn.
-      if (step !== undefined && !this.#left.some(isPlanned)) return step;
+      const isPlanned = ({ request, statement }: EpisodeStep) =>
+        request === step?.actor &&
+        (statement === step.label || (step.statement !== undefined && hasLabel(step.statement, statement)));
+      // A statement that the order does not have runs when its request has the turn. It may replace the planned one.
+      if (step !== undefined && !this.#left.some(isPlanned))
+        return { ...step, commit: step.commit && this.#commitOf(step, 1) };
       this.#left.shift();
-      if (step !== undefined && isPlanned(planned)) return step;
+      if (step !== undefined && isPlanned(planned))
+        return { ...step, commit: this.#commitOf(step), withNext: planned.withNext };
       this.#missed.push(planned);
     }
     return stepOf(offered, undefined);
   }
+
+  /** The order decides whether a commit is a step, so it means the same after the schema or the harness has changed. */
+  #commitOf({ actor, statement, atOnce = 1 }: Offer, replaced = 0): string | undefined {
+    const next = this.#left
+      .filter(({ request }) => request === actor)
+      .map((step) => step.statement)
+      .slice(replaced);
+    if (next[0] === IMPLICIT_COMMIT) return IMPLICIT_COMMIT;
+    return statement && hadCommitStep(statement) && next.slice(0, atOnce).includes(STORED_COMMIT)
+      ? STORED_COMMIT
+      : undefined;
+  }
+}
+
+/** With a comment, these were steps in 0.3.0. */
+function isGreeting({ statement }: EpisodeStep): boolean {
+  const text = onlyStatementIn(statement.replace('?', '1'));
+  return text !== undefined && (text.isGreeting || text.isPing);
 }

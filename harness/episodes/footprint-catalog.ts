@@ -2,7 +2,12 @@
  * Follows the names of a statement through the catalog of PostgreSQL: to the tables behind views, to partitions, along
  * foreign keys, and into the bodies of triggers and functions. It knows no transactions.
  */
-import { type Name, type SqlText, statementsIn } from '../environments/wire/sql-text.ts';
+import type { BoundValue } from '../environments/wire/postgres-frames.ts';
+import { subjectOf } from '../environments/wire/sql-rows.ts';
+import { type SqlText, statementsIn } from '../environments/wire/sql-text.ts';
+import type { Name } from '../environments/wire/sql-tokens.ts';
+import { ALL_ROWS, type Rows } from './footprint.ts';
+import { LAYOUT, type Layout, rowsIn } from './footprint-rows.ts';
 
 /** What a statement may do. Tables are named as in SQL, and all else is in brackets. */
 export class Effects {
@@ -12,6 +17,18 @@ export class Effects {
   /** Also has all that it changes. */
   readonly locks = new Set<string>();
   readonly changes = new Set<string>();
+  /** For each table, the rows that it uses in any way. */
+  readonly rows = new Map<string, readonly Rows[]>();
+  /** Each insert, update and delete in it, and in its functions and triggers. */
+  readonly writes: { readonly table: string; readonly searches: boolean; readonly isTriggered: boolean }[] = [];
+  /** It queries a table, apart from finding the rows that it updates or deletes. */
+  queries = false;
+  /** It has a procedure or a block that ends transactions. */
+  commits = false;
+  /** It fires a trigger of the user that may run inside the commit. */
+  defersTrigger = false;
+  /** Something that it names is opaque, so `writes` may lack some. */
+  hidesWrites = false;
   isOpaque = false;
   /** It may notice a lock without waiting for it, as SKIP LOCKED does. */
   probes = false;
@@ -22,8 +39,8 @@ export class Effects {
 export const ADVISORY_LOCKS = '(advisory locks)';
 export const NOTIFICATIONS = '(notifications)';
 
-/** Read, lock, check of a foreign key, insert, update, delete. */
-type Access = 'r' | 'l' | 'k' | 'i' | 'u' | 'd';
+/** Read, lock, check of a foreign key in its parent or in its child, insert, update, delete. */
+type Access = 'r' | 'l' | 'p' | 'c' | 'i' | 'u' | 'd';
 const ACCESSES = { insert: 'i', update: 'u', delete: 'd' } as const;
 
 interface Relation {
@@ -34,6 +51,8 @@ interface Relation {
   /** `relkind`. */
   readonly kind: string;
   readonly defers: boolean;
+  readonly defersTrigger: boolean;
+  readonly layout: Layout;
   readonly links: readonly Link[];
 }
 
@@ -103,10 +122,10 @@ export const CATALOG_QUERY = String.raw`with
     union select tgrelid, event, 'call', tgfoid::text, null
       from pg_trigger join (values (4, 'i'), (8, 'd'), (16, 'u')) events (flag, event) on tgtype & flag > 0
       where tgfoid ${OWN} or not tgisinternal
-    union select conrelid, 'iu', 'k', confrelid::text, null from pg_constraint where contype = 'f'
-    union select confrelid, 'd', case when confdeltype = 'c' then 'd' when confdeltype in ('n', 'd') then 'u' else 'k' end,
+    union select conrelid, 'iu', 'p', confrelid::text, null from pg_constraint where contype = 'f'
+    union select confrelid, 'd', case when confdeltype = 'c' then 'd' when confdeltype in ('n', 'd') then 'u' else 'c' end,
       conrelid::text, null from pg_constraint where contype = 'f'
-    union select confrelid, 'u', case when confupdtype in ('c', 'n', 'd') then 'u' else 'k' end, conrelid::text,
+    union select confrelid, 'u', case when confupdtype in ('c', 'n', 'd') then 'u' else 'c' end, conrelid::text,
       (select array_agg(attname::text) from pg_attribute where attrelid = confrelid and attnum = any (confkey)
         having bool_and(attgenerated = '') and not exists (select from pg_trigger where tgrelid = confrelid and tgtype & 19 = 19))
       from pg_constraint where contype = 'f'),
@@ -121,7 +140,9 @@ select current_database() as database,
     where one ~ '^(default_transaction_isolation|lock_timeout)=')) as defaults,
   (select coalesce(json_agg(r order by quoted), '[]') from (
     select c.oid::text, nspname as schema, relname as name, format('%I.%I', nspname, relname) as quoted, relkind as kind,
-      c.oid in (select tgrelid from pg_trigger where tgdeferrable) as defers, coalesce(list, '[]') as links
+      c.oid in (select tgrelid from pg_trigger where tgdeferrable) as defers,
+      c.oid in (select tgrelid from pg_trigger where tgdeferrable and not tgisinternal) as "defersTrigger",
+      ${LAYOUT} as layout, coalesce(list, '[]') as links
     from pg_class c join pg_namespace n on n.oid = relnamespace
     left join (select source, json_agg(links) as list from links group by source) l on source = c.oid
     where c.oid ${OWN} and relkind in ('r', 'p', 'v', 'm', 'f', 'S') and relpersistence <> 't') r) as relations,
@@ -139,7 +160,7 @@ const HARMLESS =
 const LIVE_VIEW = /^pg_(?:locks|stat_\w+|sequences|prepared_xacts|largeobject\w*)$/;
 /** In the body of a function: a statement whose text is computed, or that is no query. */
 const OPAQUE_IN_BODY =
-  /\b(?:execute|constraints)\b|(?:^|\b(?:begin|then|else|loop) )(?:create|alter|drop|truncate|lock|call|do|refresh|copy|commit|rollback|grant|revoke|reindex|cluster|listen|unlisten|discard|import)\b/;
+  /\b(?:execute|constraints)\b|(?:^|\b(?:begin|then|else|loop) )(?:create|alter|drop|truncate|lock|do|refresh|copy|commit|rollback|grant|revoke|reindex|cluster|listen|unlisten|discard|import)\b/;
 
 export class Catalog {
   readonly database: string;
@@ -164,27 +185,44 @@ export class Catalog {
     return new Set(tables.map(({ schema, name }) => (schema === 'public' ? name : `${schema}.${name}`)));
   }
 
-  /** Of a query, an insert, an update, a delete or a merge. */
-  effectsOf(text: SqlText): Effects {
-    const reach: Reach = { effects: new Effects(), seen: new Set() };
-    this.#run(text, reach);
+  /** Of a statement of the kind `query`. */
+  effectsOf(text: SqlText, parameters: readonly BoundValue[]): Effects {
+    const reach: Reach = { effects: new Effects(), seen: new Set(), isTriggered: false };
+    const verb = text.tokens[0]?.text;
+    // A block may have another language, and the text of EXECUTE is not known.
+    reach.effects.isOpaque = verb === 'do' || verb === 'execute';
+    if (verb === 'do') for (const { value = '' } of text.tokens) this.#runBody(value, reach);
+    this.#run(text, reach, parameters);
+    reach.effects.hidesWrites = reach.effects.isOpaque;
     for (const routine of this.#implicit) this.#call(routine, reach);
     return reach.effects;
   }
 
-  #run({ outline, names, calls, writes, assigned }: SqlText, reach: Reach): void {
-    const { effects } = reach;
+  /** A function has no `parameters`. Its rows are not told apart, because a name in it may be a variable. */
+  #run(text: SqlText, reach: Reach, parameters?: readonly BoundValue[]): void {
+    const { outline, names, calls, writes, assigned } = text;
+    const { effects, isTriggered } = reach;
     // The column xmax shows who has locked a row.
     const hasXmax = names.some(({ name }) => name === 'xmax');
     const access = hasXmax || /\bfor (?:update|no key update|share|key share)\b/.test(outline) ? 'l' : 'r';
     effects.probes ||= /\b(?:nowait|skip locked|lock_timeout)\b/.test(outline);
     effects.isOpaque ||= names.some(({ name }) => LIVE_VIEW.test(name));
-    for (const relation of names.flatMap((name) => this.#relations.named(name))) this.#use(relation, access, reach);
+    const subject = parameters && !hasXmax ? subjectOf(text) : undefined;
+    const rowsOf = ({ kind, layout }: Relation) =>
+      parameters && subject && kind === 'r' ? rowsIn(text, subject, layout, parameters) : undefined;
+    const read = subject === undefined ? names : writes.length > 0 ? [] : [subject.table];
+    for (const relation of read.flatMap((name) => this.#relations.named(name)))
+      this.#use(relation, access, reach, { rows: rowsOf(relation) });
     for (const routine of calls.flatMap((name) => this.#callable(name))) this.#call(routine, reach);
     for (const write of writes) {
       const relations = this.#relations.named(write);
       effects.isOpaque ||= relations.length === 0;
-      for (const relation of relations) this.#use(relation, ACCESSES[write.verb], reach, assigned);
+      effects.writes.push({ table: write.name, searches: write.searches, isTriggered });
+      if (outline.includes(' on conflict ')) for (const { quoted } of relations) effects.contents.add(quoted);
+      // A view may have a subquery.
+      effects.queries ||= relations.some(({ kind }) => kind === 'v');
+      for (const relation of relations)
+        this.#use(relation, ACCESSES[write.verb], reach, { assigned, rows: rowsOf(relation) });
     }
   }
 
@@ -194,29 +232,43 @@ export class Catalog {
     return [...this.#routines.named(name), ...own];
   }
 
-  /** Without `assigned`, an update may set any column. */
-  #use(relation: Relation, access: Access, reach: Reach, assigned?: ReadonlySet<string>): void {
+  #use(relation: Relation, access: Access, reach: Reach, { assigned, rows }: Use = {}): void {
     const { effects, seen } = reach;
+    const used = rows ?? (access === 'p' ? CHECKED_ROWS : ALL_ROWS);
+    effects.rows.set(relation.quoted, [...new Set([...(effects.rows.get(relation.quoted) ?? []), ...used])]);
     const key = `${access} ${relation.oid} ${access === 'u' && assigned ? [...assigned] : '*'}`;
     if (seen.has(key)) return;
     seen.add(key);
+    const isCheck = access === 'p' || access === 'c';
     const isChange = 'iud'.includes(access);
     effects.defers ||= isChange && relation.defers;
+    effects.defersTrigger ||= isChange && relation.defersTrigger;
     // A sequence does not wait for a commit, so each use conflicts with each other one.
     if (relation.kind === 'S') effects.locks.add(`(sequence ${relation.quoted})`);
     else if (relation.kind !== 'v') {
       if (access !== 'i') effects.reads.add(relation.quoted);
-      if (access !== 'i' && access !== 'k') effects.contents.add(relation.quoted);
+      effects.queries ||= access === 'r' || access === 'l';
+      if (access !== 'i' && !isCheck) effects.contents.add(relation.quoted);
       if (access !== 'r') effects.locks.add(relation.quoted);
       if (isChange) effects.changes.add(relation.quoted);
     }
     for (const { on, does, target, columns } of relation.links) {
       const isUntouched = access === 'u' && assigned !== undefined && columns?.every((one) => !assigned.has(one));
-      if (!on.includes(access === 'k' ? 'l' : access) || isUntouched) continue;
+      if (!on.includes(isCheck ? 'l' : access) || isUntouched) continue;
       const [routine, other] = [this.#routines.byOid.get(target), this.#relations.byOid.get(target)];
-      if (does === 'call') routine && this.#call(routine, reach);
+      if (does === 'call') routine && this.#call(routine, { ...reach, isTriggered: true });
       else if (does === 'opaque' || other === undefined) effects.isOpaque = true;
       else this.#use(other, does === 'same' ? access : does, reach);
+    }
+  }
+
+  #runBody(body: string, reach: Reach): void {
+    const [{ effects }, texts] = [reach, statementsIn(body)];
+    effects.isOpaque ||= texts === undefined || texts.some(({ outline }) => OPAQUE_IN_BODY.test(outline));
+    for (const text of texts ?? []) {
+      effects.commits ||= /(?:^|\b(?:begin|then|else|loop) )(?:commit|rollback)\b/.test(text.outline);
+      if (/\bnotify\b/.test(text.outline)) effects.changes.add(NOTIFICATIONS);
+      this.#run(text, reach);
     }
   }
 
@@ -224,26 +276,33 @@ export class Catalog {
     const { effects, seen } = reach;
     if (seen.has(oid)) return;
     seen.add(oid);
-    if (body !== null) {
-      const texts = statementsIn(body);
-      effects.isOpaque ||= texts === undefined || texts.some(({ outline }) => OPAQUE_IN_BODY.test(outline));
-      for (const text of texts ?? []) {
-        if (/\bnotify\b/.test(text.outline)) effects.changes.add(NOTIFICATIONS);
-        this.#run(text, reach);
-      }
-    } else if (/^pg_(?:try_)?advisory_/.test(name)) {
+    if (body !== null) this.#runBody(body, reach);
+    else if (/^pg_(?:try_)?advisory_/.test(name)) {
       effects.locks.add(ADVISORY_LOCKS);
       effects.probes ||= name.startsWith('pg_try');
     } else if (name === 'pg_notify') effects.changes.add(NOTIFICATIONS);
     else if (name === 'nextval' || name === 'setval') {
       for (const one of this.#relations.byOid.values()) if (one.kind === 'S') this.#use(one, 'l', reach);
     } else if (volatility === 's' && schema !== 'pg_catalog') {
-      for (const one of this.tables) for (const set of [effects.reads, effects.contents]) set.add(one);
+      effects.queries = true;
+      for (const one of this.tables) {
+        for (const set of [effects.reads, effects.contents]) set.add(one);
+        effects.rows.set(one, ALL_ROWS);
+      }
     } else effects.isOpaque ||= volatility !== 'i' && !HARMLESS.test(name);
   }
 }
 
+const CHECKED_ROWS: readonly Rows[] = [{ values: new Map(), keys: 'checked' }];
+
+/** Without them, an update may set any column, and any row may be used. */
+interface Use {
+  readonly assigned?: ReadonlySet<string>;
+  readonly rows?: readonly Rows[] | undefined;
+}
+
 interface Reach {
+  readonly isTriggered: boolean;
   readonly effects: Effects;
   /** The accesses and calls that were followed. */
   readonly seen: Set<string>;

@@ -7,7 +7,18 @@ export interface Touched {
   readonly locks: ReadonlySet<string>;
   /** Changed or unlocked for all others. */
   readonly writes: ReadonlySet<string>;
+  /** For the tables of which it touches only some rows. They can be compared only within one episode. */
+  readonly rows?: ReadonlyMap<string, readonly Rows[]>;
 }
+
+/** The rows of a table that have these values in these columns, before and after a statement. */
+export interface Rows {
+  readonly values: ReadonlyMap<string, string>;
+  /** `checked`: a foreign key only needs them to exist. `spared`: the statement cannot disturb such a check. */
+  readonly keys?: 'checked' | 'spared';
+}
+
+export const ALL_ROWS: readonly Rows[] = [{ values: new Map() }];
 
 /** `all` is for what is not understood. It conflicts with every statement. */
 export type Footprint = Touched | 'all';
@@ -21,30 +32,47 @@ export type Access = { readonly reads: ReadonlySet<string>; readonly writes: Rea
 export const NO_ACCESS: Access = { reads: new Set(), writes: new Set() };
 
 /** Whether they could conflict if they used the same rows. */
-export const mayConflict = (a: Footprint, b: Footprint): boolean => conflict(a, b);
+export const mayConflict = (a: Footprint, b: Footprint): boolean =>
+  a === 'all' || b === 'all' || contested(a, b).length > 0;
 
-export function conflict(a: Footprint, b: Footprint): boolean {
-  if (a === 'all' || b === 'all') return true;
-  return disturbs(a, b) || disturbs(b, a) || meet(a.locks, b.locks);
-}
+export const conflict = (a: Footprint, b: Footprint): boolean =>
+  a === 'all' || b === 'all' || contested(a, b).some((name) => shareRows(a, b, name));
 
 /** Neither reads what the other writes, as with two inserts into an audit table. Their order seldom matters. */
 export const isWeak = (a: Footprint, b: Footprint): boolean =>
-  a !== 'all' && b !== 'all' && !meet(a.writes, b.reads) && !meet(b.writes, a.reads);
+  a !== 'all' &&
+  b !== 'all' &&
+  ![...common(a.writes, b.reads), ...common(b.writes, a.reads)].some((name) => shareRows(a, b, name));
 
-const disturbs = ({ writes }: Touched, other: Touched): boolean =>
-  meet(writes, other.reads) || meet(writes, other.locks) || meet(writes, other.writes);
+const contested = (a: Touched, b: Touched): readonly string[] => [
+  ...[...a.writes].filter((name) => touches(b, name)),
+  ...[...b.writes].filter((name) => touches(a, name)),
+  ...common(a.locks, b.locks),
+];
 
-function meet(some: ReadonlySet<string>, others: ReadonlySet<string>): boolean {
-  for (const name of some) if (others.has(name)) return true;
-  return false;
+const touches = ({ reads, locks, writes }: Touched, name: string): boolean =>
+  reads.has(name) || locks.has(name) || writes.has(name);
+
+const common = (some: ReadonlySet<string>, others: ReadonlySet<string>) => [...some].filter((name) => others.has(name));
+
+const rowsOf = ({ rows }: Touched, name: string): readonly Rows[] => rows?.get(name) ?? ALL_ROWS;
+
+const shareRows = (a: Touched, b: Touched, name: string): boolean =>
+  rowsOf(a, name).some((some) => rowsOf(b, name).some((others) => !areApart(some, others)));
+
+function areApart(a: Rows, b: Rows): boolean {
+  if (a.keys && b.keys && (a.keys === 'checked' || b.keys === 'checked')) return true;
+  return [...a.values].some(([column, value]) => value !== (b.values.get(column) ?? value));
 }
 
 export function together(footprints: readonly Footprint[]): Footprint {
   const known = footprints.filter((one) => one !== 'all');
   if (known.length < footprints.length) return 'all';
-  const all = (field: keyof Touched) => new Set(known.flatMap((one) => [...one[field]]));
-  return { reads: all('reads'), locks: all('locks'), writes: all('writes') };
+  const all = (field: 'reads' | 'locks' | 'writes') => new Set(known.flatMap((one) => [...one[field]]));
+  const tables = new Set(known.flatMap(({ rows }) => [...(rows?.keys() ?? [])]));
+  const rowsIn = (name: string) => [...new Set(known.flatMap((one) => (touches(one, name) ? rowsOf(one, name) : [])))];
+  const rows = new Map([...tables].map((name) => [name, rowsIn(name)]));
+  return { reads: all('reads'), locks: all('locks'), writes: all('writes'), rows };
 }
 
 export const mayWrite = (footprint: Footprint): boolean => footprint === 'all' || footprint.writes.size > 0;

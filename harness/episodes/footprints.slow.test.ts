@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Statement } from '../environments/gate/gate.ts';
 import { WorldStage } from '../testing/episodes/world-stage.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
-import type { Footprint } from './footprint.ts';
+import { type Access, conflict, type Footprint, mayConflict } from './footprint.ts';
 
 const SCHEMA = `
   create table a (id int primary key, n int);
@@ -34,6 +34,7 @@ const SCHEMA = `
   create policy own on private using (n in (select n from b));
   create function total() returns bigint language sql stable as 'select count(*) from a';
   create function bump() returns int language plpgsql as $$ begin update b set n = total(); return bump(); end $$;
+  create procedure bumps() language sql as 'select bump()';
   create function dynamic() returns void language plpgsql as $$ begin execute 'delete from a'; end $$;
   create function atomic() returns int language sql begin atomic delete from a returning 1; end;
   create function size(twin) returns bigint language sql stable as 'select total()';
@@ -60,7 +61,7 @@ const SQL: readonly (readonly [string | readonly string[], string])[] = [
   ['select 1', ''],
   ['SELECT * FROM A x, "b" WHERE x.n = $1', 'r a, r b'],
   ["select 'from a', E'\\' b', $x$ log $x$ -- a\n /* b */", ''],
-  ['select /* /* */ */ 1', 'all'],
+  ['select /* /* */ */ 1', ''],
   ['select * from U&"\\0061"', 'all'],
   ['select * from "A"', ''],
   ['delete from "Odd ""T"".x"', 'w "Odd ""T"".x"'],
@@ -92,6 +93,7 @@ const SQL: readonly (readonly [string | readonly string[], string])[] = [
   ['select total()', 'r a'],
   ['select t.size from public.twin t', 'r a, r twin'],
   ['select bump()', 'r a, w b'],
+  ['CALL bumps()', 'r a, w b'],
   ['select dynamic()', 'all'],
   ['select atomic()', 'all'],
   ['insert into counted (m) values (1)', 'l (sequence counted_id_seq), r a, w counted'],
@@ -104,9 +106,15 @@ const SQL: readonly (readonly [string | readonly string[], string])[] = [
   ['select pg_advisory_lock(1)', 'l (advisory locks)'],
   ['select pg_catalog.pg_try_advisory_lock(1)', 'l (advisory locks), w (holder of (advisory locks))'],
   ["select pg_notify('a', '')", 'w (notifications)'],
-  ...['select * into c from a', 'lock a', 'truncate a', 'execute p', 'fetch c', 'call p()', 'delete from unknown'].map(
-    (sql) => [sql, 'all'] as const,
-  ),
+  ...[
+    'select * into c from a',
+    'lock a',
+    'truncate a',
+    'execute p',
+    'fetch c',
+    "do 'begin end'",
+    'delete from unknown',
+  ].map((sql) => [sql, 'all'] as const),
   [['begin', 'delete from a'], 'l a'],
   [['begin', 'notify jobs'], ''],
   [['begin', 'notify jobs', 'commit'], 'w (notifications)'],
@@ -160,6 +168,76 @@ test.skipIf(noPostgres)(noPostgres ?? 'statements of PostgreSQL', () =>
   }),
 );
 
+const ROWS_SCHEMA = `${SCHEMA};
+  create table users (id int primary key, email text unique, token uuid, price numeric, n int);
+  create unique index on parent (abs(n));
+  create table stamped (id int primary key, n int);
+  create trigger note before update on stamped for each row execute function note()`;
+const [FIRST, UUID] = ['update a set n = 0 where id = 1', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'];
+
+/** `$1` is 2 as text, and `$2` is 1 in binary form. */
+const PAIRS: readonly (readonly [string, string, boolean])[] = [
+  [FIRST, 'SELECT x.* FROM "a" AS x WHERE (x."id" = $1::int AND (n = 1 OR n = 2)) LIMIT 1 FOR UPDATE', false],
+  [FIRST, "delete from a where id in ('2')", false],
+  [FIRST, 'insert into a (id, n) values (2, 0), (3, 0) on conflict (id) do update set n = 1', false],
+  [FIRST, 'insert into a (id, n) values (2, 0), (1, 0)', true],
+  [FIRST, 'update a set id = 1 where id = 2', true],
+  ...[
+    'id = $2',
+    "id = ' 01'",
+    'id = 1.0',
+    'id = 2 - 1',
+    'id <= 2',
+    'not id = 2',
+    'id = 2 is false',
+    'id in (2, 1)',
+    'n = 5',
+    'id = 2 and true or true',
+    'case when true and id = 2 and true then false else true end',
+    'id = 2 and n = total()',
+    'id = 2 and exists (table a)',
+    'id = 2 union select * from a',
+  ].map((condition) => [FIRST, `select * from a where ${condition}`, true] as const),
+  [FIRST, 'select * from a, a y where y.id = 2', true],
+  [FIRST, 'select * from a y (n, id) where id = 2', true],
+  ['update a set n = 2 where n = 1', 'select * from a where n = 2', true],
+  ['delete from a where id = 2', 'select * from a where id = $2', false],
+  ['update users set n = 1 where id = 1', 'update users set n = 1 where id = 2', false],
+  ["update users set email = 'e' where id = 1", 'delete from users where id = 2', true],
+  ["insert into users (id, email) values (1, 'e')", "insert into users (id, email) values (2, 'e')", true],
+  [`delete from users where token = '${UUID}'`, `select from users where token = '{${UUID.toUpperCase()}}'`, true],
+  ["delete from users where price = '1.0'", "select from users where price = '1'", true],
+  ['update parent set n = 1 where id = 1', 'update parent set n = -1 where id = 2', true],
+  ['update stamped set n = 1 where id = 1', 'select from stamped where id = 2', true],
+  ['insert into counted (m) values (1)', 'select from counted where m = 2', false],
+  ['insert into late (b) values (1)', 'update b set n = 1 where id = 1', false],
+  ['insert into late (b) values (1)', 'select from b where id = 1 for update', true],
+  ['insert into late (b) values (1)', 'delete from b where id = 1', true],
+];
+
+const accessText = (access: Access) => (access === 'all' ? access : `${[...access.reads]} > ${[...access.writes]}`);
+
+test.skipIf(noPostgres)(noPostgres ?? 'rows are told apart only where that is safe', () =>
+  WorldStage.withPostgres(async ({ footprints }, admin) => {
+    await admin.client.query(ROWS_SCHEMA);
+    const parameters = [{ bytes: Buffer.from('2') }, { bytes: Buffer.of(0, 1), isBinary: true, type: 21 }];
+    const statement = (sql: string) => statementOf('postgres', [Object.assign([sql], { parameters })]);
+    for (const [one, other, expected] of PAIRS) {
+      const [a, b] = [await footprints.of(statement(one), []), await footprints.of(statement(other), [])];
+      expect
+        .soft([conflict(a, b), conflict(b, a), mayConflict(a, b)], `${one}; ${other}`)
+        .toEqual([expected, expected, true]);
+    }
+    for (const [sql, expected] of Object.entries({
+      'insert into child values (1, 1)': ' > child',
+      'insert into a values (1) on conflict do nothing': 'a > a',
+      'with x as (delete from other.twin) select 1': 'other.twin > other.twin',
+      commit: ' > ',
+    }))
+      expect(accessText(await footprints.accessOf(statement(sql)))).toBe(expected);
+  }),
+);
+
 const REDIS = [
   ['GET a', 'r a'],
   ['mget a b', 'r a, r b'],
@@ -186,5 +264,14 @@ test.skipIf(noRedis)(noRedis ?? 'commands of Redis', () =>
       found.push([text, shown(await footprints.of(statementOf('redis', commands), []))]);
     }
     expect(found).toEqual(REDIS);
+    const accesses = {
+      'SET a 1': ' > a',
+      'rpush a 1': ' > a',
+      'set a 1 NX': 'a > a',
+      'incr a': 'a > a',
+      'llen a': 'a > ',
+    };
+    for (const [text, expected] of Object.entries(accesses))
+      expect(accessText(await footprints.accessOf(statementOf('redis', [text.split(' ')])))).toBe(expected);
   }),
 );

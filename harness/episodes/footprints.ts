@@ -6,13 +6,13 @@ import type { NodeId } from '../../targets/runtime.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Route, Statement } from '../environments/gate/gate.ts';
 import type { Access, Footprint } from './footprint.ts';
-import { PostgresFootprints } from './footprint-postgres.ts';
+import { type Commit, PostgresFootprints } from './footprint-postgres.ts';
 import { RedisFootprints } from './footprint-redis.ts';
 import { type Stage, serviceOf } from './stage.ts';
 
 export interface Footprints {
-  /** `transaction` has the commands of its open transaction, and may include its own. */
-  of(statement: Statement, transaction: readonly Command[]): Promise<Footprint>;
+  /** `transaction` has the commands of its open transaction, and may include its own. `holdsCommit` leaves out its implicit commit. */
+  of(statement: Statement, transaction: readonly Command[], holdsCommit?: boolean): Promise<Footprint>;
   accessOf(statement: Statement): Promise<Access>;
 }
 
@@ -33,19 +33,26 @@ class StageFootprints implements Footprints {
     this.#stage = stage;
   }
 
-  async of(statement: Statement, transaction: readonly Command[]): Promise<Footprint> {
+  async of(statement: Statement, transaction: readonly Command[], holdsCommit = false): Promise<Footprint> {
     const { route } = statement.connection;
     const named = (names: Iterable<string>) => new Set([...names].map((name) => `${route.server}/${name}`));
     if (route.protocol === 'outside') return { reads: new Set(), locks: new Set(), writes: named(['(calls)']) };
-    const footprint = await this.#on(route).of(statement, transaction);
+    const footprint = await this.#on(route).of(statement, transaction, holdsCommit);
     if (footprint === 'all') return footprint;
-    return { reads: named(footprint.reads), locks: named(footprint.locks), writes: named(footprint.writes) };
+    const rows = new Map([...(footprint.rows ?? [])].map(([name, some]) => [`${route.server}/${name}`, some]));
+    return { rows, reads: named(footprint.reads), locks: named(footprint.locks), writes: named(footprint.writes) };
   }
 
   async accessOf(statement: Statement): Promise<Access> {
     const { route } = statement.connection;
     if (route.protocol === 'outside') return { reads: new Set(), writes: new Set([route.server]) };
     return this.#on(route).accessOf(statement);
+  }
+
+  async commitOf(statement: Statement): Promise<Commit> {
+    const { route } = statement.connection;
+    const server = route.protocol === 'outside' ? undefined : this.#on(route);
+    return server instanceof PostgresFootprints ? server.commitOf(statement) : 'none';
   }
 
   #on({ server, protocol }: Route): PostgresFootprints | RedisFootprints {

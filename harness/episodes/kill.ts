@@ -1,8 +1,11 @@
 /** Sends one request, kills a process after a chosen statement, and retries the request as its client would. */
 import type { EpisodeKill } from '../../histories/episodes.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import type { Statement } from '../environments/gate/gate.ts';
+import { hasLabel } from './labels.ts';
 import { type Request, type Stage, Waiter } from './stage.ts';
-import { isSameKill, killAt } from './survey.ts';
+import { hadCommitStep, STORED_COMMIT } from './stored-commits.ts';
+import { killAt } from './survey.ts';
 
 export interface Killed {
   /** The index of the first invocation. */
@@ -24,7 +27,7 @@ export async function playKill(
   stage.gate.listen({
     arrived: () => false,
     answered(statement) {
-      if (!statement.isBoundary || !isSameKill(killAt(stage, statement), kill) || ++seen !== kill.time) return false;
+      if (!statement.isBoundary || !isCounted(stage, statement, kill) || ++seen !== kill.time) return false;
       victim = statement.connection.route.from;
       waiter.notify();
       return true;
@@ -48,4 +51,12 @@ export async function playKill(
     last = await stage.send({ ...request, value: { ...request.value, retry } }).outcome;
   }
   return { request: index, isHit: victim !== undefined };
+}
+
+function isCounted(stage: Stage, statement: Statement, kill: EpisodeKill): boolean {
+  const { service, isEmpty } = killAt(stage, statement);
+  const isStoredCommit = kill.statement === STORED_COMMIT && kill.isEmpty && hadCommitStep(statement);
+  return (
+    service === kill.service && (isStoredCommit || (isEmpty === kill.isEmpty && hasLabel(statement, kill.statement)))
+  );
 }

@@ -2,15 +2,26 @@
 import { createHash } from 'node:crypto';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Statement } from '../environments/gate/gate.ts';
+import { withoutComments } from '../environments/wire/sql-tokens.ts';
 
+/** The label of an implicit commit that is a step of its own. */
+export const IMPLICIT_COMMIT = '(commit)';
 const MAX_LENGTH = 160;
 /** Some ORMs write values into the text, and name savepoints and cursors with numbers or UUIDs. */
 const VALUE = /\$(\w*)\$[\s\S]*?\$\1\$|'(?:[^']|'')*'|\b[\da-f]{8}-[\da-f-]{27}\b|\$?-?\d[\w.]*/gi;
 const COMMENT = /\/\*[\s\S]*?\*\/|--[^\n]*/g;
 
-export function labelOf({ commands, connection }: Statement): string {
+export const labelOf = (statement: Statement): string => labelWith(statement, withoutComments);
+
+/** In the labels that 0.3.0 has stored, an apostrophe in a comment begins a value. */
+export const hasLabel = (statement: Statement, label: string): boolean =>
+  label === labelOf(statement) || label === labelWith(statement, (sql) => sql);
+
+function labelWith({ commands, connection }: Statement, clean: (sql: string) => string): string {
   if (connection.route.protocol === 'outside') return `${connection.route.server}: ${commands.join()}`;
-  const label = commands.map(connection.route.protocol === 'postgres' ? ofSql : ofRedis).join('; ');
+  const label = commands
+    .map(connection.route.protocol === 'postgres' ? ([sql = '']) => ofSql(clean(sql)) : ofRedis)
+    .join('; ');
   // The columns of an ORM come first, and the table that tells two queries apart comes last.
   const half = MAX_LENGTH / 2;
   return label.length <= MAX_LENGTH ? label : `${label.slice(0, half)} ... ${label.slice(-half)}`;
@@ -22,7 +33,7 @@ export function callLabelled(label: string): { readonly host: string | undefined
   return { host, call };
 }
 
-const ofSql = ([sql = '']: Command): string =>
+const ofSql = (sql: string): string =>
   sql
     .replaceAll(/\$\d+/g, '?')
     .replaceAll(VALUE, '?')

@@ -11,6 +11,10 @@ export interface Step {
   readonly label: string;
   /** It may grow while the step is taken, by a write of something that the offered steps read. */
   footprint: Footprint;
+  /** It has parts whose order cannot be chosen, so it also races freely with each step that it conflicts with. */
+  readonly isInseparable?: boolean;
+  /** Set by a chooser: it is taken together with the step that is chosen next. */
+  readonly withNext?: true | undefined;
 }
 
 /** A place at which the next step is chosen. */
@@ -45,6 +49,9 @@ const ATTEMPTS = 3;
 /** It is not added to the first preemption, because a weak race can hide a strong one. */
 const WEAK_COST = 2;
 
+/** How often two steps race freely. They take turns to begin. */
+const FREE_WALKS = 4;
+
 export class Orders {
   /** The walks that ended with `new`. */
   tried = 0;
@@ -52,15 +59,22 @@ export class Orders {
   strayed = 0;
   /** By their preemptions, and then by age. `undefined` stands for the first walk. */
   readonly #open: (Branch | undefined)[] = [undefined];
+  /** The free walks that are left, as the actors of their steps. The last two steps are taken together. */
+  readonly #free: (readonly number[])[] = [];
+  readonly #freePairs = new Set<string>();
   #attempts = 0;
 
   /** The branches that are known and not yet walked. */
   get left(): number {
-    return this.#open.length;
+    return this.#open.length + this.#free.length;
   }
 
   /** Needs `left > 0`, and the end of the walk before it. */
   next(): Walk {
+    // A race that needs no luck is easier to confirm, so the orders with one preemption come first.
+    const isFreeDue = this.#open.length === 0 || (this.#open[0]?.preemptions ?? 0) > 1;
+    const free = isFreeDue ? this.#free.shift() : undefined;
+    if (free !== undefined) return freeWalk(free);
     const planned = pathTo(this.#open[0]);
     const path: Branch[] = [];
     /** The steps of `path` as this walk has them. Its plan has those of earlier walks, which used other keys. */
@@ -70,6 +84,7 @@ export class Orders {
     const choose = (offered: readonly Step[]): Step => {
       const known = state === 'new' ? planned[path.length] : undefined;
       if (known !== undefined && !isSameOffer(known.fork.offered, offered)) state = 'strayed';
+      if (state === 'new') this.#noteFreePairs(offered, steps);
       const branch = state === 'new' ? (known ?? firstBranch(offered, path.at(-1), last)) : undefined;
       if (branch !== undefined) path.push(branch);
       else if (state === 'new') state = 'repeated';
@@ -88,6 +103,19 @@ export class Orders {
       return state;
     };
     return { choose, end };
+  }
+
+  #noteFreePairs(offered: readonly Step[], before: readonly Step[]): void {
+    for (const one of offered.filter(({ isInseparable }) => isInseparable)) {
+      for (const other of offered) {
+        const pair = [one.label, other.label].sort().join('\n');
+        if (one === other || this.#freePairs.has(pair) || !conflict(one.footprint, other.footprint)) continue;
+        this.#freePairs.add(pair);
+        for (let walk = 0; walk < FREE_WALKS; walk++) {
+          this.#free.push([...before, ...(walk % 2 === 0 ? [one, other] : [other, one])].map(({ actor }) => actor));
+        }
+      }
+    }
   }
 
   /** Two steps race if they conflict, and no other step stands between them. Those before `from` are done already. */
@@ -124,6 +152,18 @@ export class Orders {
       this.#open.splice(place + 1, 0, added);
     }
   }
+}
+
+/** It counts as no order, because nobody knows which one the two steps had. */
+function freeWalk(actors: readonly number[]): Walk {
+  const left = [...actors];
+  return {
+    choose(offered) {
+      const step = stepOf(offered, left.shift());
+      return left.length === 1 ? { ...step, withNext: true } : step;
+    },
+    end: () => 'repeated',
+  };
 }
 
 /** The actors that can begin an order in which the last step of `clocks` comes before the step at `before`. */

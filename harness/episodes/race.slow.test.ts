@@ -7,6 +7,10 @@ import { type Contest, WITHOUT_REDUCTION, WorldStage } from '../testing/episodes
 import { fewer } from '../testing/rows.ts';
 import type { Session } from '../testing/sim/server/postgres-scenarios.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
+import { Following } from './following.ts';
+import { playKill } from './kill.ts';
+import { Orders } from './orders.ts';
+import { type Request, Waiter } from './stage.ts';
 
 const SCHEMA = `
   create table x (id int primary key, n int);
@@ -20,7 +24,7 @@ const RESET = 'delete from x; delete from y; insert into x values (1, 0); insert
 const STATE = 'select (select n from x), (select n from y), (select count(*) from child)';
 
 /** A handler answers with all that it has seen. `$1` is made of that, so a write shows what was read before it. */
-function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly string[])[]): Contest {
+function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly string[])[], reset = RESET): Contest {
   const handle = async (statements: readonly string[], actor: number) => {
     const client = await pool.connect();
     const seen: unknown[] = [];
@@ -35,7 +39,7 @@ function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly str
       });
       seen.push(
         ...(await asked.then(
-          ({ rows }) => rows.flat(),
+          ({ rows = [] }) => rows.flat(),
           ({ code }) => [`error ${code}`],
         )),
       );
@@ -45,7 +49,7 @@ function sqlContest(admin: Session, pool: Pool, handlers: readonly (readonly str
   };
   return {
     async prepare() {
-      await admin.ask(RESET);
+      await admin.ask(reset);
       return handlers.map((statements, actor) => () => handle(statements, actor));
     },
     state: () => admin.ask(STATE),
@@ -111,6 +115,102 @@ test.skipIf(noPostgres)(noPostgres ?? 'locks, deadlocks, snapshots and pools of 
   }),
 );
 
+const GUARDED = 'insert into child select 1 where not exists (select from child)';
+const ROUTINES = `${SCHEMA};
+  create function add(k int) returns void language sql as '${GUARDED}';
+  create procedure adds(k int) language sql as 'select add(k)';
+  create procedure commits() language plpgsql as 'begin ${GUARDED}; commit; end';
+  create function adding() returns trigger language plpgsql as 'begin perform add(1); return null; end';
+  create table early (n int);
+  create trigger adding after insert on early for each row execute function adding();
+  create table late (n int);
+  create constraint trigger adding after insert on late initially deferred for each row execute function adding()`;
+const [ONCE, TWICE] = [' |  | 0,0,1', ' |  | 0,0,2'];
+
+test.skipIf(noPostgres)(noPostgres ?? 'the spelling of a statement hides no race with its commit', () =>
+  WorldStage.withPostgres(async (world, admin) => {
+    await admin.client.query(ROUTINES);
+    const pool = world.pool(2);
+    const twice = (...statements: string[]) => sqlContest(admin, pool, [statements, statements]);
+    for (const sql of [
+      GUARDED,
+      "/* it's /* a */ comment */ SELECT ADD(k => $1); -- b",
+      'call adds($1)',
+      'call adds(1)',
+      `do $$ begin ${GUARDED}; end $$`,
+      'insert into early values ($1)',
+      'with old as (update child set x = 1 returning x) insert into child select 1 where not exists (table old)',
+    ])
+      expect(await world.enumerate(twice(sql)), sql).toMatchObject({
+        outcomes: [ONCE, TWICE],
+        strayed: 0,
+        hasDoubt: false,
+      });
+
+    for (const sql of [
+      WRITE,
+      `with w as (${WRITE} returning x.*) table w`,
+      'insert into x values (1, $1) on conflict (id) do update set n = 1',
+    ])
+      expect((await world.enumerate(twice(sql))).tried, sql).toBe(2);
+
+    for (const sql of [
+      `begin; ${GUARDED}; commit`,
+      `${GUARDED}; select 2`,
+      'call commits()',
+      'insert into late values (1)',
+    ]) {
+      const orders = new Orders();
+      const free = [];
+      while (orders.left > 0) {
+        const walk = orders.next();
+        const { raced } = await world.play(twice(sql), walk);
+        walk.end(raced);
+        expect(raced.doubt, sql).toBe('a statement could not be separated from its commit');
+        if (raced.order[0]?.withNext) free.push(raced);
+      }
+      expect([orders.tried, free.length]).toEqual([2, 4]);
+      const order = free[0]?.order ?? [];
+      expect((await world.play(twice(sql), new Following(order))).raced.order).toEqual(order);
+    }
+  }),
+);
+
+test.skipIf(noPostgres)(noPostgres ?? 'orders and kills of 0.3.0 keep their meaning, and a timeout spoils a race', () =>
+  WorldStage.withPostgres(async (world, admin) => {
+    await admin.client.query(ROUTINES);
+    const pool = world.pool(2);
+    for (const [sql, labels, expected] of [
+      ['select add($1)', ['select add(?)', 'commit'], TWICE],
+      ['call adds($1)', ['call adds(?)'], ONCE],
+      ["call /* it's */ adds('1')", ["call /* it??')"], ONCE],
+    ] as const) {
+      const order = labels.flatMap((statement) => [0, 1].map((request) => ({ request, statement })));
+      const chooser = new Following(order);
+      const { outcome } = await world.play(sqlContest(admin, pool, [[sql], [sql]]), chooser);
+      expect([outcome, chooser.missed], sql).toEqual([expected, []]);
+    }
+
+    const statements = ['select add($1)', 'call adds($1)', 'update y set n = (select $1::int)', WRITE];
+    await world.play(sqlContest(admin, pool, [statements]), new Following([]));
+    await admin.ask(RESET);
+    const states: string[] = [];
+    const killAndRestart = async () => void states.push(String(await admin.ask(STATE)));
+    const kill = { service: 'api', statement: 'commit', isEmpty: true, time: 2 };
+    await playKill({ ...world.stage, shapes: [], killAndRestart }, { client: 0 } as Request, kill, 100);
+    expect(states).toEqual(['0,1,1']);
+
+    for (const [ms, isWhole] of [
+      [10, true],
+      [world.stage.timeoutMs, false],
+    ] as const) {
+      const fail = () => new Waiter(world.stage.clock).sleep(ms).then(() => new Error('any words'));
+      const { raced } = await world.play({ prepare: async () => [fail], state: async () => '' }, new Following([]));
+      expect(raced.isWhole).toBe(isWhole);
+    }
+  }),
+);
+
 const binomial = (n: number, k: number): number => (k === 0 ? 1 : (binomial(n - 1, k - 1) * n) / k);
 const RUNS = Number(process.env.HARNESS_SEEDS ?? fewer(2, 1)) * 5;
 const twoOf = <T>(handler: fc.Arbitrary<T>) => fc.array(handler, { minLength: 2, maxLength: 2 });
@@ -134,6 +234,53 @@ test.skipIf(noPostgres)(noPostgres ?? 'random handlers of PostgreSQL have the sa
       const { orders } = await compare(world, sqlContest(admin, pool, [a, b]));
       if (![...a, ...b].includes('commit')) expect(orders[0]).toBe(binomial(a.length + b.length, a.length));
     });
+    await fc.assert(property, { numRuns: RUNS, endOnFailure: true });
+  }),
+);
+
+// Two rows show each way in which statements on different rows meet: a unique index, a foreign key, and a moved row.
+test.skipIf(noPostgres)(noPostgres ?? 'telling rows apart loses no outcome, with fresh keys in each episode', () =>
+  WorldStage.withPostgres(async (world, admin) => {
+    await admin.client.query(
+      'create table p (id int primary key, u int unique, n int); create table c (p int references p)',
+    );
+    const pool = world.pool(2);
+    const forms = [
+      'select n, u from p where id = #',
+      'select n from p where id = # for update',
+      'select count(*) from p where n = 0',
+      'update p set n = $1 where id = #',
+      'update p set u = 7 where id = #',
+      'update p set id = @3 where id = #',
+      'delete from p where id = #',
+      'insert into p (id, u) values (#, 7)',
+      'insert into c (p) values (#)',
+      'insert into p (id, u) values (#, 1) on conflict (u) do update set n = 9',
+      'select count(*) from c where p = #',
+    ];
+    const statement = fc.constantFrom(...forms.flatMap((form) => [1, 2, 3].map((row) => form.replace('#', `@${row}`))));
+    const handler = fc
+      .tuple(fc.boolean(), twoOf(statement))
+      .map(([isOne, list]) => (isOne ? inTransaction(...list) : list));
+    const contestOf = (handlers: readonly (readonly string[])[]): Contest => ({
+      prepare(episode) {
+        const fresh = (sql: string) => sql.replaceAll('@', String(episode));
+        const reset = fresh('delete from c; delete from p; insert into p values (@1, 1, 0), (@2, 2, 0)');
+        return sqlContest(
+          admin,
+          pool,
+          handlers.map((list) => list.map(fresh)),
+          reset,
+        ).prepare(episode);
+      },
+      state: () => admin.ask('select id % 10, u, n, (select count(*) from c where c.p = id) from p order by id'),
+    });
+    const apart = [1, 2].map((row) => [READ, WRITE].map((sql) => `${sql.replace('x', 'p')} where id = @${row}`));
+    expect((await compare(world, contestOf(apart))).orders).toEqual([6, 1]);
+    const property = fc.asyncProperty(
+      twoOf(handler),
+      async (handlers) => void (await compare(world, contestOf(handlers))),
+    );
     await fc.assert(property, { numRuns: RUNS, endOnFailure: true });
   }),
 );

@@ -9,9 +9,10 @@ import type { EpisodeStep } from '../../histories/episodes.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Connection, GateListener, Statement } from '../environments/gate/gate.ts';
-import { type Access, type Footprint, NO_ACCESS, together } from './footprint.ts';
+import { redisCommand } from '../environments/wire/redis-commands.ts';
+import { type Access, conflict, type Footprint, NO_ACCESS, together } from './footprint.ts';
 import { type Footprints, footprintsOn } from './footprints.ts';
-import { isSentAgain, labelOf } from './labels.ts';
+import { IMPLICIT_COMMIT, isSentAgain, labelOf } from './labels.ts';
 import type { Step } from './orders.ts';
 import { mayServe, type Request, type Stage, serviceOf, Waiter } from './stage.ts';
 
@@ -28,8 +29,17 @@ export interface Habits {
   readonly waiting?: Set<string>;
 }
 
+export interface Offer extends Step {
+  /** Missing for the start of a request. */
+  readonly statement?: Statement;
+  /** How many statements its request has at the gate. */
+  readonly atOnce?: number;
+  /** If its implicit commit becomes a step of its own, the label of that step. A chooser may decide otherwise. */
+  readonly commit?: string | undefined;
+}
+
 export interface Chooser {
-  choose(offered: readonly Step[]): Step;
+  choose(offered: readonly Offer[]): Offer;
   /** The actor that should go next, if that is known. The race waits longer for it. */
   awaited?(): number | undefined;
 }
@@ -73,7 +83,12 @@ const MAX_STEPS = 2_000;
 /** With this many equal statements in a row, a request polls for what another one has to do. */
 const SPINS = 2;
 export const START = '(start)';
-const BLOCKING_COMMAND = /^(?:B[LRZ][A-Z]+|XREAD(?:GROUP)?|WAIT(?:AOF)?)$/i;
+/** A timer may fire a little early. */
+const SHARE_OF_TIMEOUT = 0.95;
+const DOUBTS = {
+  elsewhere: 'a request waited outside of the databases',
+  inseparable: 'a statement could not be separated from its commit',
+};
 
 interface Pending {
   readonly statement: Statement;
@@ -82,6 +97,12 @@ interface Pending {
   /** `blocked`: it waits for a lock. `unblocked`: its answer is held. */
   state: 'held' | 'running' | 'blocked' | 'unblocked';
   footprint?: Footprint;
+  isInseparable?: boolean;
+}
+
+interface Ready {
+  readonly actor: Actor;
+  readonly pending: Pending;
 }
 
 interface Actor {
@@ -106,12 +127,14 @@ export class Race implements GateListener {
   readonly #actors: readonly Actor[];
   /** Null for a transaction in the background. */
   readonly #owners = new WeakMap<readonly Command[], Actor | null>();
-  readonly #steps: { readonly actor: Actor; readonly pending: Pending }[] = [];
+  readonly #steps: Ready[] = [];
   readonly #order: EpisodeStep[] = [];
   readonly #outcomes: Promise<unknown>[] = [];
   #running: Actor | undefined;
   #chosen: Step | undefined;
   #hasWaitedElsewhere = false;
+  /** On a busy machine, a request may send its statements only when its client has given up. */
+  #hasTimedOut = false;
 
   constructor(
     stage: Stage,
@@ -146,12 +169,13 @@ export class Race implements GateListener {
     }
     for (const actor of this.#actors) if (!actor.isSent) this.#send(actor);
     await Promise.all(this.#outcomes);
+    const doubt = this.#doubt();
     return {
       requests: this.#actors.flatMap(({ index }) => index ?? []),
       order: this.#order,
       steps: await this.#racedSteps(),
-      ...(this.#hasWaitedElsewhere && { doubt: 'a request waited outside of the databases' }),
-      isWhole: isWhole && !this.#hasTimedOut(),
+      ...(doubt !== undefined && { doubt }),
+      isWhole: isWhole && !this.#hasTimedOut,
       hasWaitedElsewhere: this.#hasWaitedElsewhere,
     };
   }
@@ -167,17 +191,23 @@ export class Race implements GateListener {
     return steps;
   }
 
-  /** On a busy machine, a request may send its statements only when its client has given up. */
-  #hasTimedOut(): boolean {
-    const firstIndex = Math.min(...this.#actors.flatMap(({ index }) => index ?? []));
-    return this.#stage.history
-      .slice(firstIndex)
-      .some((op) => 'error' in op && op.error?.startsWith('no answer within'));
+  #doubt(): string | undefined {
+    if (this.#hasWaitedElsewhere) return DOUBTS.elsewhere;
+    const hasRival = ({ actor, pending: { footprint = 'all' } }: Ready): boolean =>
+      this.#steps.some((other) => other.actor !== actor && conflict(footprint, other.pending.footprint ?? 'all'));
+    return this.#steps.some((step) => step.pending.isInseparable && hasRival(step)) ? DOUBTS.inseparable : undefined;
   }
 
   #send(actor: Actor): void {
+    const { clock, timeoutMs } = this.#stage;
+    const [sentNs, limitMs] = [clock.now(), actor.request.value.timeoutMs ?? timeoutMs];
     const { index, outcome } = this.#stage.send(actor.request);
-    this.#outcomes.push(outcome.then(() => this.#change(() => Object.assign(actor, { isAnswered: true }))));
+    this.#outcomes.push(
+      outcome.then((type) => {
+        this.#hasTimedOut ||= type !== 'ok' && nsToMs(clock.now() - sentNs) >= SHARE_OF_TIMEOUT * limitMs;
+        this.#change(() => Object.assign(actor, { isAnswered: true }));
+      }),
+    );
     [actor.index, actor.isSent] = [index, true];
   }
 
@@ -233,7 +263,7 @@ export class Race implements GateListener {
 
   #ownerOf(statement: Statement): Actor | undefined {
     const { transaction, session, route } = statement.connection;
-    const owner = session.isInTransaction || statement.isSecondHalf ? this.#owners.get(transaction) : undefined;
+    const owner = session.isInTransaction ? this.#owners.get(transaction) : undefined;
     if (owner !== undefined) return owner ?? undefined;
     if (this.#habits.isBackground(statement)) return undefined;
     const near = this.#actors.filter((actor) => actor.isSent && this.#mayServe(route.from, actor));
@@ -272,7 +302,7 @@ export class Race implements GateListener {
     // A statement that waits for a lock takes effect in the step that frees it.
     const blocked = this.#all().flatMap(({ state, footprint = 'all' }) => (state === 'blocked' ? [footprint] : []));
     const offered = unsent.map(
-      (actor): Step => ({
+      (actor): Offer => ({
         actor: this.#actors.indexOf(actor),
         label: START,
         footprint: together([this.#shared('memory', actor, 'writes'), this.#shared('queue', actor, 'reads')]),
@@ -281,26 +311,53 @@ export class Race implements GateListener {
     for (const { actor, pending } of ready) {
       const { statement, label } = pending;
       // The step before may have changed the schema.
-      pending.footprint = await this.#footprints.of(statement, [...statement.connection.transaction]);
+      const commit = await footprintsOn(this.#stage).commitOf(statement);
+      pending.isInseparable = commit === 'inseparable';
+      pending.footprint = await this.#footprints.of(
+        statement,
+        [...statement.connection.transaction],
+        commit === 'separable',
+      );
       offered.push({
         actor: this.#actors.indexOf(actor),
         label,
         footprint: together([pending.footprint, ...blocked, this.#shared('queue', actor, 'reads')]),
+        statement,
+        atOnce: actor.pending.length,
+        isInseparable: pending.isInseparable,
+        commit: commit === 'separable' ? IMPLICIT_COMMIT : undefined,
       });
     }
     const chosen = chooser.choose(offered.sort((a, b) => a.actor - b.actor));
     this.#chosen = chosen;
-    this.#order.push({ request: chosen.actor, statement: chosen.label });
     const starting = unsent.find((actor) => actor === this.#actors[chosen.actor]);
-    if (starting !== undefined) return this.#letRun(starting, () => this.#send(starting));
-    const step = ready.find(({ actor }) => actor === this.#actors[chosen.actor]);
+    if (starting !== undefined) {
+      this.#order.push({ request: chosen.actor, statement: START });
+      return this.#letRun(starting, () => this.#send(starting));
+    }
+    const partners = offered.filter(({ actor, statement }) => actor !== chosen.actor && statement !== undefined);
+    if (chosen.withNext && partners.length > 0) {
+      return passTogether([this.#take(chosen, ready, true), this.#take(chooser.choose(partners), ready)]);
+    }
+    const { actor, pending } = this.#take(chosen, ready);
+    await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
+  }
+
+  /** Records a step, and prepares its statement to pass. */
+  #take({ actor: request, label, commit }: Offer, ready: readonly Ready[], withNext = false): Ready {
+    const step = ready.find(({ actor }) => actor === this.#actors[request]);
     if (step === undefined) throw new RangeError('the chosen step was not offered');
     const { actor, pending } = step;
+    this.#order.push({ request, statement: label, ...(withNext && { withNext }) });
     this.#steps.push(step);
     actor.last = pending.statement;
     pending.statement.request = actor.index;
     pending.state = 'running';
-    await this.#letRun(actor, () => pending.statement.connection.pass(pending.statement), pending);
+    if (commit === undefined) return step;
+    const statement = pending.statement.connection.separate(pending.statement);
+    if (statement === undefined) pending.isInseparable = true;
+    else actor.pending.push({ statement, label: commit, sinceNs: this.#stage.clock.now(), state: 'held' });
+    return step;
   }
 
   /** What a request has in common with others in its process, as a footprint. */
@@ -310,7 +367,7 @@ export class Race implements GateListener {
   }
 
   /** Leaves out a request that polls, and all others if one was held too long. Without that, a walk might never end. */
-  #fair<T extends { readonly actor: Actor; readonly pending: Pending }>(ready: readonly T[]): readonly T[] {
+  #fair(ready: readonly Ready[]): readonly Ready[] {
     const ownMs = this.#actors.reduce((sum, { request }) => sum + this.#habits.durationMs(request.f), 0);
     // Each step of a race takes longer than it does without a gate.
     const limitMs = HOLD_MS + 3 * ownMs + this.#steps.length * this.#waitMs.quiet;
@@ -319,8 +376,8 @@ export class Race implements GateListener {
       this.#hasWaitedElsewhere = true;
       return overdue;
     }
-    const latest = this.#steps.slice(-SPINS);
-    const spins = ({ actor, pending }: T): boolean =>
+    const latest = this.#steps.filter(({ pending }) => pending.label !== IMPLICIT_COMMIT).slice(-SPINS);
+    const spins = ({ actor, pending }: Ready): boolean =>
       latest.length === SPINS &&
       latest.every((one) => one.actor === actor && one.pending.statement.bytes.equals(pending.statement.bytes));
     if (ready.length === 1 || !ready.some(spins)) return ready;
@@ -344,7 +401,8 @@ export class Race implements GateListener {
     const isCrowded = this.#actors.some((other) => other !== actor && isElsewhere(other));
     if (isCrowded || this.#habits.overlaps(f)) await this.#waiter.sleep(this.#waitMs.quiet);
     // Its last act has woken a request in the same process, which waited for a mutex or a connection.
-    const woken = actor.isAnswered && actor.pending.find(({ state }) => state === 'held');
+    const woken =
+      actor.isAnswered && actor.pending.find(({ state, label }) => state === 'held' && label !== IMPLICIT_COMMIT);
     const owner = woken && this.#actors.find((one) => isElsewhere(one) && this.#mayServe(fromOf(woken), one));
     if (!woken || !owner) return;
     actor.pending = actor.pending.filter((one) => one !== woken);
@@ -368,7 +426,7 @@ export class Race implements GateListener {
   async #isBlocked({ connection: { route, session }, commands }: Statement): Promise<boolean> {
     if (route.protocol === 'outside') return false;
     if (route.protocol === 'redis') {
-      if (!BLOCKING_COMMAND.test(commands[0]?.[0] ?? '')) return false;
+      if (!redisCommand(commands[0] ?? []).mayBlock) return false;
       await this.#waiter.sleep(this.#waitMs.quiet);
       return true;
     }
@@ -409,13 +467,22 @@ export class Race implements GateListener {
   }
 }
 
+/** Their answers are held as those of blocked statements are, so the requests still go on one after the other. */
+function passTogether(steps: readonly Ready[]): void {
+  for (const { pending } of steps) {
+    pending.state = 'blocked';
+    pending.statement.isRushed = true;
+    pending.statement.connection.pass(pending.statement);
+  }
+}
+
 const fromOf = ({ statement }: Pending): string => statement.connection.route.from;
 
 /** It sleeps, computes, or waits for something other than a database. */
 const isElsewhere = ({ isSent, isAnswered, pending }: Actor): boolean => isSent && !isAnswered && pending.length === 0;
 
 /** Statements that a request sends at once arrive in any order, so their labels decide. */
-function nextOf(actor: Actor): { readonly actor: Actor; readonly pending: Pending } | undefined {
+function nextOf(actor: Actor): Ready | undefined {
   const [pending] = actor.pending
     .filter(({ state, statement }) => state === 'held' && statement.connection.isNext(statement))
     .sort((a, b) => Number(a.label > b.label) - Number(a.label < b.label));

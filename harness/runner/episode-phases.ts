@@ -62,6 +62,7 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
     gate,
     clock,
     isReal: plan.env !== DEFAULTS.env,
+    timeoutMs: 1000 * plan.opTimeoutSeconds,
     inspector,
     shapes: drawnOf(shapesOf(requests)),
     services,

@@ -1,7 +1,8 @@
 /** What the gate needs of a protocol: where a statement ends, and where its answer does. */
+import type { BoundValue } from '../wire/postgres-frames.ts';
 
-/** The text of one SQL query, or the words of one command of Redis. */
-export type Command = readonly string[];
+/** The text of one SQL query with its parameters, or the words of one command of Redis. */
+export type Command = readonly string[] & { readonly parameters?: readonly BoundValue[] };
 
 /** Bytes of a client that reach the server together. */
 export interface Cut {
@@ -10,10 +11,17 @@ export interface Cut {
   readonly commands: readonly Command[];
   /** False if no other connection can tell when it ran, such as BEGIN. */
   readonly isBoundary: boolean;
-  /** Its implicit commit is the next cut. */
-  readonly isFirstHalf?: true;
-  /** It is the implicit commit of the cut before it. */
-  readonly isSecondHalf?: true;
+  /** It ends with Sync, and was sent when its connection had neither a transaction nor an open question. */
+  readonly isLoneSync?: boolean;
+}
+
+/** A statement and its implicit commit. */
+export interface Halves {
+  /** What the server gets in place of the statement. */
+  readonly first: Buffer;
+  readonly commit: Cut;
+  /** Turns the answers to both into the answer that the client expects. */
+  restore(answers: Buffer): Buffer;
 }
 
 /** `code` is the SQLSTATE, or the first word of an error of Redis. */
@@ -32,6 +40,9 @@ export interface Cutter {
   fromClient(bytes: Buffer): readonly Cut[];
   /** The answers that these bytes complete. */
   fromServer(bytes: Buffer): readonly Answer[];
+  /** Whether `separate` works for this cut, which has not passed yet, and is outside of a transaction. */
+  canSeparate?(cut: Cut): boolean;
+  separate?(cut: Cut): Halves;
   /** As of the latest answer. */
   readonly isInTransaction: boolean;
   /** The process id by which PostgreSQL names the connection. */

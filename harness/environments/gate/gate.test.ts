@@ -52,8 +52,6 @@ interface Conversation {
   readonly turns: readonly string[];
   /** A statement that is no boundary is in brackets. */
   readonly answers: readonly string[];
-  /** If the server gets other bytes than the client has sent. */
-  readonly forwarded?: string;
   readonly transaction?: readonly string[];
   readonly obstacle?: string;
 }
@@ -82,10 +80,9 @@ const POSTGRES: readonly Conversation[] = [
     answers: ['select 2'],
   },
   {
-    name: 'a write with a subquery',
+    name: 'a write with a subquery, which passes as it is outside of a race',
     turns: [...LOGIN, parse('', GUARDED) + execute('') + SYNC, done('INSERT 0 1') + IDLE],
-    answers: [GUARDED, 'commit: none'],
-    forwarded: STARTUP + parse('', GUARDED) + execute('') + FLUSH + SYNC,
+    answers: [GUARDED],
   },
   {
     name: 'such a write with BEGIN before it, which its Sync does not commit',
@@ -145,7 +142,7 @@ describe.each([
   ['postgres', POSTGRES],
   ['redis', REDIS],
 ] as const)('%s, with bytes that are split at any offset', (protocol, conversations) => {
-  test.each(conversations)('$name', ({ turns, answers, forwarded, transaction = [], obstacle }) => {
+  test.each(conversations)('$name', ({ turns, answers, transaction = [], obstacle }) => {
     const sentBy = (side: number) => turns.filter((_, at) => at % 2 === side).join('');
     const longest = Math.max(...turns.map(({ length }) => length));
     const inTwo = Array.from({ length: longest }, (_, at) => (text: string) => [text.slice(0, at), text.slice(at)]);
@@ -153,7 +150,7 @@ describe.each([
       const { gate, connection, got, send, reply } = open(protocol);
       for (const [at, turn] of turns.entries()) for (const piece of split(turn)) (at % 2 === 0 ? send : reply)(piece);
       expect([got.answers, connection.transaction.flat()]).toEqual([answers, transaction]);
-      expect([got.server, got.client]).toEqual([forwarded ?? sentBy(0), sentBy(1)]);
+      expect([got.server, got.client]).toEqual([sentBy(0), sentBy(1)]);
       expect([...gate.obstacles]).toEqual(obstacle ? [`a connection from api to db ${obstacle}`] : []);
     }
   });
@@ -186,14 +183,53 @@ test('a held answer is incomplete until it is delivered', () => {
   expect(got.client).toBe(LOGIN[1] + answer);
 });
 
-test.each(['commits', 'ends'])('a write with a subquery is not answered before its connection %s', (end) => {
-  const { connection, got, send, reply } = open('postgres');
+/** Sends a statement, and passes it apart from its commit, if that is possible. */
+function separated(bytes: string) {
+  const opened = open('postgres', { arrived: () => true });
+  const { connection, got, send, reply } = opened;
   send(LOGIN[0]);
   reply(LOGIN[1]);
-  send(parse('', GUARDED) + execute('') + SYNC);
-  reply(done('INSERT 0 1'));
-  expect([got.answers, got.client]).toEqual([[GUARDED], LOGIN[1]]);
-  if (end === 'commits') reply(IDLE);
-  else connection.close();
-  expect(got.client).toBe(LOGIN[1] + (end === 'commits' ? done('INSERT 0 1') + IDLE : ''));
+  Object.assign(got, { server: '', client: '' });
+  send(bytes);
+  const commits = got.arrived.flatMap((one) => connection.separate(one) ?? []);
+  for (const one of got.arrived) connection.pass(one);
+  return { ...opened, commits };
+}
+
+const [BOUND, INSERTED] = [frame('1') + frame('2'), done('INSERT 0 1')];
+const EXTENDED = parse('', GUARDED) + execute('') + SYNC;
+
+test.each([
+  ['a prepared statement', EXTENDED, BOUND + INSERTED, IDLE, BOUND + INSERTED + IDLE],
+  ['a simple query', query(GUARDED), BOUND + frame('n') + INSERTED, IDLE, INSERTED + IDLE],
+  ['one with rows', query(GUARDED), BOUND + frame('T') + ROW + INSERTED, IDLE, frame('T') + ROW + INSERTED + IDLE],
+  ['one that fails', query(GUARDED), BOUND + frame('n') + ERROR, IDLE, ERROR + IDLE],
+  ['one whose commit fails', query(GUARDED), BOUND + frame('n') + INSERTED, ERROR + IDLE, ERROR + IDLE],
+])('%s gets its usual answer, and only after its commit', (_, sent, first, second, usual) => {
+  const { connection, got, reply, commits } = separated(sent);
+  for (const byte of first) reply(byte);
+  expect([got.server.endsWith(FLUSH), got.answers.length, got.client]).toEqual([true, 1, '']);
+  for (const commit of commits) connection.pass(commit);
+  for (const byte of second) reply(byte);
+  expect([got.server.endsWith(FLUSH + SYNC), got.client]).toEqual([true, usual]);
+  expect([...got.arrived, ...commits].flatMap(({ error }) => error?.code ?? [])).toEqual(
+    usual.includes(ERROR) ? ['23505'] : [],
+  );
+});
+
+test('the answer is lost if the connection ends before the commit', () => {
+  const { connection, got, reply } = separated(EXTENDED);
+  reply(BOUND + INSERTED);
+  connection.close();
+  expect([got.answers, got.client]).toEqual([[GUARDED], '']);
+});
+
+test.each([
+  query(`${GUARDED}; ${GUARDED}`),
+  query('select $1'),
+  query('copy t from stdin'),
+  parse('', 'begin') + execute('') + EXTENDED,
+])('%j cannot be separated, and passes as it is', (sent) => {
+  const { got, commits } = separated(sent);
+  expect([commits, got.server]).toEqual([[], sent]);
 });

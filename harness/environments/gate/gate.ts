@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../../targets/runtime.ts';
 import { CallCutter } from './call-cutter.ts';
-import type { Command, Cut, Cutter, StatementError } from './cutter.ts';
+import type { Command, Cut, Cutter, Halves, StatementError } from './cutter.ts';
 import { PostgresCutter } from './postgres-cutter.ts';
 import { RedisCutter } from './redis-cutter.ts';
 
@@ -20,7 +20,8 @@ export interface Route {
 /** Where the bytes go that have passed. */
 export interface Pipes {
   toServer(bytes: Buffer, statement: Statement): void;
-  toClient(bytes: Buffer): void;
+  /** `answered` is what the server has sent for them. It differs after `separate`. */
+  toClient(bytes: Buffer, answered: Buffer): void;
 }
 
 export interface Statement extends Cut {
@@ -29,6 +30,8 @@ export interface Statement extends Cut {
   isEmpty?: boolean;
   /** Why the server has refused it. The message may quote values. */
   error?: StatementError;
+  /** A race passes it together with another one, so it should reach the server without a delay. */
+  isRushed?: true;
   /** The index of the invocation for which a race has let it pass. */
   request?: number | undefined;
 }
@@ -84,7 +87,8 @@ export class Connection {
   readonly #waiting: Statement[] = [];
   readonly #held = new Set<Statement>();
   readonly #unanswered = new Map<Cut, Statement>();
-  #heldAnswers: Buffer[] | undefined;
+  #heldAnswers: Parameters<Pipes['toClient']>[] | undefined;
+  #separated: (Halves & { readonly statement: Statement }) | undefined;
   /** The answer to a first half. It is lost if the connection ends before the commit. */
   readonly #uncommitted: Buffer[] = [];
   #onPassed: (() => void) | undefined;
@@ -124,12 +128,36 @@ export class Connection {
     }
     this.#uncommitted.push(bytes);
     // Without the gate's Flush, the server answers only after the commit. So postgres.js takes the answer for the commit.
-    const awaitsCommit = [...this.#unanswered.keys()].some(({ isSecondHalf }) => isSecondHalf);
+    const awaitsCommit = this.#separated !== undefined && this.#unanswered.has(this.#separated.commit);
     if (awaitsCommit && this.#cutter.obstacle === undefined) return;
-    for (const part of this.#uncommitted.splice(0)) {
-      if (this.#heldAnswers === undefined) this.#pipes.toClient(part);
-      else this.#heldAnswers.push(part);
-    }
+    const answered = Buffer.concat(this.#uncommitted.splice(0));
+    const restored = this.#separated?.restore(answered) ?? answered;
+    this.#separated = undefined;
+    if (this.#heldAnswers === undefined) this.#pipes.toClient(restored, answered);
+    else this.#heldAnswers.push([restored, answered]);
+  }
+
+  canSeparate(statement: Statement): boolean {
+    return this.#separableCut(statement) !== undefined;
+  }
+
+  /** Makes the implicit commit of a held statement a statement of its own, which is held, too. The client cannot tell. */
+  separate(statement: Statement): Statement | undefined {
+    const cut = this.#separableCut(statement);
+    const halves = cut && this.#cutter.separate?.(cut);
+    if (halves === undefined) return undefined;
+    const commit = { ...halves.commit, connection: this };
+    this.#separated = { ...halves, statement };
+    this.#waiting.splice(1, 0, commit);
+    this.#held.add(commit);
+    this.#unanswered.set(halves.commit, commit);
+    return commit;
+  }
+
+  #separableCut(statement: Statement): Cut | undefined {
+    const [cut] = [...this.#unanswered].find(([, one]) => one === statement) ?? [];
+    const isFree = this.isNext(statement) && !this.#cutter.isInTransaction && this.#separated === undefined;
+    return cut && isFree && this.#cutter.canSeparate?.(cut) ? cut : undefined;
   }
 
   /** Whether the server would run this held statement at once. */
@@ -147,7 +175,7 @@ export class Connection {
   deliver(): void {
     const held = this.#heldAnswers ?? [];
     this.#heldAnswers = undefined;
-    for (const bytes of held) this.#pipes.toClient(bytes);
+    for (const answer of held) this.#pipes.toClient(...answer);
   }
 
   release(): void {
@@ -177,7 +205,8 @@ export class Connection {
     for (let next = this.#waiting[0]; next !== undefined && !this.#held.has(next); next = this.#waiting[0]) {
       this.#waiting.shift();
       if (this.route.protocol === 'postgres') this.transaction.push(...next.commands);
-      if (next.bytes.length > 0) this.#pipes.toServer(next.bytes, next);
+      const bytes = next === this.#separated?.statement ? this.#separated.first : next.bytes;
+      if (bytes.length > 0) this.#pipes.toServer(bytes, next);
     }
     if (this.#waiting.length > 0) return;
     const end = this.#onPassed;

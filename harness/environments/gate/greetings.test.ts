@@ -32,6 +32,8 @@ test.for([
     ['BEGIN', 'COMMIT', 'BEGIN', 'select 1 from seats', 'select version()', 'ROLLBACK'],
     ['select 1 from seats', 'ROLLBACK'],
   ],
+  [["/* it's /* a */ ping */ Select 1; -- b", "/* c */ SET a = '; b'"], []],
+  [['/* a */ set constraints all immediate'], ['/* a */ set constraints all immediate']],
   [['select version(); delete from seats'], ['select version(); delete from seats']],
 ] as const)('%j has the boundaries %j', ([queries, boundaries]) => {
   expect(boundariesAmong(queries)).toEqual(boundaries);

@@ -2,12 +2,23 @@
  * Cuts a connection to PostgreSQL at each message after which the client may wait: a simple query, Sync or Flush. So a
  * pipeline is one cut for each Sync. Drivers send the text of a prepared statement only once, so it is kept by its name.
  */
-import { errorFields, Fields, type Frame, framesOf, isGreeting, isStartup, verbOf } from '../wire/postgres-frames.ts';
+import {
+  type BoundValue,
+  errorFields,
+  Fields,
+  type Frame,
+  framesOf,
+  isStartup,
+  messageOf,
+} from '../wire/postgres-frames.ts';
+import { onlyStatementIn, type SqlKind, statementsIn } from '../wire/sql-text.ts';
+import { withoutComments } from '../wire/sql-tokens.ts';
 import {
   type Answer,
   type Command,
   type Cut,
   type Cutter,
+  type Halves,
   joined,
   type StatementError,
   withoutStatement,
@@ -18,10 +29,10 @@ const CONTINUES = 'PBDEC';
 /** The last four digits of the requests for SSL and GSSAPI. The server answers each with one letter. */
 const ENCRYPTION = [5679, 5680];
 /** They concern only their own connection. */
-const PRIVATE_VERBS = new Set(['', 'BEGIN', 'SET', 'RESET', 'SHOW', 'SAVEPOINT', 'RELEASE', 'DEALLOCATE']);
-const OF_TRANSACTION = /^\s*set\s+(?:local|transaction|constraints)\b/i;
-
-const FLUSH = Buffer.from('H\0\0\0\x04', 'latin1');
+const PRIVATE: readonly SqlKind[] = ['begin', 'setting', 'private'];
+const [FLUSH, SYNC] = [messageOf('H'), messageOf('S')];
+/** Binds, describes and executes the unnamed statement, without parameters and with results as text. */
+const RUN = Buffer.concat([messageOf('B', Buffer.alloc(8)), messageOf('D', 'P\0'), messageOf('E', Buffer.alloc(5))]);
 
 interface Awaited {
   readonly cut: Cut;
@@ -38,8 +49,8 @@ export class PostgresCutter implements Cutter {
   backend: number | undefined;
   obstacle: string | undefined;
   readonly settings: string[] = [];
-  readonly #prepared = new Map<string, string>();
-  readonly #portals = new Map<string, string>();
+  readonly #prepared = new Map<string, { readonly sql: string; readonly types: readonly number[] }>();
+  readonly #portals = new Map<string, { readonly sql: string; readonly parameters: readonly BoundValue[] }>();
   readonly #awaited: Awaited[] = [];
   #fromClient: Buffer = Buffer.alloc(0);
   #fromServer: Buffer = Buffer.alloc(0);
@@ -57,7 +68,7 @@ export class PostgresCutter implements Cutter {
       for (const frame of this.obstacle === undefined ? framesOf(all) : []) {
         pending.push(frame);
         if (frame.type !== '' && CONTINUES.includes(frame.type)) continue;
-        cuts.push(...this.#cutsOf(pending, frame, all.subarray(start, frame.end)));
+        cuts.push(this.#cutOf(pending, frame, all.subarray(start, frame.end)));
         [start, pending] = [frame.end, []];
       }
     } catch (error) {
@@ -80,30 +91,45 @@ export class PostgresCutter implements Cutter {
     return frames.flatMap((frame) => this.#answerIn(frame) ?? []);
   }
 
-  /**
-   * Outside of a transaction, Sync commits. Two `insert ... where not exists` both insert if both run before either commits,
-   * so the Sync of such a statement is a boundary of its own. A Flush in its place makes the server answer the rest.
-   */
-  #cutsOf(frames: readonly Frame[], last: Frame, bytes: Buffer): readonly Cut[] {
-    const commands = frames.flatMap((frame) => this.#commandsIn(frame));
-    const isAlone = last.type === 'S' && !this.isInTransaction && this.#awaited.length === 0;
-    const texts = commands.map(([sql = '']) => sql);
-    const isSplit = isAlone && texts.some(readsToWrite) && !texts.some((sql) => verbOf(sql) === 'BEGIN');
-    if (!isSplit) return [this.#cutOf(commands, last, bytes)];
-    const sync = bytes.length - FLUSH.length;
-    const first = this.#cutOf(
-      commands,
-      { type: 'H', body: last.body },
-      Buffer.concat([bytes.subarray(0, sync), FLUSH]),
+  canSeparate(cut: Cut): boolean {
+    const awaited = this.#awaited.find((one) => one.cut === cut);
+    const texts = cut.commands.map(([sql = '']) => onlyStatementIn(sql));
+    if (awaited === undefined || this.obstacle !== undefined) return false;
+    if (awaited.endsWithSync)
+      return texts.every(
+        (text) => !text || (!['begin', 'commit', 'rollback'].includes(text.kind) && text.tokens[0]?.text !== 'copy'),
+      );
+    // Only one statement fits into a Parse, and the answer can be restored only from its first byte.
+    const isQuery = texts[0]?.kind === 'query' && texts[0].tokens.every(({ parameter }) => parameter === undefined);
+    return (
+      isQuery && framesOf(cut.bytes)[0]?.type === 'Q' && awaited === this.#awaited[0] && this.#fromServer.length === 0
     );
-    return [
-      Object.assign(first, { isFirstHalf: true as const }),
-      Object.assign(this.#cutOf([['commit']], last, bytes.subarray(sync)), { isSecondHalf: true as const }),
-    ];
   }
 
-  #cutOf(commands: readonly Command[], { type, body }: Pick<Frame, 'type' | 'body'>, bytes: Buffer): Cut {
-    const cut = { bytes, commands, isBoundary: commands.filter((one) => this.#isBoundary(one)).length > 0 };
+  /**
+   * Outside of a transaction, Sync commits. A Flush in its place makes the server answer the rest. A simple query has no
+   * Sync, so it is sent as the unnamed prepared statement, which it would have destroyed anyway.
+   */
+  separate(cut: Cut): Halves {
+    const at = this.#awaited.findIndex((one) => one.cut === cut);
+    const commit = { bytes: SYNC, commands: [['commit']], isBoundary: true };
+    const [whole] = this.#awaited.splice(
+      at,
+      1,
+      { cut, endsWithSync: false, isEmpty: true, executes: cut.commands.length },
+      { cut: commit, endsWithSync: true, isEmpty: true },
+    );
+    if (whole?.endsWithSync) {
+      return { first: Buffer.concat([cut.bytes.subarray(0, -SYNC.length), FLUSH]), commit, restore: (same) => same };
+    }
+    const parse = messageOf('P', '\0', ...framesOf(cut.bytes).map(({ body }) => body), '\0\0');
+    return { first: Buffer.concat([parse, RUN, FLUSH]), commit, restore: asSimpleAnswer };
+  }
+
+  #cutOf(frames: readonly Frame[], { type, body }: Frame, bytes: Buffer): Cut {
+    const commands = frames.flatMap((frame) => this.#commandsIn(frame));
+    const isLoneSync = type === 'S' && !this.isInTransaction && this.#awaited.length === 0;
+    const cut = { bytes, commands, isLoneSync, isBoundary: commands.filter((one) => this.#isBoundary(one)).length > 0 };
     const awaited = { cut, endsWithSync: type === 'S', isEmpty: true };
     if (type === '') {
       this.#awaitsLetter = ENCRYPTION.includes(body.readUInt16BE(2));
@@ -113,7 +139,7 @@ export class PostgresCutter implements Cutter {
     if (type === '' ? this.#hasBegun : 'QSF'.includes(type)) this.#awaited.push(awaited);
     else if (commands.length > 0) this.#awaited.push({ ...awaited, executes: commands.length });
     for (const [sql = ''] of commands) {
-      const isNew = verbOf(sql) === 'SET' && !OF_TRANSACTION.test(sql) && !this.settings.includes(sql);
+      const isNew = statementsIn(sql)?.some(({ kind }) => kind === 'setting') && !this.settings.includes(sql);
       if (isNew) this.settings.push(sql);
     }
     return cut;
@@ -121,29 +147,33 @@ export class PostgresCutter implements Cutter {
 
   /** Must get each command, in their order. */
   #isBoundary([sql = '']: Command): boolean {
-    const [verb, wasPrivate] = [verbOf(sql), this.#isPrivate];
-    // In a transaction, even this query takes its snapshot.
-    const isSnapshot = (this.isInTransaction || wasPrivate) && /^\s*select\s+1\b/i.test(sql);
-    if (!isBoundary(sql) && !isSnapshot) {
-      this.#isPrivate ||= verb === 'BEGIN' && !this.isInTransaction && this.#awaited.length === 0;
+    const [text, wasPrivate] = [onlyStatementIn(sql), this.#isPrivate];
+    if (statementsIn(sql)?.length === 0) return false;
+    const isIdlePing = text?.isPing && !this.isInTransaction && !wasPrivate;
+    if (text !== undefined && (PRIVATE.includes(text.kind) || text.isGreeting || isIdlePing)) {
+      this.#isPrivate ||= text.kind === 'begin' && !this.isInTransaction && this.#awaited.length === 0;
       return false;
     }
     this.#isPrivate = false;
-    return !(wasPrivate && /^\s*(?:commit|rollback)\s*;?\s*$/i.test(sql));
+    // With a comment it stays a boundary, which conflicts with nothing, because stored kills have counted it.
+    return !(wasPrivate && ['commit', 'rollback'].includes(text?.outline ?? '') && withoutComments(sql) === sql);
   }
 
   #commandsIn(frame: Frame): readonly Command[] {
     const fields = new Fields(frame);
     if (frame.type === 'Q') return [[fields.text()]];
     if (frame.type === 'F') return [['(function call)']];
-    if (frame.type === 'P') this.#prepared.set(fields.text(), fields.text());
+    if (frame.type === 'P')
+      this.#prepared.set(fields.text(), { sql: fields.text(), types: fields.list(() => fields.int32()) });
     if (frame.type === 'B') {
       const [portal, name] = [fields.text(), fields.text()];
-      this.#portals.set(portal, this.#prepared.get(name) ?? `execute "${name}"`);
+      const { sql, types } = this.#prepared.get(name) ?? { sql: `execute "${name}"`, types: [] };
+      this.#portals.set(portal, { sql, parameters: fields.parameters(types) });
     }
     if (frame.type !== 'E') return [];
     const portal = fields.text();
-    return [[this.#portals.get(portal) ?? `fetch "${portal}"`]];
+    const { sql, parameters } = this.#portals.get(portal) ?? { sql: `fetch "${portal}"`, parameters: [] };
+    return [Object.assign([sql], { parameters })];
   }
 
   #answerIn({ type, body }: Frame): Answer | undefined {
@@ -169,17 +199,11 @@ export class PostgresCutter implements Cutter {
   }
 }
 
-/** A write with a subquery or a join, or a call of a function or procedure, which may have both. */
-function readsToWrite(sql: string): boolean {
-  const verb = verbOf(sql);
-  if (verb === 'SELECT') return /^\W*select\s+(?:\*\s+from\s+)?[\w".]+\s*\(\s*\$/i.test(sql);
-  if (verb === 'WITH') return /\b(?:insert|update|delete)\b/i.test(sql);
-  if (verb === 'UPDATE' || verb === 'INSERT') return /\b(?:select|from)\b/i.test(sql);
-  return verb === 'DELETE' ? /\b(?:select|using)\b/i.test(sql) : verb === 'MERGE';
-}
-
-function isBoundary(sql: string): boolean {
-  const isSingle = !/;\s*\S/.test(sql);
-  const mayRunChecks = /^\s*set\s+constraints\b|^\(/i.test(sql);
-  return !isSingle || mayRunChecks || !(PRIVATE_VERBS.has(verbOf(sql)) || isGreeting(sql));
+/** A simple query gets no ParseComplete, BindComplete and NoData, and no CommandComplete if its commit fails. */
+function asSimpleAnswer(answers: Buffer): Buffer {
+  const frames = framesOf(answers);
+  const own = frames.slice(0, frames.findIndex(({ type }) => type === 'Z') + 1);
+  const dropped = own.some(({ type }) => type === 'E') ? '12nC' : '12n';
+  const kept = own.filter(({ type }) => !dropped.includes(type)).map(({ start, end }) => answers.subarray(start, end));
+  return Buffer.concat([...kept, answers.subarray(own.at(-1)?.end)]);
 }

@@ -2,11 +2,10 @@
  * Cuts a connection to Redis after each command. The commands since MULTI run when EXEC comes, so they belong to its cut,
  * and so does WATCH.
  */
+import { redisCommand } from '../wire/redis-commands.ts';
 import { itemsOf, leavesOf, type RespValue, respValues } from '../wire/resp.ts';
 import { type Answer, type Command, type Cut, type Cutter, joined, withoutStatement } from './cutter.ts';
 
-/** They concern only their own connection, or read no data. */
-const PRIVATE_VERBS = new Set('AUTH HELLO CLIENT INFO PING SELECT QUIT COMMAND READONLY SCRIPT UNWATCH'.split(' '));
 const SUBSCRIPTION = /^[PS]?(?:UN)?SUBSCRIBE$/;
 
 export class RedisCutter implements Cutter {
@@ -66,7 +65,11 @@ export class RedisCutter implements Cutter {
       return withoutStatement(bytes);
     }
     const commands = this.#commandsOf(verb, words);
-    const cut = { bytes, commands, isBoundary: commands.length > 0 && !PRIVATE_VERBS.has(verb) };
+    const cut = {
+      bytes,
+      commands,
+      isBoundary: commands.length > 0 && verb !== 'UNWATCH' && !redisCommand(words).isSetup,
+    };
     this.#awaited.push(cut);
     return cut;
   }

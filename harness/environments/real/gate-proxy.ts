@@ -84,9 +84,9 @@ export class GateProxy {
         record('passed', bytes, statement.request);
         server.write(bytes);
       },
-      toClient(bytes) {
+      toClient(bytes, answered) {
         if (!client.writable) return;
-        if (!client.readableEnded) record('delivered', bytes);
+        if (!client.readableEnded) record('delivered', answered);
         client.write(bytes);
       },
     });

@@ -39,6 +39,19 @@ export function framesOf(bytes: Buffer, from = 0): readonly Frame[] {
   return frames;
 }
 
+export function messageOf(type: string, ...parts: readonly (Buffer | string)[]): Buffer {
+  const bytes = Buffer.concat([`${type}size`, ...parts].map((part) => Buffer.from(part)));
+  bytes.writeUInt32BE(bytes.length - 1, 1);
+  return bytes;
+}
+
+/** A parameter as it was sent. `type` is its number in pg_type, or undefined if the server infers it. */
+export interface BoundValue {
+  readonly bytes: Buffer | null;
+  readonly isBinary: boolean;
+  readonly type: number | undefined;
+}
+
 /** Reads the fields of a message one after the other. Throws a RangeError if the message is too short. */
 export class Fields {
   readonly #body: Buffer;
@@ -74,6 +87,22 @@ export class Fields {
     return size === -1 ? null : this.bytes(size);
   }
 
+  /** For each parameter or column of a Bind, whether it is binary. */
+  formats(): (at: number) => boolean {
+    const codes = this.list(() => this.int16());
+    return (at) => codes[codes.length === 1 ? 0 : at] === 1;
+  }
+
+  /** Of a Bind, after its two names. */
+  parameters(types: readonly number[]): readonly BoundValue[] {
+    const isBinary = this.formats();
+    return this.list(() => this.value()).map((bytes, at) => ({
+      bytes,
+      isBinary: isBinary(at),
+      type: types[at] || undefined,
+    }));
+  }
+
   list<T>(read: () => T): readonly T[] {
     return Array.from({ length: this.int16() }, read);
   }
@@ -88,20 +117,12 @@ export const errorFields = ({ body }: Pick<Frame, 'body'>): ReadonlyMap<string, 
       .map((field) => [field.slice(0, 1), field.slice(1)]),
   );
 
-/** The first word of a statement, in capitals. `END` is `COMMIT`, as in the answer of the server. */
+/** The first word of a statement, in capitals, to name it. `END` is `COMMIT`, as in the answer of the server. */
 export function verbOf(sql: string): string {
   const start = sql.replace(/^(?:[\s(;]|--[^\n]*|\/\*[\s\S]*?\*\/)+/, '');
   const word = /^[a-z]+/i.exec(start)?.[0].toUpperCase() ?? '';
   return SYNONYMS.get(word) ?? word;
 }
-
-/** Pools ping, and drivers and ORMs ask a new connection for its version, settings and types. */
-const GREETING =
-  /^\s*(?:select\s+(?:1|(?:pg_catalog\.)?(?:version|current_schema|current_database)\(\)|set_config\('TimeZone'[^()]*\))(?:\s+as\s+\w+)?|show\s[^;]*)\s*;?\s*$/i;
-const OF_TYPES = /^\s*select\b(?:(?!\bfrom\b)[^;])*\bfrom\s+(?:pg_catalog\.)?pg_type\b[^;]*;?\s*$/i;
-
-/** Whether a statement only prepares or tests its connection. It comes whenever a pool connects, and reads no data. */
-export const isGreeting = (sql: string): boolean => GREETING.test(sql) || OF_TYPES.test(sql);
 
 const SYNONYMS = new Map([
   ['END', 'COMMIT'],

@@ -1,34 +1,52 @@
 /**
- * Reads the names in a text of PostgreSQL's SQL or PL/pgSQL, without a grammar. It finds too many rather than too few: a
- * column counts as a name, too. Only the catalog knows what a name stands for.
+ * What a text of PostgreSQL's SQL or PL/pgSQL says, read once from its tokens and without a grammar. It finds too many
+ * names rather than too few: a column counts as a name, too. Only the catalog knows what a name stands for.
  */
+import { type Name, outlineOf, splitAt, type Token, tokensIn } from './sql-tokens.ts';
 
-/** Comments, quoted names, the three kinds of strings, and parameters. */
-export const TOKEN =
-  /--[^\n\r]*|\/\*[\s\S]*?\*\/|"[^"]*(?:""[^"]*)*"|\b[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*(?:''[^']*)*'|(?<![\w$])\$([A-Za-z_]\w*|)\$[\s\S]*?\$\1\$|(?<![\w$])\$(\d+)/g;
-const WORD = /[A-Za-z_\u0080-\uffff][\w$\u0080-\uffff]*/;
-const ANY_TOKEN = new RegExp(`${TOKEN.source}|${WORD.source}|\\S`, 'g');
-const IS_WORD = new RegExp(`^${WORD.source}$`);
-/** Nested comments, names with escapes, and quotes that are not closed. */
-const UNREADABLE = /^\/\*[\s\S]*\/\*(?!\/$)|^['"$]$/;
-const MAX_NAME_BYTES = 63;
+/** By the outline of a statement. The first that fits counts. All others, such as DDL and LOCK, are opaque. */
+const KINDS = [
+  ['opaque', /^(?:commit|rollback) prepared\b|^(?:\( )*(?:select|with)\b.*(?<!\b(?:insert|merge)) into\b/],
+  ['query', /^(?:\( )*(?:select|with|insert|update|delete|merge|values|table|call|do|execute)\b/],
+  ['begin', /^(?:begin|start)\b/],
+  ['commit', /^(?:commit|end)\b/],
+  ['undo', /^rollback(?: work| transaction)? to\b/],
+  ['rollback', /^(?:rollback|abort)\b/],
+  ['check', /^set constraints\b/],
+  ['setting', /^set (?!local |transaction )/],
+  ['private', /^(?:set|reset|show|savepoint|release|deallocate)\b/],
+  ['notify', /^(?:notify|listen|unlisten)\b/],
+] as const;
 
-export interface Name {
-  /** The part before the last dot: a schema, or the table of a column. */
-  readonly qualifier: string | undefined;
-  readonly name: string;
-}
+/** A `setting` lasts for the rest of its connection. It concerns no other connection, and neither does a `private` one. */
+export type SqlKind = (typeof KINDS)[number][0];
+
+/** Drivers and ORMs ask a new connection for its version, settings and types. */
+const GREETING =
+  /^select (?:(?:version|current_schema|current_database) \( \)|set_config \( timezone [^()]*\))(?: as \w+)?$|^show |^select (?:(?!\bfrom\b).)*\bfrom pg_type\b/;
+/** The texts whose analysis is kept. */
+const CACHE = { texts: 500, length: 10_000 };
 
 export interface Write extends Name {
   readonly verb: 'insert' | 'update' | 'delete';
+  /** It finds its rows in a snapshot, so it misses those that are not yet committed. An upsert does not. */
+  readonly searches: boolean;
 }
 
 /** One statement. */
 export interface SqlText {
-  /** Its tokens with a space between them: words in lower case, `"` for a quoted or qualified name, `'` for a value. */
+  readonly kind: SqlKind;
+  /** It only prepares its connection. It comes whenever a pool connects, and reads no data. */
+  readonly isGreeting: boolean;
+  /** `select 1`, with which pools test a connection. In a transaction, it takes the snapshot. */
+  readonly isPing: boolean;
+  readonly tokens: readonly Token[];
+  /** The texts of its tokens, with a space between them. */
   readonly outline: string;
   /** All but the tables that it writes. */
   readonly names: readonly Name[];
+  /** The names right after FROM, JOIN and USING: the tables that it most likely reads. */
+  readonly sources: readonly string[];
   /** What may be a function. `row.total` can call `total(row)`. */
   readonly calls: readonly Name[];
   readonly writes: readonly Write[];
@@ -36,53 +54,68 @@ export interface SqlText {
   readonly assigned: ReadonlySet<string>;
 }
 
-interface Token {
-  readonly text: string;
-  readonly name?: Name;
-}
+const analysed = new Map<string, readonly SqlText[] | undefined>();
 
 /** Undefined if the text cannot be read with certainty. */
 export function statementsIn(sql: string): readonly SqlText[] | undefined {
-  const statements: Token[][] = [];
-  let tokens: Token[] = [];
-  for (const [text] of sql.matchAll(ANY_TOKEN)) {
-    if (UNREADABLE.test(text) || (text === '&' && tokens.at(-1)?.text === 'u')) return undefined;
-    if (text === ';') {
-      statements.push(tokens);
-      tokens = [];
-    } else if (text.startsWith('"') || IS_WORD.test(text)) addName(tokens, text);
-    else if (!/^(?:--|\/\*)/.test(text)) tokens.push({ text: text.length > 1 ? "'" : text });
-  }
-  return [...statements, tokens].filter((one) => one.length > 0).map(textOf);
+  if (analysed.has(sql)) return analysed.get(sql);
+  const tokens = tokensIn(sql);
+  const texts =
+    tokens &&
+    splitAt(tokens, ';')
+      .filter((one) => one.length > 0)
+      .map(textOf);
+  if (analysed.size >= CACHE.texts) analysed.clear();
+  if (sql.length <= CACHE.length) analysed.set(sql, texts);
+  return texts;
 }
 
-function addName(tokens: Token[], text: string): void {
-  const isQuoted = text.startsWith('"');
-  const whole = isQuoted ? text.slice(1, -1).replaceAll('""', '"') : text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
-  const name = Buffer.byteLength(whole) > MAX_NAME_BYTES ? truncated(whole) : whole;
-  const qualifier = tokens.at(-1)?.text === '.' ? tokens.at(-2)?.name?.name : undefined;
-  if (qualifier !== undefined) tokens.length -= 2;
-  tokens.push({ text: isQuoted || qualifier !== undefined ? '"' : name, name: { qualifier, name } });
+/** Undefined unless the text is exactly one statement. */
+export function onlyStatementIn(sql: string): SqlText | undefined {
+  const texts = statementsIn(sql);
+  return texts?.length === 1 ? texts[0] : undefined;
 }
-
-const truncated = (name: string): string =>
-  Buffer.from(name)
-    .toString('utf8', 0, MAX_NAME_BYTES)
-    .replace(/\ufffd$/, '');
 
 function textOf(tokens: readonly Token[]): SqlText {
-  const outline = tokens.map(({ text }) => text).join(' ');
+  const outline = outlineOf(tokens);
   const [names, calls, writes]: [Name[], Name[], Write[]] = [[], [], []];
   for (const [at, { name, text }] of tokens.entries()) {
-    if (name === undefined || text === 'only') continue;
+    if (name === undefined || text === 'only' || tokens[at + 1]?.text === '.') continue;
     const verbs = verbsBefore(tokens, at);
-    if (verbs.includes('insert') && outline.includes(' do update ')) writes.push({ ...name, verb: 'update' });
-    writes.push(...verbs.map((verb) => ({ ...name, verb })));
+    if (verbs.includes('insert') && outline.includes(' do update '))
+      writes.push({ ...name, verb: 'update', searches: false });
+    writes.push(...verbs.map((verb) => ({ ...name, verb, searches: verb !== 'insert' })));
     if (verbs.length > 0) continue;
     names.push(name);
     if (tokens[at + 1]?.text === '(' || name.qualifier !== undefined) calls.push(name);
   }
-  return { outline, names, calls, writes, assigned: assignedIn(tokens) };
+  const [kind = 'opaque'] = KINDS.find(([, pattern]) => pattern.test(outline)) ?? [];
+  const isGreeting = GREETING.test(tokens.map(wordOfGreeting).join(' '));
+  const isPing = /^select 1(?: as \w+)?$/.test(outline);
+  return {
+    kind,
+    isGreeting,
+    isPing,
+    tokens,
+    outline,
+    names,
+    sources: sourcesIn(tokens),
+    calls,
+    writes,
+    assigned: assignedIn(tokens),
+  };
+}
+
+const sourcesIn = (tokens: readonly Token[]): readonly string[] =>
+  tokens
+    .filter(({ text }) => text !== 'only')
+    .flatMap(({ name }, at, all) =>
+      name && /^(?:from|join|using)$/.test(all[at - 1]?.text ?? '') && all[at + 1]?.text !== '(' ? name.name : [],
+    );
+
+function wordOfGreeting({ text, name, value }: Token): string {
+  if (name?.qualifier === 'pg_catalog') return name.name;
+  return value?.toLowerCase() === 'timezone' ? 'timezone' : text;
 }
 
 function verbsBefore(tokens: readonly Token[], at: number): readonly Write['verb'][] {

@@ -114,8 +114,14 @@ function episodesIn(reproduction: JsonReader): readonly Episode[] {
       throw fields.field('requests').error('the places of operations of different clients');
     }
     const order = fields.list('order').map((step) => {
-      step.allowOnly('request', 'statement');
-      return { request: step.field('request').asPlace(0, requests.length - 1), statement: step.text('statement') };
+      step.allowOnly('request', 'statement', 'withNext');
+      const withNext = step.has('withNext') && step.json('withNext');
+      if (typeof withNext !== 'boolean') throw step.field('withNext').error('true or false');
+      return {
+        request: step.field('request').asPlace(0, requests.length - 1),
+        statement: step.text('statement'),
+        ...(withNext && { withNext }),
+      };
     });
     return {
       requests,

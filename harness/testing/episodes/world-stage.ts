@@ -11,7 +11,7 @@ import type { Json } from '../../core/json.ts';
 import { Gate, type Route } from '../../environments/gate/gate.ts';
 import { type Footprints, footprintsOn } from '../../episodes/footprints.ts';
 import { Orders } from '../../episodes/orders.ts';
-import { type Habits, Race } from '../../episodes/race.ts';
+import { type Chooser, type Habits, Race } from '../../episodes/race.ts';
 import type { Request, Stage } from '../../episodes/stage.ts';
 import { postgresCommands, Session } from '../sim/server/postgres-scenarios.ts';
 import { Caller, redisCommands } from '../sim/server/redis-scenarios.ts';
@@ -45,6 +45,7 @@ export class WorldStage {
       gate: new Gate(),
       clock: world.clock,
       isReal: false,
+      timeoutMs: 5_000,
       inspector: { ask, close: () => undefined },
       history: this.#history,
       services: [],
@@ -110,26 +111,30 @@ export class WorldStage {
   }
 
   /** Tries all orders. An outcome is the answers of the handlers, and then the state. */
-  async enumerate({ prepare, state }: Contest, footprints = this.footprints) {
+  async enumerate(contest: Contest, footprints = this.footprints) {
     const [orders, outcomes] = [new Orders(), new Set<string>()];
     let hasDoubt = false;
     while (orders.left > 0) {
-      this.#handlers = await prepare(++this.#episodes);
-      this.#answers = [];
-      const requests = this.#handlers.map((_, client) => ({ client, f: 'handler' }) as Request);
       const walk = orders.next();
-      const raced = await new Race(this.stage, { habits: HABITS, footprints }, requests).run(walk);
-      hasDoubt ||= raced.hasWaitedElsewhere;
-      const outcome = [...this.#answers, await state(this.#episodes)].join(' | ');
+      const { raced, outcome } = await this.play(contest, walk, footprints);
+      hasDoubt ||= raced.doubt !== undefined;
       if (walk.end(raced) === 'new') outcomes.add(outcome);
     }
     return { outcomes: [...outcomes].sort(), tried: orders.tried, strayed: orders.strayed, hasDoubt };
   }
 
-  async #serve(client: number): Promise<'ok'> {
+  async play({ prepare, state }: Contest, chooser: Chooser, footprints = this.footprints) {
+    this.#handlers = await prepare(++this.#episodes);
+    this.#answers = [];
+    const requests = this.#handlers.map((_, client) => ({ client, f: 'handler', value: {} }) as Request);
+    const raced = await new Race(this.stage, { habits: HABITS, footprints }, requests).run(chooser);
+    return { raced, outcome: [...this.#answers, await state(this.#episodes)].join(' | ') };
+  }
+
+  async #serve(client: number): Promise<'ok' | 'info'> {
     await this.#world.sleep(1);
     this.#answers[client] = await this.#handlers[client]?.();
-    return 'ok';
+    return this.#answers[client] instanceof Error ? 'info' : 'ok';
   }
 }
 

@@ -22,6 +22,8 @@ type Range = readonly [minNs: number, maxNs: number];
 
 /** These times are log-uniform. */
 const REQUEST_NS = { postgres: [30 * NS_PER_US, 2 * NS_PER_MS], redis: [10 * NS_PER_US, 300 * NS_PER_US] } as const;
+/** For statements that a race passes together. They keep their order, and both run before either has committed. */
+const RUSHED_NS: Range = [30 * NS_PER_US, 30 * NS_PER_US];
 const WAKE_NS: Range = [5 * NS_PER_US, 100 * NS_PER_US];
 /** A commit without a sync. About as long as one with a sync, so that a race is as likely. A slow disk does not delay it. */
 const COMMIT_NS: Range = [100 * NS_PER_US, 700 * NS_PER_US];
@@ -118,7 +120,7 @@ export class SimulatedServer {
     if (typeof socket !== 'number') throw new Error(`a server cannot handle the event ${kind}`);
     if (kind === 'accepted') {
       const gate = this.#options.gateFor(event[3].remote.address, {
-        toServer: (bytes) => this.#receive(socket, ['data', socket, bytes]),
+        toServer: (bytes, { isRushed }) => this.#receive(socket, ['data', socket, bytes], isRushed && RUSHED_NS),
         toClient: (bytes) => this.#send(socket, bytes),
       });
       this.#connections.set(socket, { socket, reader: this.#first, events: [], isEncrypted: false, gate });
@@ -129,9 +131,9 @@ export class SimulatedServer {
     else this.#receive(socket, event);
   }
 
-  #receive(socket: number, event: ProcessEvent): void {
+  #receive(socket: number, event: ProcessEvent, delay: Range = REQUEST_NS[this.#options.protocol]): void {
     const connection = this.#connections.get(socket);
-    if (connection?.events.push(event) === 1) this.#schedule(connection, REQUEST_NS[this.#options.protocol]);
+    if (connection?.events.push(event) === 1) this.#schedule(connection, delay);
   }
 
   #send(socket: number, bytes: Buffer): void {

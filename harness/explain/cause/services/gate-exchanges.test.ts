@@ -39,9 +39,10 @@ class Run {
       for (const way of ['answered', 'delivered'] as const) record(way, bytes);
     };
     const pass = (bytes: Buffer): Buffer => {
-      const [first, held] = cutter.fromClient(bytes);
-      record('passed', first?.bytes ?? bytes);
-      return held?.bytes ?? Buffer.of();
+      const [cut] = cutter.fromClient(bytes);
+      const halves = cut?.commands[0]?.[0] === WRITE ? cutter.separate(cut) : undefined;
+      record('passed', halves?.first ?? bytes);
+      return halves?.commit.bytes ?? Buffer.of();
     };
     pass(serialize.startup({ user: 'u' }));
     answer(READY);

@@ -1,8 +1,11 @@
 /**
- * Estimates from the text of a statement which tables it uses, and which value belongs to which column. It knows no
+ * Estimates from the analysis of a statement which tables it uses, and which value belongs to which column. It knows no
  * views, triggers or functions. It only chooses what an explanation shows, and no verdict rests on it.
  */
-import { statementsIn, TOKEN } from '../../../../environments/wire/sql-text.ts';
+import { redisCommand } from '../../../../environments/wire/redis-commands.ts';
+import { comparedIn, insertedIn } from '../../../../environments/wire/sql-rows.ts';
+import { statementsIn } from '../../../../environments/wire/sql-text.ts';
+import { splitAt, type Token } from '../../../../environments/wire/sql-tokens.ts';
 import { type Cell, columnName } from '../../../../workloads/api/witness.ts';
 import type { Statement } from '../exchange.ts';
 
@@ -21,71 +24,43 @@ export interface Access {
 export const accessOf = (statement: Statement): Access =>
   statement.system === 'redis' ? redisAccess(statement) : sqlAccess(statement);
 
-const NAME = String.raw`\s+(?:only\s+)?(?:\w+\.)?(\w+)`;
-const READS = new RegExp(String.raw`\b(?:from|join|using)${NAME}\b(?!\s*\()`, 'g');
-const COMPARED = /\b(\w+)\s*(?:=\s*any\s*\(|=|\bis\b|\bin\s*\()\s*\$(\d+)/g;
-const INSERTED = /\binsert into [\w. ]+\(([^)]*)\)\s*values\s*(\(.*)/;
-
 function sqlAccess({ sql = '', parameters, result }: Statement): Access {
-  // Literals become parameters, so that no value looks like SQL.
-  const values = [...parameters];
-  const parameter = (value: string): string => `$${values.push(value)}`;
-  const text = sql
-    .replaceAll(TOKEN, (token, _tag, number: string | undefined) => {
-      if (number !== undefined) return token;
-      if (token.startsWith('"')) return token.replaceAll(/\W/g, '');
-      return /^[-/]/.test(token) ? ' ' : parameter(token.replace(/^[eE]?'|'$/g, '').replaceAll("''", "'"));
-    })
-    .toLowerCase()
-    .replaceAll(/\s+/g, ' ')
-    .replaceAll(/(?<![\w$.])(?:\d+(?:\.\d+)?|true|false)\b/g, parameter);
-  const namesIn = (pattern: RegExp, part = text) => [...part.matchAll(pattern)].map(([, name = '']) => name);
-  const cell = (name: string, number: string): Cell => [columnName(name), values[Number(number) - 1] ?? ''];
-  const written = [...new Set(statementsIn(text)?.flatMap(({ writes }) => writes.map(({ name }) => name)))];
-  const [, assignments = ''] = /\bset (.*?)(?: where | returning |$)/.exec(text) ?? [];
+  const texts = statementsIn(sql) ?? [];
+  const tokens = texts.flatMap((text) => text.tokens);
+  const valuesOf = ({ text, value, parameter }: Token): readonly string[] => {
+    if (parameter !== undefined) return [parameters[parameter] ?? ''];
+    return value !== undefined ? [value] : text === 'true' || text === 'false' ? [text] : [];
+  };
+  const columnsOf = (some: readonly Token[]) => some.flatMap(({ name }) => (name ? columnName(name.name) : []));
+  const after = (...words: readonly string[]): readonly Token[] => {
+    const at = tokens.findIndex(({ text }) => words.includes(text));
+    return at < 0 ? [] : tokens.slice(at + 1);
+  };
+  const written = [...new Set(texts.flatMap(({ writes }) => writes.map(({ name }) => name)))];
+  const [assignments = []] = splitAt(after('set'), 'where', 'returning');
   return {
-    tables: [...new Set([...written, ...namesIn(READS)])],
+    tables: [...new Set([...written, ...texts.flatMap(({ sources }) => sources)])],
     written,
     cells: [
-      ...[...text.matchAll(COMPARED)].map(([, name = '', number = '']) => cell(name, number)),
-      ...insertedIn(text).map(([name, number]) => cell(name, number)),
-      ...namesIn(/\bnot (?:\w+\.)?(\w+)\b(?! *[($])/g).map((name): Cell => [columnName(name), 'false']),
+      ...[...comparedIn(tokens), ...texts.flatMap((text) => insertedIn(text.tokens).flat())].flatMap(
+        ([name, expression]) => expression.flatMap(valuesOf).map((value): Cell => [columnName(name), value]),
+      ),
       ...(result?.returned ?? []).map(([name, value]): Cell => [columnName(name), value]),
-      ...values.flatMap(wordCells),
+      ...[...new Set([...parameters, ...tokens.flatMap(valuesOf)])].flatMap(wordCells),
     ],
-    updated: namesIn(/(?:^|,) ?(\w+) ?=/g, assignments).map(columnName),
-    tested: namesIn(/\b([a-z_]\w*)\b(?!\.)/g, /\b(?:where|group by) .*/.exec(text)?.[0] ?? '').map(columnName),
+    updated: splitAt(assignments, ',').flatMap((one) => columnsOf(one.slice(0, 1))),
+    tested: columnsOf(after('where', 'group')),
   };
-}
-
-/** The columns of an insert, each with the number of its parameter. */
-function insertedIn(text: string): readonly (readonly [name: string, number: string])[] {
-  const [, list, tuples = ''] = INSERTED.exec(text) ?? [];
-  const names = list?.split(',') ?? [];
-  const found: [string, string][] = [];
-  let [depth, at] = [0, 0];
-  for (const [token, number] of tuples.matchAll(/\$(\d+)|[(),]|\w+/g)) {
-    if (number !== undefined) found.push([names[at]?.trim() ?? '', number]);
-    else if (token === '(') at = depth++ === 0 ? 0 : at;
-    else if (token === ')') depth--;
-    else if (token === ',') at += Number(depth === 1);
-    else if (depth === 0) break;
-  }
-  return found;
 }
 
 /** A value may be a document or a list, so its words count, too. */
 const wordCells = (value: string): readonly Cell[] =>
   [...new Set([value, ...(value.match(/[\w@.-]+/g) ?? [])])].map((word) => ['', word]);
 
-const REDIS_READS =
-  /^(?:[HM]?GET|HMGET|HGETALL|GETRANGE|EXISTS|HEXISTS|P?TTL|TYPE|KEYS|HKEYS|HVALS|\w?SCAN|\w+LEN|[SZ]CARD|SM?ISMEMBER|SMEMBERS|LINDEX|[LXZ](?:REV)?RANGE\w*|ZM?SCORE|ZCOUNT|Z(?:REV)?RANK|WATCH|\w+_RO)$/;
-
 function redisAccess({ verb, parameters, role }: Statement): Access {
-  const isScript = /^(?:EVAL|FCALL)/.test(verb);
+  const { isScript, keys: tables, onlyReads, isWithoutData } = redisCommand([verb, ...parameters]);
   const values = isScript ? parameters.slice(2) : parameters;
-  const tables = values.slice(0, isScript ? Number(parameters[1]) : 1);
   const ids = tables.map((key): Cell => ['id', key.split(':').at(-1) ?? '']);
-  const written = role !== 'work' || REDIS_READS.test(verb) ? [] : tables;
+  const written = role !== 'work' || onlyReads || isWithoutData ? [] : tables;
   return { tables, written, cells: [...ids, ...values.flatMap(wordCells)], updated: [], tested: [] };
 }

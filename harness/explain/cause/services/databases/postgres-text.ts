@@ -1,7 +1,7 @@
 /** Puts the statements of PostgreSQL and their results into one short line each. */
 import { count } from '../../../../core/wording.ts';
 import { errorFields, Fields, type Frame } from '../../../../environments/wire/postgres-frames.ts';
-import { TOKEN } from '../../../../environments/wire/sql-text.ts';
+import { TOKEN } from '../../../../environments/wire/sql-tokens.ts';
 import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
 import type { ShownCell, WireResult } from './conversation.ts';

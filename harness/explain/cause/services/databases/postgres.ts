@@ -2,7 +2,8 @@
  * Pairs the statements on a connection to PostgreSQL with their results and transactions. The server answers the
  * messages of a client in order, and after an error skips them until the next Sync. The login is never read.
  */
-import { Fields, type Frame, framesOf, isGreeting, verbOf } from '../../../../environments/wire/postgres-frames.ts';
+import { Fields, type Frame, framesOf, verbOf } from '../../../../environments/wire/postgres-frames.ts';
+import { onlyStatementIn, statementsIn } from '../../../../environments/wire/sql-text.ts';
 import { shortened } from '../protocols.ts';
 import type { Conversation, WireResult, WireStatement } from './conversation.ts';
 import { type Column, columnsOf, type Parameter, resultOf, statementText } from './postgres-text.ts';
@@ -24,17 +25,12 @@ interface Portal {
 /** The last four digits of the requests for SSL and GSSAPI. The server answers each with one letter. */
 const ENCRYPTION = [5679, 5680];
 const CANCEL = 5678;
-/** Drivers ask for the types of arrays. */
-const SETUP = /\bfrom\s+pg_catalog\.pg_type\b/i;
 /**
  * They say nothing about the data. psycopg sends DEALLOCATE after each rollback, and pgx pings with a comment.
  * `select 1` stays, because it may take the snapshot of a transaction.
  */
-const isSetup = (sql: string, verb: string): boolean =>
-  SETUP.test(sql) ||
-  (isGreeting(sql) && !/^\s*select\s+1\b/i.test(sql)) ||
-  verb === 'DEALLOCATE' ||
-  /^\s*-- ping$/.test(sql);
+const isSetup = (sql: string): boolean =>
+  statementsIn(sql)?.every(({ isGreeting, tokens }) => isGreeting || tokens[0]?.text === 'deallocate') ?? false;
 
 export function readPostgres(sent: Buffer, answered: Buffer): Conversation {
   const frames = framesOf(sent);
@@ -164,17 +160,14 @@ class Session {
     const [portal, name] = [fields.text(), fields.text()];
     const prepared = this.#prepared.get(name) ?? { sql: `execute "${name}"`, types: [], columns: [] };
     const { sql, types, columns } = prepared;
-    const formats = (): ((at: number) => boolean) => {
-      const codes = fields.list(() => fields.int16());
-      return (at) => codes[codes.length === 1 ? 0 : at] === 1;
-    };
-    const [isBinary, values, isBinaryResult] = [formats(), fields.list(() => fields.value()), formats()];
+    const [values, isBinaryResult] = [fields.parameters(types), fields.formats()];
     this.#portals.set(portal, {
       sql,
       prepared,
-      parameters: values.map((bytes, at) => {
-        return { value: bytes && valueText(bytes, isBinary(at), types[at]), type: types[at] };
-      }),
+      parameters: values.map(({ bytes, isBinary, type }) => ({
+        value: bytes && valueText(bytes, isBinary, type),
+        type,
+      })),
       columns: columns.map((column, at) => ({ ...column, isBinary: isBinaryResult(at) })),
     });
     this.#step('2', sql);
@@ -247,9 +240,9 @@ class Session {
 
   #add({ sql, parameters, columns }: Portal, frame: Frame, frames: readonly Frame[] | undefined): WireStatement {
     const verb = verbOf(sql);
-    const isSingle = !/;\s*\S/.test(sql);
-    const isEnd = isSingle && (verb === 'COMMIT' || (verb === 'ROLLBACK' && !/\bto\b/i.test(sql)));
-    if (verb === 'BEGIN' && isSingle && !this.#isInTransaction) {
+    const kind = onlyStatementIn(sql)?.kind;
+    const isEnd = kind === 'commit' || kind === 'rollback';
+    if (kind === 'begin' && !this.#isInTransaction) {
       this.#transactions++;
       this.#isInTransaction = true;
     }
@@ -258,7 +251,7 @@ class Session {
       text: statementText(sql, parameters),
       verb,
       sql,
-      role: isSetup(sql, verb) ? 'setup' : isEnd || (verb === 'BEGIN' && isSingle) ? 'control' : 'work',
+      role: isSetup(sql) ? 'setup' : isEnd || kind === 'begin' ? 'control' : 'work',
       parameters: parameters.map(({ value }) => value ?? ''),
       start: this.#start ?? frame.start,
       end: frame.end,

@@ -3,12 +3,12 @@
  * MULTI, for subscriptions, and after CLIENT REPLY. Messages of channels come in between.
  */
 
+import { redisCommand } from '../../../../environments/wire/redis-commands.ts';
 import { itemsOf, leavesOf, type RespValue, respValues } from '../../../../environments/wire/resp.ts';
 import { HIDDEN } from '../passwords.ts';
 import type { Conversation, WireResult, WireStatement } from './conversation.ts';
 import { commandText, isError, isPasswordKey, replyText, type Scripts, shaOf } from './redis-text.ts';
 
-const SETUP = new Set(['AUTH', 'HELLO', 'CLIENT', 'INFO', 'PING', 'SELECT', 'QUIT', 'COMMAND', 'READONLY', 'SCRIPT']);
 const SUBSCRIPTION = /^([PS]?)(UN)?SUBSCRIBE$/;
 
 export const isRedis = (sent: Buffer): boolean => /^\*\d+\r\n\$\d+\r\n/.test(sent.toString('latin1', 0, 32));
@@ -37,7 +37,7 @@ export function readRedis(sent: Buffer, answered: Buffer, scripts: Scripts): Con
     const statement: WireStatement = {
       text: commandText(words, scripts),
       verb,
-      role: isEnd || verb === 'MULTI' ? 'control' : SETUP.has(verb) ? 'setup' : 'work',
+      role: isEnd || verb === 'MULTI' ? 'control' : redisCommand([verb]).isSetup ? 'setup' : 'work',
       parameters,
       start: command.start,
       end: command.end,
