@@ -200,7 +200,7 @@ export class Race implements GateListener {
 
   #send(actor: Actor): void {
     const { clock, timeoutMs } = this.#stage;
-    const [sentNs, limitMs] = [clock.now(), actor.request.value.timeoutMs ?? timeoutMs];
+    const [sentNs, limitMs] = [clock.now(), Math.min(timeoutMs, actor.request.value.timeoutMs ?? timeoutMs)];
     const { index, outcome } = this.#stage.send(actor.request);
     this.#outcomes.push(
       outcome.then((type) => {

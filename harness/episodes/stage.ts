@@ -28,7 +28,7 @@ export interface Stage {
   readonly clock: RunClock;
   /** Waiting costs time, and the machine can be late. */
   readonly isReal: boolean;
-  /** After this time a client gives up, unless its request has its own limit. */
+  /** After this time a client gives up, unless its request has a shorter limit. */
   readonly timeoutMs: number;
   readonly inspector: Inspector;
   readonly history: readonly Op[];
