@@ -28,6 +28,10 @@ export type Finding = {
   readonly affected?: Affected;
   /** Size, time and place of the violation. The harness adds it to what the checker has found. */
   readonly extent?: Extent;
+  /** For a race of requests: its identity, which is the same in each run that has this race. */
+  readonly race?: string;
+  /** The other distinct races of the run. */
+  readonly others?: readonly Finding[];
 };
 
 /** The operations that one violation affects. */
@@ -125,6 +129,14 @@ export type DependencyStep = {
   readonly because: string;
 };
 
+/** A finding, and the other races that it lists. */
+export const withOthers = (finding: Finding | undefined): readonly Finding[] =>
+  finding === undefined ? [] : [finding, ...(finding.others ?? [])];
+
+/** What `--checker` calls the finding at this place of `withOthers`: `serial`, `serial:2`. */
+export const findingName = (checker: string, place: number): string =>
+  place === 0 ? checker : `${checker}:${place + 1}`;
+
 /** The kind of all violations of a checker that names none. */
 export const UNNAMED_KIND = 'violation';
 
@@ -164,6 +176,8 @@ export function isFinding(value: unknown): value is Finding {
     isListOf(operations, isOperation) &&
     isOptionalNumber(timeNs) &&
     isFields(facts) &&
+    isText(value.race ?? '') &&
+    isListOf(value.others ?? [], isFinding) &&
     (value.affected === undefined || isAffected(value.affected)) &&
     (value.extent === undefined || (isFields(value.extent) && isListOf(value.extent.sentences, isText))) &&
     isListOf(tried, (one) => isFields(one) && isListOf(one.order, isText) && [one.state, one.rejected].every(isText)) &&

@@ -8,7 +8,7 @@ import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
 import type { Cause } from '../explain/cause/steps.ts';
-import { storedCause } from '../explain/cause/stored-cause.ts';
+import { causeOfStory, storedCause } from '../explain/cause/stored-cause.ts';
 import {
   type CauseSearch,
   type FoundCause,
@@ -18,12 +18,13 @@ import {
   searchCause,
   storedReproduction,
 } from '../explain/cause-search.ts';
+import { storedPlace } from '../explain/stored-failure.ts';
 import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
-import { failureOf, isSameFailure } from '../runner/failure.ts';
+import { failureLike, failureOf, isSameFailure } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { addReport } from './test.ts';
 
@@ -67,7 +68,7 @@ export class CauseFinder {
    * target, if the caller has it.
    */
   async find({ run: path, plan, checkers }: TestResult, own?: Target): Promise<Cause | undefined> {
-    const failure = failureOf(checkers, plan.reproduction?.failure.checker) ?? failureOf(checkers);
+    const failure = (plan.reproduction && failureLike(checkers, plan.reproduction.failure)) ?? failureOf(checkers);
     if (path === null || failure === undefined || !hasCause(failure.checker, plan.env)) return undefined;
     const isReal = plan.env !== DEFAULTS.env;
     if (!isReal && !this.#isOn) return undefined;
@@ -76,7 +77,8 @@ export class CauseFinder {
     this.#searched.push(failure);
     try {
       const [run, { checker }] = [openRun(path), failure];
-      if (isReal && !(this.#isOn && hasEpisodes(plan))) return recordedCause(run, checker);
+      if (isReal && !(this.#isOn && hasEpisodes(plan)))
+        return causeOfStory(failure, run) ?? recordedCause(run, checker);
       // A reproduction is small already, and so is a schedule near it.
       const { reproduction } = plan;
       const known = reproduction ? { ...plan, reproduction: { ...reproduction, failure } } : undefined;
@@ -100,8 +102,9 @@ export async function causeOfRun(
   { checker, isOn, cwd }: { readonly checker: string | undefined; readonly isOn: boolean; readonly cwd: string },
   context: SearchContext,
 ): Promise<Cause | undefined> {
-  const cause = warnIfRefused(() => storedCause(run), context.warn);
-  if (cause !== undefined && cause.checker === checker) return cause;
+  const place = storedPlace(run.results, { checker });
+  const cause = warnIfRefused(() => storedCause(run, place), context.warn);
+  if (cause !== undefined && (place > 0 || cause.checker === checker)) return cause;
   if (!hasCause(checker, String(run.plan.env))) return undefined;
   if (run.plan.env !== DEFAULTS.env) return warnIfRefused(() => recordedCause(run, checker), context.warn);
   if (!isOn || run.plan.inProgram === true) return undefined;

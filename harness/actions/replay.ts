@@ -3,18 +3,18 @@
  * repair becomes the verdict `replay` of that run, so its summary, results, report and JUnit all say the same.
  */
 
-import { join } from 'node:path';
 import { mergeValidity } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
-import { reproductionFile, writeResults } from '../../histories/runs/opened-run.ts';
+import { reproductionPath, writeResults } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { storeReproduction } from '../plan/target-file.ts';
-import { failsAs, failureOf } from '../runner/failure.ts';
+import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest, warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
@@ -62,14 +62,14 @@ export async function replayReproduction(plan: ReproductionPlan, options: Replay
   }
   if (found === undefined) return conclude({ ...result, nearby }, doubt, options);
   const near = await storedRun(found, options);
-  const failure = failureOf(near.result.checkers, nearby.failure.checker) ?? failureOf(near.result.checkers);
+  const failure = failureLike(near.result.checkers, nearby.failure) ?? failureOf(near.result.checkers);
   if (failure === undefined) {
     discard(near.result, options);
     return conclude({ ...result, nearby }, 'A run near it has failed, but not again when it was stored.', options);
   }
   discard(result, options);
   const { run, checkers, reproduction } = near.result;
-  const file = run === null ? undefined : join(run, reproductionFile);
+  const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
   const next = toReproductionPlan({ plan: found, target }, near.history, failure);
   if (file !== undefined) warnIfRefused(() => storeReproduction(file, { plan: next, target }), warn);
   const same = { failed: failsAs(checkers, nearby.failure), misfits: reproduction?.misfits ?? [] };
@@ -93,7 +93,7 @@ export async function replayRealRun(
 
 async function storedRun(plan: TestPlan, options: StoredOptions): Promise<ExactRun> {
   let history: readonly Op[] = [];
-  const result = await runTest(plan, {
+  const result = await runKeepingEpisodes(plan, {
     ...options,
     // Real processes may need namespaces in another process, which finds a named target itself.
     target: plan.env === DEFAULTS.env || plan.inProgram === true ? options.target : undefined,

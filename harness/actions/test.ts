@@ -1,9 +1,11 @@
 /** Runs a test and writes report.html into its stored run. The runner itself writes no report. */
+
 import { openRun } from '../../histories/store.ts';
+import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { MemoryWatch, moreMemoryAdvice } from '../runner/memory-watch.ts';
 import type { TestResult } from '../runner/result.ts';
-import { runTest, warnByNode } from '../runner/run.ts';
+import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 
 /** The report reads the history and the messages again, so it is only written if this much of the heap is used at most. */
@@ -13,7 +15,7 @@ export async function runAndReport(plan: TestPlan, options: RunOptions): Promise
   const { warn = warnByNode } = options;
   const memory = new MemoryWatch();
   let isShort = false;
-  const result = await runTest(plan, {
+  const result = await runKeepingEpisodes(plan, {
     ...options,
     onHistory(history) {
       // Measured now, because the history is garbage when the run has ended.

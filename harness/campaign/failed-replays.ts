@@ -26,6 +26,7 @@ const isList = listOf(
   object({
     ...kind,
     because: text,
+    race: optional(text),
     target: text,
     earlier: object({ ...kind, name: optional(text) }),
     run: orNull(text),
@@ -51,6 +52,8 @@ export function writeFailedReplays(directory: string, replays: readonly FailedRe
 
 /** Shards with the same history make the same replays. */
 export function distinctReplays(replays: readonly FailedReplay[]): readonly FailedReplay[] {
-  const groups = groupedBy(replays, ({ target, earlier, because }) => JSON.stringify([target, earlier.name, because]));
+  const groups = groupedBy(replays, ({ target, earlier, because, race }) =>
+    JSON.stringify([target, earlier.name, because, race]),
+  );
   return [...groups.values()].flatMap((same) => same.find(({ run }) => run !== null) ?? same.slice(0, 1));
 }

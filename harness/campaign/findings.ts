@@ -14,7 +14,7 @@ import { discard } from '../search/kept-runs.ts';
 import type { Bug } from './bugs/bug.ts';
 import { writeBugFile } from './bugs/bug-file.ts';
 import type { Storing } from './bugs/examine.ts';
-import { isSimulated, type Sighting } from './bugs/sighting.ts';
+import { isRace, isSimulated, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { shownOf } from './bugs/triage.ts';
 import type { Campaign } from './campaign.ts';
@@ -54,8 +54,9 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     tracked;
   const shown = group && shownOf(group);
   const others = group?.members.filter((one) => one !== shown) ?? [];
+  // Another race may be shown with the same run.
   for (const one of others.filter(({ record, plan, isOfShard }) => record && isSimulated(plan) && !isOfShard))
-    discard(one, options);
+    if (!isRace(one)) discard(one, options);
   for (const one of group?.members ?? [])
     if (one.run !== null && (one === shown || !one.record)) await options.onStored(one.run);
   const [regression, file] = [writtenFile(tracked, options), known?.file ?? null];
@@ -80,7 +81,14 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     file: file && near(file),
     regression: regression && near(regression),
     run: shown?.run ?? null,
-    replay: shown?.record ? replayOf(shown) : path ? replayLineOf(near(path)) : shown ? replayOf(shown) : null,
+    replay:
+      shown?.record && !isRace(shown)
+        ? replayOf(shown)
+        : path
+          ? replayLineOf(near(path))
+          : shown
+            ? replayOf(shown)
+            : null,
     shrunk: shown?.shrunk?.text ?? null,
     classic: classicOf(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),

@@ -288,9 +288,16 @@ const isCampaignShape = object({
 } satisfies Fields<Campaign>);
 
 const outcome = oneOf<Outcome>({ valid: true, invalid: true, unknown: true, crashed: true, idle: true });
-const cause = object({ checker: text, shape: text, because: text } satisfies Fields<Cause>);
+const cause = object({ checker: text, shape: text, because: text, race: optional(text) } satisfies Fields<Cause>);
 const texts = listOf(text);
-const circumstances = object({ before: texts, near: texts, races: texts, hints: texts, others: listOf(cause) });
+const circumstances = object({
+  before: texts,
+  near: texts,
+  races: texts,
+  hints: texts,
+  others: listOf(cause),
+  doubt: optional(text),
+});
 const isRecordShape = object({
   lane: oneOf({ simulated: true, real: true }),
   number: from0,

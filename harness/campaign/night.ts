@@ -145,7 +145,7 @@ export class NightOfCampaign {
       ...(problem === undefined ? [] : [`the bugs of earlier nights: ${problem}`]),
     ];
     return {
-      ...this.#verdicts(totals, bugs),
+      ...this.#verdicts(totals, bugs, records),
       totals,
       findings,
       causes,
@@ -182,9 +182,11 @@ export class NightOfCampaign {
     });
   }
 
-  #verdicts(totals: Totals, bugs: readonly Bug[]): Pick<NightResult, 'valid' | 'rest'> {
+  #verdicts(totals: Totals, bugs: readonly Bug[], records: readonly RunRecord[]): Pick<NightResult, 'valid' | 'rest'> {
     const ofBugs = verdictOnBugs(bugs, this.#options.regressions.unreadable);
-    const atBest = (verdict: Validity | 'crash') => (verdict === true ? ofBugs : verdict);
+    // Beside its accepted races, a run may have left another one undecided.
+    const best = ofBugs === true && records.some(({ circumstances }) => circumstances?.doubt) ? 'unknown' : ofBugs;
+    const atBest = (verdict: Validity | 'crash') => (verdict === true ? best : verdict);
     const isAccepted = !this.#hasLostRun && ofBugs !== false;
     const valid = atBest(verdictOf(totals));
     return { valid, rest: hasViolation(totals) && isAccepted ? atBest(verdictOfRest(totals)) : valid };

@@ -4,6 +4,7 @@
  */
 
 import { StartFailure } from '../core/errors.ts';
+import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { failsAs, failuresOf } from '../runner/failure.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
@@ -230,7 +231,7 @@ export class RealRuns {
     const { store, target } = this.#options;
     // Node.js warns of a signal with more than ten listeners.
     const signal = AbortSignal.any([this.#options.signal]);
-    const judged = await runner(plan, { store, signal, target, warn: warnByNode });
+    const judged = await runKeepingEpisodes(plan, { store, signal, target, warn: warnByNode }, runner);
     const result = keepOrDrop(isDrawn ? withAnyVictim(judged) : judged, { store });
     return { result: isCutShort(result) ? undefined : result, run: result.run };
   }

@@ -77,6 +77,8 @@ export interface Cause {
   /** The kind of the finding, as in `Failure`. */
   readonly shape: string;
   readonly because: string;
+  /** The identity of a race of requests. */
+  readonly race?: string;
 }
 
 /** Limited by the targets, situations and nemeses of a campaign, and not by the number of its runs. */

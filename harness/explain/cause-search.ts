@@ -31,8 +31,8 @@ import { observedCause } from './cause/observed.ts';
 import { replayedCause, toldFrom } from './cause/replayed.ts';
 import { type Cause, eventCount, failingTrace, MOST_EVENTS, provenCause, unprovenCause } from './cause/steps.ts';
 import { causeOfStory, storeCause } from './cause/stored-cause.ts';
+import { episodesCause } from './failed-episodes.ts';
 import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, untilViolation } from './first-replay.ts';
-import { realEpisodesCause } from './real-episodes.ts';
 import { storedFailure } from './stored-failure.ts';
 import { storyOf } from './story.ts';
 
@@ -110,7 +110,13 @@ const UNCONFIRMED =
 
 /** Shrinks and explains, and stores the reproduction and the cause in the folder of the run. */
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
-  if (search.plan.env !== DEFAULTS.env) return realEpisodesCause(search, context);
+  const failure = search.failure ?? storedFailure(search.run.results, search.checker);
+  // Campaigns and `harness shrink` make files that later have to show a repair.
+  const confirms = search.known === undefined && (search.shrinks ?? 'if-needed') !== 'if-needed';
+  if (search.plan.env !== DEFAULTS.env || failure?.race !== undefined)
+    return failure
+      ? episodesCause({ ...search, failure, confirms }, context)
+      : { shrunk: undefined, cause: undefined, doubt: undefined };
   const first = isBackend(search) ? await replayStored(search, context) : undefined;
   if (first === undefined) {
     if (!hasEpisodes(search.plan) || !failedIn(search.run.history().history)) return shrunkCause(search, context);

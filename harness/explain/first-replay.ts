@@ -7,7 +7,7 @@ import { isService } from '../../targets/target.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { type Failure, msOf } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureLike } from '../runner/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { cutAt, SLACK_MS } from '../search/passes/schedule.ts';
 import { costOf, costOfModules } from '../search/search.ts';
@@ -55,7 +55,7 @@ export async function firstReplay(
   const { history, eventsBefore, result } = replayed.traced;
   const modules = modulesIn(replayed.traced);
   const events = eventsBefore.get(history.find(({ type }) => type === 'invoke')?.index ?? 0) ?? 0;
-  const failure = failureOf(result.checkers, plan.reproduction.failure.checker) ?? plan.reproduction.failure;
+  const failure = failureLike(result.checkers, plan.reproduction.failure) ?? plan.reproduction.failure;
   return {
     ...replayed,
     plan: { ...plan, reproduction: { ...plan.reproduction, failure } },

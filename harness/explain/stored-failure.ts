@@ -1,23 +1,39 @@
 /** Reads from stored results how a run has failed, for runs that cannot be repeated to find out. */
 
+import { findingName } from '../../histories/finding.ts';
 import { openRun } from '../../histories/index.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf, placeOfFailure, racesIn } from '../runner/failure.ts';
 import type { Verdicts } from '../runner/result.ts';
 import { textOf } from './stored-verdicts.ts';
 
 /** The failure of the run, or else the one that its replay looked for. `checker` default: the first that found one. */
 export function storedFailure(results: Json | undefined, checker?: string): Failure | undefined {
-  const own = failureOf(storedViolations(results), checker);
+  const violations = storedViolations(results);
+  const own =
+    failureOf(violations, checker) ?? racesIn(violations).find((one, at) => findingName(one.checker, at) === checker);
   if (own !== undefined) return own;
   const replayed = objectOf(objectOf(objectOf(results).repeats).failure);
   const isComplete = [replayed.checker, replayed.shape, replayed.because].every((one) => typeof one === 'string');
   return isComplete && (checker ?? replayed.checker) === replayed.checker
     ? (replayed as unknown as Failure)
     : undefined;
+}
+
+/** The place by which the files of a failure are named. A race is given by its identity, or as the checker `serial:2`. */
+export function storedPlace(results: Json | undefined, { checker, race }: NamedFailure): number {
+  return placeOfFailure(
+    storedViolations(results),
+    race === undefined ? (storedFailure(results, checker) ?? {}) : { race },
+  );
+}
+
+export interface NamedFailure {
+  readonly checker?: string | undefined;
+  readonly race?: string | undefined;
 }
 
 export function storedViolations(results: Json | undefined): Verdicts {

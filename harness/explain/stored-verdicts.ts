@@ -4,7 +4,7 @@
  * too.
  */
 import type { Validity } from '../../checkers/checker.ts';
-import { type Finding, isFinding } from '../../histories/finding.ts';
+import { type Finding, findingName, isFinding } from '../../histories/finding.ts';
 import { isObject, type Json, type JsonObject, objectOf } from '../core/json.ts';
 
 export interface StoredVerdict {
@@ -28,6 +28,16 @@ export function storedVerdicts(results: Json | undefined): readonly StoredVerdic
   const rank = ({ valid }: StoredVerdict): number => (valid === false ? 0 : valid === 'unknown' ? 1 : 2);
   return verdicts.sort((a, b) => rank(a) - rank(b));
 }
+
+/** The same for reports: each further race is a verdict of its own, such as `serial:2`. */
+export const toldVerdicts = (results: Json | undefined): readonly StoredVerdict[] =>
+  storedVerdicts(results).flatMap((verdict) => [
+    verdict,
+    ...(verdict.finding?.others ?? []).map((finding, at) => {
+      const checker = findingName(verdict.checker, at + 1);
+      return { ...verdict, checker, because: finding.headline, finding, witness: undefined };
+    }),
+  ]);
 
 /** The verdict of the whole run; `none` if the run ended before it was judged. */
 export function storedVerdict(results: Json | undefined): Validity | 'none' {

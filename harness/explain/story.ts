@@ -24,7 +24,7 @@ import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
 import { foundIn } from './old-verdicts.ts';
 import { stallOf } from './stall.ts';
 import { type RunRecords, readRecords } from './stored-run.ts';
-import { type StoredVerdict, scalarOf, storedVerdict, storedVerdicts, textOf } from './stored-verdicts.ts';
+import { type StoredVerdict, scalarOf, storedVerdict, textOf, toldVerdicts } from './stored-verdicts.ts';
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
@@ -38,7 +38,7 @@ interface StoryOptions {
 
 /** Works with incomplete run directories: `missing` lists what could not be read. */
 export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
-  const verdicts = storedVerdicts(run.results);
+  const verdicts = toldVerdicts(run.results);
   const verdict = storedVerdict(run.results);
   const records = readRecords(run);
   const chosen = checker === undefined ? verdicts[0] : verdictBy(verdicts, checker, run);
@@ -99,6 +99,8 @@ export function explainViolation(
 
 export function otherViolations(others: readonly StoredVerdict[]): readonly string[] {
   if (others.length === 0) return [];
+  if (others.every(({ finding }) => finding?.race !== undefined))
+    return others.map(({ checker, because }) => `Also found, as ${checker}: ${because}`);
   return [`Other checkers found violations too: ${joinNames(others.map(({ checker }) => checker))}.`];
 }
 

@@ -3,6 +3,9 @@ import { count } from '../core/wording.ts';
 import type { Action, Interleaving } from '../explain/cause/services/interleaving.ts';
 import type { SourceLine } from '../explain/cause/services/source-lines.ts';
 
+/** `cut` counts the actions that have no room. */
+export type ShownInterleaving = Interleaving & { readonly cut?: number };
+
 export interface Grid {
   readonly introduction: string;
   /** `client 0`, or the name of a node for its work in the background. */
@@ -45,7 +48,7 @@ function columnName({ kind, client, node, isBackground }: Action): string | unde
 
 const rankOf = (name: string): number => (name === UNKNOWN ? 2 : Number(!name.startsWith('client ')));
 
-export function gridOf({ actions, omitted, others }: Interleaving): Grid {
+export function gridOf({ actions, omitted, others, cut }: ShownInterleaving): Grid {
   const names = actions.map(columnName);
   const columns = [...new Set(names.flatMap((name) => name ?? []))].sort((a, b) => rankOf(a) - rankOf(b));
   const places = names.map((name) => (name === undefined ? undefined : columns.indexOf(name)));
@@ -66,17 +69,20 @@ export function gridOf({ actions, omitted, others }: Interleaving): Grid {
       `${count(others.statements, 'statements')} of these requests, with fewer signs of a collision`,
     others?.requests && `${count(others.requests, 'requests')} beside these`,
     omitted && `${count(omitted, 'actions')}, from the background, from retries or from an earlier time`,
+    cut && `${count(cut, 'actions')} more, which --json has`,
   ].filter(Boolean);
   const abbreviated = abbreviator(actions.map(({ text }) => text));
+  const marked = (text: string, mark: Action['mark']): string => `${abbreviated(text)}${mark ? ` <- ${mark}` : ''}`;
+  const ofMarks = actions.some(({ mark }) => mark) ? ' "<-" marks the likely race.' : '';
   const kind = actions.some(({ statement }) => statement) ? 'statements' : 'messages';
   return {
-    introduction: `${INTRODUCTIONS[kind]}${lines.length === 0 ? '' : OF_LINES[kind]}${isLarge ? ' The same callers are not listed again.' : ''}`,
+    introduction: `${INTRODUCTIONS[kind]}${ofMarks}${lines.length === 0 ? '' : OF_LINES[kind]}${isLarge ? ' The same callers are not listed again.' : ''}`,
     columns,
-    rows: actions.map(({ timeMs, text, statement }, at) => ({
+    rows: actions.map(({ timeMs, text, statement, mark }, at) => ({
       time: (timeMs / 1000).toFixed(4),
       column: places[at],
-      text: abbreviated(text),
-      statement: statement && { result: abbreviated(statement.result), state: statement.state },
+      text: marked(text, mark),
+      statement: statement && { result: statement.result && marked(statement.result, mark), state: statement.state },
       open: openAt(at),
       source: (sources[at] ?? [])
         .map((line, at, all) => `${fileText(line, all[at - 1], folder)}:${line.line}`)

@@ -6,6 +6,8 @@
 import { dirname, relative } from 'node:path';
 import type { Verdict } from '../../checkers/checker.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
+import { findingName } from '../../histories/finding.ts';
+import { reproductionPath } from '../../histories/runs/opened-run.ts';
 import { DEFAULT_STORE } from '../../histories/store.ts';
 import { stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Json, objectOf } from '../core/json.ts';
@@ -13,10 +15,11 @@ import { otherOptions } from '../core/options.ts';
 import { count, counter, duration, milliseconds, number, printable, shellWord, speed } from '../core/wording.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { NetCounts } from '../environments/maelstrom/net.ts';
-import { episodeLines } from '../episodes/verdict.ts';
+import { episodeLines, isComplete } from '../episodes/verdict.ts';
 import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
+import { racesIn } from '../runner/failure.ts';
 import { figuresIn } from '../runner/limits.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import type { DeploymentStep } from '../runner/run-options.ts';
@@ -78,6 +81,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
       result.steps === undefined ? undefined : labelled('Deployment', stepsOf(result.steps), canvas),
       result.run === null ? undefined : labelledPath('Stored', result.run, canvas),
       hasReport ? labelled('Report', 'report.html in the same directory', canvas) : undefined,
+      ...raceLines(result, canvas),
       bugHint(result, canvas),
       harder === undefined ? undefined : labelledCommand('Search more', harder, canvas),
       labelledCommand('Replay', result.replay, canvas),
@@ -143,6 +147,31 @@ function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas
   );
 }
 
+/** What to do with each race. A reproduction with one race is that file already. */
+function raceLines({ run, checkers, plan }: TestResult, canvas: Canvas): readonly string[] {
+  const races = racesIn(checkers);
+  if (run === null || races.length <= Number(plan.reproduction !== undefined)) return [];
+  return [
+    ...races.flatMap(({ checker }, place) => [
+      labelledPath(`Race ${place + 1}`, reproductionPath(run, place), canvas),
+      ...(place === 0
+        ? []
+        : [labelledCommand('  Explain', `${inspectLine(run)} --checker ${findingName(checker, place)}`, canvas)]),
+    ]),
+    labelled('', 'harness replay FILE tests a repair; harness accept FILE lets campaigns pass with that race', canvas),
+  ];
+}
+
+/** A run with episodes says nothing about the groups that it has not tried. */
+function shareText({ valid, tested }: TestResult): string {
+  const tried = tested?.episodes;
+  if (valid !== true || tried === undefined) return '';
+  const begun = tried.groups.filter((group) => group.tried > 0);
+  const complete = begun.filter((group) => isComplete(group, tried));
+  const all = count(tried.groups.length + tried.groupsLeft, 'groups');
+  return `; ${number(begun.length)} of ${all} of requests tried, ${number(complete.length)} completely`;
+}
+
 /** A planted bug shows only in some runs. */
 function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefined {
   if (valid !== true || plan.bug === null || plan.reproduction !== undefined) return undefined;
@@ -165,7 +194,10 @@ function headline(result: TestResult, canvas: Canvas): string {
     : plan.failFast && stepsIn(plan.nemesis) === undefined && virtualMs < limitMs && plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
-  return lines(paragraph(`${verdict}${early}`, canvas.width), paragraph(planText(plan), canvas.width));
+  return lines(
+    paragraph(`${verdict}${shareText(result)}${early}`, canvas.width),
+    paragraph(planText(plan), canvas.width),
+  );
 }
 
 export const planText = (plan: TestPlan, seeds?: string): string => [plan.target, ...planParts(plan, seeds)].join(', ');

@@ -4,7 +4,7 @@ import { levelSentences } from '../../checkers/isolation/index.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
 import { valueText } from '../../checkers/models/texts.ts';
 import { isTimed } from '../../checkers/violation.ts';
-import type { Finding, FindingOperation } from '../../histories/finding.ts';
+import { type Finding, type FindingOperation, findingName } from '../../histories/finding.ts';
 import { clockOf } from '../core/time.ts';
 import { count, printable } from '../core/wording.ts';
 import { operationText, sentencesOf } from '../explain/violation.ts';
@@ -16,13 +16,23 @@ const MAX_SHOWN = 12;
 /** One block of text per checker that is not valid, violations first. */
 export function problems(verdicts: Verdicts, canvas: Canvas): string[] {
   const told = new Set<string>();
-  return notValid(verdicts).map(([checker, verdict]) => {
-    const title = `${verdictWord(verdict.valid, canvas.style)}  ${canvas.style.bold(checker)}`;
+  return notValid(verdicts).flatMap(([checker, verdict]) => {
+    const others = (verdict.valid === false && verdict.finding?.others) || [];
+    const titleOf = (place: number): string => {
+      const which = others.length === 0 ? '' : `, race ${place + 1} of ${others.length + 1}`;
+      return `${verdictWord(verdict.valid, canvas.style)}  ${canvas.style.bold(findingName(checker, place))}${which}`;
+    };
     const levels = verdict.valid === false ? levelSentences(verdict) : [];
     const reason = reasonLines(verdict, canvas, 2, told);
     // Several checkers can find the same operations.
     if (verdict.valid === false) for (const text of verdict.finding?.extent?.sentences ?? []) told.add(text);
-    return [title, ...reason, ...levels.map((text) => paragraph(text, canvas.width, 2))].join('\n');
+    return [
+      [titleOf(0), ...reason, ...levels.map((text) => paragraph(text, canvas.width, 2))],
+      ...others.map((finding, at) => [
+        titleOf(at + 1),
+        ...reasonLines({ because: finding.headline, finding }, canvas, 2),
+      ]),
+    ].map((lines) => lines.join('\n'));
   });
 }
 

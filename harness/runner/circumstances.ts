@@ -1,5 +1,5 @@
 /** What an invalid run shows around its violation. A campaign compares these before it has shrunk anything. */
-import { failedIn } from '../../histories/episodes.ts';
+import { comparedIn, failedIn } from '../../histories/episodes.ts';
 import { type Fault, faultsIn } from '../../histories/faults.ts';
 import { isFinding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
@@ -19,6 +19,8 @@ export interface Circumstances {
   readonly hints: readonly string[];
   /** The violations that further checkers have found. */
   readonly others: readonly Failure[];
+  /** Why the run would be unknown without its races, as a clause. */
+  readonly doubt?: string;
 }
 
 /** These describe the first violation. */
@@ -32,6 +34,7 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
   const culprit = operations.findLast(({ role }) => role === 'culprit');
   const tookNs = culprit?.toNs === undefined ? 0 : culprit.toNs - culprit.fromNs;
+  const { decides, doubt } = comparedIn(history) ?? {};
   return {
     before: since(0),
     near: since(times.length > 0 ? Math.min(...times) : 0),
@@ -42,6 +45,7 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
       ...(culprit ? [`by ${history[culprit.id]?.f}`, `took 1e${String(Math.round(tookNs)).length} ns`] : []),
     ],
     others: failuresOf(checkers).slice(1),
+    ...(decides && doubt !== undefined && { doubt }),
   };
 }
 

@@ -5,7 +5,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
-import { kindNamed, UNNAMED_KIND } from '../../histories/finding.ts';
+import { type Finding, kindNamed, UNNAMED_KIND, withOthers } from '../../histories/finding.ts';
 import { objectOf } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
 import { printable } from '../core/wording.ts';
@@ -18,22 +18,46 @@ import { notValid, type Verdicts } from './result.ts';
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {
   for (const [checker, verdict] of notValid(checkers)) {
     if (verdict.valid !== false || (requestedChecker !== undefined && checker !== requestedChecker)) continue;
-    return { checker, shape: verdict.finding?.kind ?? UNNAMED_KIND, because: verdict.because };
+    return failureFrom(checker, verdict.finding, verdict.because);
   }
   return undefined;
 }
 
-/** The failure of each checker, and then the other errors that nodes have reported. Each symptom comes once. */
+export function failureFrom(checker: string, finding: Finding | undefined, because: string): Failure {
+  const { kind: shape = UNNAMED_KIND, race } = finding ?? {};
+  return { checker, shape, because, ...(race !== undefined && { race }) };
+}
+
+/** The finding of this race, or else the first one of its checker. */
+export function findingOf(checkers: Verdicts, { checker, race }: Failure): Finding | undefined {
+  const verdict = checkers[checker];
+  const all = withOthers(verdict?.valid === false ? verdict.finding : undefined);
+  return all.find((one) => one.race === race) ?? all[0];
+}
+
+/** How a run tells the failure of an earlier one: as the same race, or else as the first failure of that checker. */
+export const failureLike = (checkers: Verdicts, { checker, race }: Failure): Failure | undefined =>
+  racesIn(checkers).find((one) => one.race === race) ?? failureOf(checkers, checker);
+
+/** Each distinct race of requests that has made the run invalid. */
+export const racesIn = (checkers: Verdicts): readonly Failure[] =>
+  failuresOf(checkers).filter(({ race }) => race !== undefined);
+
+/** The failure of each checker, and then the other races, and errors of nodes. Each symptom comes once. */
 export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const first = Object.keys(checkers).flatMap((checker) => failureOf(checkers, checker) ?? []);
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
-  const alike = groupedBy([...first, ...later], (one) => JSON.stringify([one.checker, one.shape, errorSiteOf(one)]));
+  const alike = groupedBy([...first, ...later], (one) =>
+    JSON.stringify([one.checker, one.shape, one.race, errorSiteOf(one)]),
+  );
   return [...alike.values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** A later invariant is left out, because it mostly follows from the first one. */
 function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined): readonly Failure[] {
-  if (verdict?.valid !== false || !Array.isArray(verdict.witness)) return [];
+  if (verdict?.valid !== false) return [];
+  if (!Array.isArray(verdict.witness))
+    return (verdict.finding?.others ?? []).map((one) => failureFrom(checker, one, one.headline));
   return verdict.witness
     .slice(1)
     .map(objectOf)
@@ -45,7 +69,7 @@ function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined
 }
 
 export function failsAs(checkers: Verdicts, failure: Failure): boolean {
-  const found = failureOf(checkers, failure.checker);
+  const found = failureLike(checkers, failure);
   if (found === undefined) return false;
   const verdict = checkers[failure.checker];
   // The finding shows the key that went wrong first. The failure may be that of another key.
@@ -73,6 +97,16 @@ export function preciseKindOf(failure: Failure): string | undefined {
 }
 
 export function isSameFailure(one: Failure, other: Failure): boolean {
+  if (one.race !== undefined && other.race !== undefined) return one.race === other.race;
   const kinds = [one, other].map(preciseKindOf);
   return one.checker === other.checker && (kinds[0] === kinds[1] || kinds.includes(undefined));
 }
+
+/** The place of a race among those of its run, by which its files are named. 0 for any other failure. */
+export const placeOfFailure = (checkers: Verdicts, { race }: Pick<Failure, 'race'>): number =>
+  race === undefined
+    ? 0
+    : Math.max(
+        0,
+        racesIn(checkers).findIndex((one) => one.race === race),
+      );

@@ -4,7 +4,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
-import { failedIn, type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
+import { type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
@@ -43,7 +43,7 @@ export interface Tested {
   readonly answers?: { readonly [request: string]: { readonly [form: string]: number } };
   /** The calls to stand-ins, by their name and what became of them, such as `took effect`. */
   readonly calls?: { readonly [name: string]: { readonly [outcome: string]: number } };
-  /** For a run with episodes that have found no violation: the orders and kills that it has tried. */
+  /** For a run with episodes: the orders and kills that it has tried. */
   readonly episodes?: TriedEpisodes;
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
@@ -89,7 +89,7 @@ interface Observed {
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
   const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
   const faults = injectedFaults(history, test.nemeses);
-  const [served, episodes] = [servedIn(verdicts), failedIn(history) ? undefined : triedIn(history)];
+  const [served, episodes] = [servedIn(verdicts), triedIn(history)];
   const isBlind =
     leaderChanges === undefined &&
     Object.keys(faults).some(

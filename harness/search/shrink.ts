@@ -228,9 +228,8 @@ function finalPlan({ best, result, reproduction }: Search): ReproductionPlan {
 export function toReproductionPlan(context: Targeted, history: readonly Op[], failure: Failure): ReproductionPlan {
   const { episodes: _, ...plan } = context.plan;
   const nodes = nodeNames(plan);
-  const failed = failedEpisodesIn(history);
-  if (failed !== undefined)
-    return ofEpisodes({ ...context, plan }, failed, { failure, atMs: msOf(history[0]?.time ?? 0) });
+  const failed = failedEpisodesIn(history, failure);
+  if (failed !== undefined) return ofEpisodes(context, failed, { failure, atMs: msOf(history[0]?.time ?? 0) });
   const healing = healingTime(history);
   // Clients that followers refused at the end have moved, and their answers name the node.
   const moved = new Map(
@@ -262,7 +261,7 @@ function ofEpisodes(
   { invocations, episodes }: FailedEpisodes,
   { failure, atMs }: { readonly failure: Failure; readonly atMs: number },
 ): ReproductionPlan {
-  const { plan } = context;
+  const { episodes: _, ...plan } = context.plan;
   const threads = plan.reproduction === undefined ? plan.concurrency : threadCount(plan.reproduction);
   const operations = invocations
     .flatMap((op) => toOperation(op, (client) => contactOf(context, client)))

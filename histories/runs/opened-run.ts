@@ -229,6 +229,12 @@ function readPlan(path: string, isAnyVersion: boolean): JsonObject | undefined {
 /** The name of a reproduction in a run directory. */
 export const reproductionFile = 'reproduction.json';
 
+/** The second race of a run has the place 1, and the files `reproduction-2.json` and `cause-2.json`. */
+const numbered = (file: string, place: number): string => (place === 0 ? file : file.replace('.', `-${place + 1}.`));
+
+export const reproductionPath = (run: string, place: number): string => join(run, numbered(reproductionFile, place));
+export const causePath = (run: string, place: number): string => join(run, numbered(causeFile, place));
+
 /**
  * Opens a reproduction: a plan that includes its operations and faults. Returns undefined if the reference is a
  * directory or the name of a run. Only checks the version; harness/plan/reproduction checks the content.

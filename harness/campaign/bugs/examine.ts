@@ -4,17 +4,18 @@ import { UserError } from '../../core/errors.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
 import { hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
+import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import { failuresOf } from '../../runner/failure.ts';
-import { runTest, tryRun } from '../../runner/run.ts';
+import { tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { discard } from '../../search/kept-runs.ts';
 import type { ShrinkProgress } from '../../search/shrink.ts';
 import { hasFewFaults, type Identity, isSameSymptom, leadingFailure, needsIn, symptomOf } from './identity.ts';
 import { narrowedNeeds } from './narrow.ts';
-import { isSimulated, type Sighting } from './sighting.ts';
+import { isRace, isSimulated, type Sighting } from './sighting.ts';
 
 export interface Storing {
   readonly store: string;
@@ -50,7 +51,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const known = proves && plan.reproduction && { ...plan, reproduction: { ...plan.reproduction, failure } };
     const stored = ofShard === undefined ? undefined : storedReproduction(run, target.file && target);
-    const kept = stored?.reproduction.failure.checker === failure.checker ? stored : undefined;
+    const kept = stored?.reproduction.failure.checker === failure.checker && !isRace(sighting) ? stored : undefined;
     const search = {
       run,
       plan,
@@ -66,8 +67,10 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       ? undefined
       : await searchCause(search, { signal, warn, showProgress: () => ({ update, end() {} }) });
     const { shrunk, doubt } = found ?? {};
-    if (shrunk === undefined && doubt !== undefined && !isSimulated(plan)) warn(doubt);
-    const smallest = kept ?? shrunk?.plan ?? known;
+    if (doubt !== undefined && (isRace(sighting) || (shrunk === undefined && !isSimulated(plan)))) warn(doubt);
+    // The file of a known race stays as it is, although each replay has other objects.
+    const smallest =
+      kept ?? (isRace(sighting) && known?.episodes === undefined ? known : undefined) ?? shrunk?.plan ?? known;
     const hasSlipped = !isSameSymptom(symptomOf(failure), symptomOf(smallest?.reproduction.failure ?? failure));
     if (hasSlipped && sighting.isBehindAccepted) return spent;
     sighting.shrunk = smallest && {
@@ -86,7 +89,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
 /** A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. */
 export async function storedRun(plan: TestPlan, { store, signal, warn }: Storing): Promise<string | null> {
   try {
-    const result = await runTest(plan, { store, signal, warn });
+    const result = await runKeepingEpisodes(plan, { store, signal, warn });
     if (result.valid === false) return result.run;
     discard(result, { store, warn });
   } catch (error) {
@@ -98,7 +101,8 @@ export async function storedRun(plan: TestPlan, { store, signal, warn }: Storing
 
 async function identify(plan: ReproductionPlan, trying: Trying): Promise<Identity> {
   const { failure } = plan.reproduction;
-  if (!isSimulated(plan)) return { ...symptomOf(failure), needs: needsIn(plan.reproduction), isShrunk: true };
+  if (!isSimulated(plan) || failure.race !== undefined)
+    return { ...symptomOf(failure), needs: needsIn(plan.reproduction), isShrunk: true };
   const { checkers = {} } = (await tryRun(plan, trying)) ?? {};
   return {
     ...symptomOf(leadingFailure(failuresOf(checkers)) ?? failure),

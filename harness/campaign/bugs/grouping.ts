@@ -6,6 +6,7 @@ import { DELAY, includeAll, POWER, withRestarts } from '../../../nemesis/fault-c
 import { isService } from '../../../targets/target.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import {
+  type ChosenSettings,
   hasFewFaults,
   type Identity,
   identityKey,
@@ -13,10 +14,11 @@ import {
   needsOf,
   symptomKey,
   symptomOf,
+  systemOf,
   withoutLines,
 } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { type ChosenSettings, isSimulated, type Sighting, systemOf } from './sighting.ts';
+import { isSimulated, type Sighting } from './sighting.ts';
 
 export interface Group {
   readonly system: string;
@@ -62,6 +64,7 @@ function identityOf({ proves, shrunk, failure, circumstances, plan }: Sighting):
   if (proves !== undefined && (proves.identity.isShrunk || shrunk === undefined))
     return { ...proves.identity, ...symptomOf(failure) };
   if (shrunk !== undefined) return shrunk.identity;
+  if (failure.race !== undefined) return { ...symptomOf(failure), isShrunk: false };
   const needs = circumstances && needsOf(circumstances[isSimulated(plan) ? 'before' : 'near'], circumstances.races);
   return { ...symptomOf(failure), ...(needs && { needs }), isShrunk: false };
 }
@@ -69,6 +72,7 @@ function identityOf({ proves, shrunk, failure, circumstances, plan }: Sighting):
 function explains(group: Group, sighting: Sighting, identity: Identity, accepted: readonly string[]): boolean {
   const { plan, isExamined, circumstances } = sighting;
   const key = symptomKey(identity);
+  if ((identity.race ?? group.identity.race) !== undefined) return key === symptomKey(group.identity);
   // The cause of these is known.
   if (plan.bug !== null && key === symptomKey(group.identity)) return true;
   // Only in a simulated protocol does a kill lose un-synced writes, too. Elsewhere a missing sync is a bug of its own.
@@ -138,6 +142,7 @@ const MATCHES: readonly ((bug: KnownBug, group: Group) => boolean)[] = [
   (bug, group) => identityKey(withoutLines(bug.identity)) === identityKey(withoutLines(group.identity)),
   ({ identity: earlier, plan: own }, { identity: now, members: [{ plan }] }) => {
     if (!isSameSymptom(earlier, now)) return false;
+    if (now.race !== undefined) return earlier.needs !== undefined && earlier.needs.join() === now.needs?.join();
     if (earlier.needs === undefined || now.needs === undefined) return true;
     const isRough = !earlier.isShrunk && !(own?.reproduction && hasFewFaults(own.reproduction));
     return (

@@ -2,16 +2,19 @@
  * Decides what makes two failures one bug: the same symptom, and the same needs. It does so for simulated runs, real runs and
  * races of requests. Two mistakes that break the same rule after the same classes of faults have one identity.
  */
+
 import { createHash } from 'node:crypto';
 import { GENERAL_KIND } from '../../../checkers/kinds.ts';
 import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
 import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
+import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
 import {
   countsAsFault,
   type Failure,
   type MessageEvent,
   type Reproduction,
 } from '../../plan/reproduction/reproduction.ts';
+import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { racesOf } from '../../runner/circumstances.ts';
 import { errorSiteOf } from '../../runner/error-site.ts';
 import { preciseKindOf } from '../../runner/failure.ts';
@@ -22,6 +25,8 @@ export interface Symptom {
   readonly kind: string;
   /** The error of a node and its place: `TypeError: no entry # (log.mjs:12, node.mjs:80)`. */
   readonly site?: string;
+  /** The identity of a race that no serial order explains. It names the requests, so the needs add nothing to it. */
+  readonly race?: string;
 }
 
 export interface Identity extends Symptom {
@@ -32,8 +37,9 @@ export interface Identity extends Symptom {
 }
 
 export function symptomOf(failure: Failure): Symptom {
-  const { checker } = failure;
+  const { checker, race } = failure;
   const kind = preciseKindOf(failure) ?? (checker === 'linearizable' ? GENERAL_KIND : UNNAMED_KIND);
+  if (race !== undefined) return { checker, kind, race };
   const { error, frames = [] } = errorSiteOf(failure) ?? {};
   if (error === undefined) return { checker, kind };
   return { checker, kind, site: frames.length === 0 ? error : `${error} (${frames.join(', ')})` };
@@ -42,22 +48,26 @@ export function symptomOf(failure: Failure): Symptom {
 /** If a node lacks a write, chance decides whether a read or an update notices it first. */
 const MISSED_WRITE = ['stale-read', 'lost-update', GENERAL_KIND];
 
-export function symptomKey({ checker, kind, site }: Symptom): string {
+export function symptomKey({ checker, kind, site, race }: Symptom): string {
   return JSON.stringify([
     checker,
     checker === 'linearizable' && MISSED_WRITE.includes(kind) ? GENERAL_KIND : kind,
-    site,
+    race ?? site,
   ]);
 }
 
-export const identityKey = (identity: Identity): string => `${symptomKey(identity)} ${identity.needs?.join()}`;
+export const identityKey = (identity: Identity): string =>
+  identity.race === undefined ? `${symptomKey(identity)} ${identity.needs?.join()}` : symptomKey(identity);
 
 /** For comparisons between nights, because each edit of a file moves its lines. */
 export const withoutLines = <T extends Symptom>(symptom: T): T =>
   symptom.site === undefined ? symptom : { ...symptom, site: symptom.site.replaceAll(/:\d+/g, '') };
 
-export const isSameSymptom = (earlier: Symptom, now: Symptom): boolean =>
-  symptomKey(withoutLines(earlier)) === symptomKey(withoutLines(now));
+/** A race of 0.3.0 has no identity, so any race may be it. */
+export function isSameSymptom(earlier: Symptom, now: Symptom): boolean {
+  const { race: _, ...anyRace } = now;
+  return symptomKey(withoutLines(earlier)) === symptomKey(withoutLines(earlier.race === undefined ? anyRace : now));
+}
 
 /** If a shrunk run breaks several rules, what the nodes report is nearer to the mistake than what clients see. */
 export function leadingFailure(failures: readonly Failure[]): Failure | undefined {
@@ -89,4 +99,20 @@ export function nameOf(target: string, system: string, identity: Identity): stri
     .update(`${system} ${identityKey(identity)}`)
     .digest('hex');
   return `${kindNamed(`${target} ${identity.kind}`.slice(0, 60))}-${hash.slice(0, 6)}`;
+}
+
+/** The entries of a campaign. */
+export type ChosenSettings = readonly { readonly target: string; readonly settings: object | null }[];
+
+/**
+ * Failures of different systems are never one bug. Settings count if the user has chosen them, because a stale read that
+ * is accepted for a weak mode must not hide one in a strong mode.
+ */
+export function systemOf(plan: TestPlan, entries: ChosenSettings): string {
+  const own = entries.filter(({ target }) => target === targetNameIn(plan));
+  const chosen = new Set(own.flatMap(({ settings }) => Object.keys(settings ?? {})));
+  const settings = Object.entries(targetIn(plan).settings)
+    .filter(([name, { fallback }]) => chosen.has(name) && plan.settings[name] !== fallback)
+    .map(([name]) => [name, plan.settings[name]]);
+  return JSON.stringify([targetNameIn(plan).replace(/^\.\//, ''), plan.env === DEFAULTS.env, plan.bug, settings]);
 }

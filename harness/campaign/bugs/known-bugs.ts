@@ -15,7 +15,7 @@ import type { Entry } from '../entry.ts';
 import { testsSystemOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
 import type { Regressions } from './bug-file.ts';
-import { nameOf, needsIn, symptomOf } from './identity.ts';
+import { type ChosenSettings, nameOf, needsIn, symptomOf, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
 
 export interface KnownBug extends StoredFinding {
@@ -61,7 +61,11 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     try {
       const bug = knownFrom(row, scope);
       // A file of an earlier release has no name of its own, but the same events as its row.
-      if (bug !== undefined && !known.some((other) => hasSameEvents(bug, other))) known.push(bug);
+      if (
+        bug !== undefined &&
+        !known.some((other) => hasSameEvents(bug, other) || isSameRace(bug, other, scope.entries))
+      )
+        known.push(bug);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
@@ -76,6 +80,12 @@ const REMEMBERED = 10;
 /** The others are neither replayed nor listed, but they are recognized if they return. */
 export const isOpen = ({ file, latest }: Pick<KnownBug, 'file' | 'latest'>): boolean =>
   file !== null || latest === undefined || (!latest.isRepaired && latest.nightsUnseen < REMEMBERED);
+
+/** The file of a race may come from `harness test`, and have another name than a campaign has given. */
+export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entries: ChosenSettings): boolean {
+  if (identity.race === undefined || identity.race !== other.identity.race || !plan || !other.plan) return false;
+  return systemOf(plan, entries) === systemOf(other.plan, entries);
+}
 
 function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
   const eventsOf = ({ seed, settings, reproduction }: TestPlan): string =>

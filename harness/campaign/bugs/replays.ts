@@ -2,10 +2,13 @@
  * Replays a known bug. Random runs may miss a bug for many nights, so only its own run can show a repair. Each invalid run on
  * the way becomes a sighting, because it may belong to another bug.
  */
+
 import { openRun } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { targetNamed } from '../../definitions/names.ts';
+import { isComplete } from '../../episodes/verdict.ts';
+import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { storedCircumstances, storedViolations } from '../../explain/stored-failure.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
@@ -14,7 +17,7 @@ import { circumstancesOf } from '../../runner/circumstances.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
-import { runTest, tryRun } from '../../runner/run.ts';
+import { tryRun } from '../../runner/run.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { exactDoubt, INTERRUPTED, type NearbyOptions, searchNearby, searchOtherSeeds } from '../../search/nearby.ts';
 import type { FailedReplay } from '../failed-replays.ts';
@@ -48,14 +51,18 @@ export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<
   let ending: Omit<Replayed, 'sightings'>;
   try {
     if (plan === undefined) throw new UserError('its run is no longer stored');
-    ending = await (isSimulated(plan) ? simulate : repeat)({ ...bug, plan }, invalid, options);
+    ending = await (isSimulated(plan) ? simulate : plan.reproduction?.failure.race === undefined ? repeat : replayRace)(
+      { ...bug, plan },
+      invalid,
+      options,
+    );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     ending = { tries: 0, doubt: `It could not be replayed: ${error.message}`, isJudged: false };
   }
   const sightings: Sighting[] = [];
   for (const result of invalid) {
-    const run = isSimulated(result.plan) ? await storedRun(result.plan, options) : result.run;
+    const run = result.run ?? (await storedRun(result.plan, options));
     sightings.push(sightingOf({ ...result, run }, bug));
   }
   return { ...ending, sightings };
@@ -82,7 +89,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   const failure = own ?? failuresOf(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
   const others = failuresOf(checkers).filter(
-    ({ checker, because }) => checker !== failure.checker || because !== failure.because,
+    ({ checker, because, race }) => checker !== failure.checker || because !== failure.because || race !== failure.race,
   );
   const circumstances = { ...(storedCircumstances(run) ?? circumstancesOf(checkers, [])), others };
   return { plan, run, failure, circumstances, replayOf: bug, proves: own && bug };
@@ -92,26 +99,39 @@ async function repeat(bug: Replayable, invalid: TestResult[], options: ReplayOpt
   const { store, signal, warn, tries: wanted = REAL_TRIES } = options;
   let [tries, doubt] = [0, ''];
   for (let attempt = 0; attempt < wanted && !signal.aborted; attempt++) {
-    const result = withAnyVictim(await runTest(bug.plan, { store, signal, warn }));
+    const result = withAnyVictim(await runKeepingEpisodes(bug.plan, { store, signal, warn }));
     if (result.valid === false) invalid.push(result);
     else discard(result, options);
     if (result.valid === 'unknown') doubt = unknownBecause(result) ?? '';
     else tries++;
     if (failuresOf(result.checkers).some((one) => isSameSymptom(bug.identity, symptomOf(one)))) break;
   }
-  const hidden = `${invalid.length} of its tries failed in another way, which may hide it.`;
+  const hiding = invalid.filter((result) => !hasOnlyOtherRaces(result, bug));
+  const hidden = `${hiding.length} of its tries failed in another way, which may hide it.`;
   return {
     tries,
-    doubt: invalid.length > 0 ? hidden : tries > 0 ? REAL_DOUBT : doubt || INTERRUPTED,
-    isJudged: tries > (mayStayHidden(bug) ? 0 : invalid.length),
+    doubt: hiding.length > 0 ? hidden : tries > 0 ? REAL_DOUBT : doubt || INTERRUPTED,
+    isJudged: tries > (mayStayHidden(bug) ? 0 : hiding.length),
   };
 }
+
+/** The gate orders the statements of real processes, too. So all orders of a race can show its repair. */
+async function replayRace(bug: Replayable, invalid: TestResult[], options: ReplayOptions) {
+  const first = await repeat(bug, invalid, { ...options, tries: options.tries ?? 1 });
+  if (options.isExact || !invalid.every((result) => hasOnlyOtherRaces(result, bug))) return first;
+  const all = await simulate(bug, invalid, options);
+  return { ...all, tries: first.tries + all.tries };
+}
+
+/** A run goes on after a race, so that one hides no other. */
+const hasOnlyOtherRaces = ({ checkers }: TestResult, { identity }: KnownBug): boolean =>
+  identity.race !== undefined && failuresOf(checkers).every(({ race }) => race !== undefined && race !== identity.race);
 
 /** Otherwise the acceptance of another bug, which fails earlier in the same run, would make the night green. */
 const mayStayHidden = ({ accepted }: Replayable): boolean => accepted !== null;
 
 const unknownBecause = (result: TestResult): string | undefined =>
-  notValid(withAnyVictim(result).checkers)[0]?.[1].because;
+  notValid(withAnyVictim(result).checkers).find(([, { valid }]) => valid === 'unknown')?.[1].because;
 
 async function simulate(
   bug: Replayable,
@@ -135,8 +155,8 @@ async function simulate(
     },
   });
   if (result === undefined) return { tries: 0, doubt: INTERRUPTED, isJudged: false };
-  if (result.valid === false) {
-    invalid.push(result);
+  if (result.valid === false) invalid.push(result);
+  if (result.valid === false && (isExact || !hasOnlyOtherRaces(result, bug))) {
     return { tries: 1, doubt: 'Its run now fails in another way, which may hide it.', isJudged: mayStayHidden(bug) };
   }
   const exact = exactDoubt(result) ?? unknownBecause(result);
@@ -146,7 +166,12 @@ async function simulate(
     ? searchOtherSeeds(plan, failure, search)
     : searchNearby({ ...plan, reproduction }, { result, history }, search));
   const doubt = searched.doubt ?? (passing === undefined ? unknownBecause(result) : undefined);
-  const hidden = searched.found && 'Another order of its statements fails in another way.';
+  const { episodes } = nearby;
+  const isRuledOut =
+    episodes?.groupsLeft === 0 &&
+    episodes.groups.every((group) => isComplete(group, episodes)) &&
+    invalid.every((one) => hasOnlyOtherRaces(one, bug));
+  const hidden = searched.found && !isRuledOut ? 'Another order of its statements fails in another way.' : undefined;
   return {
     tries: 1 + nearby.schedules + nearby.seeds,
     doubt: doubt ?? hidden,

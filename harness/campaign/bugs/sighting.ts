@@ -3,7 +3,6 @@
 import type { Versions } from '../../core/versions.ts';
 import { DEFAULTS, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
-import { targetIn, targetNameIn } from '../../plan/test.ts';
 import type { Circumstances } from '../../runner/circumstances.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
@@ -50,20 +49,6 @@ export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]
   });
 }
 
+export const isRace = ({ failure }: Sighting): boolean => failure.race !== undefined;
+
 export const isSimulated = ({ env }: TestPlan): boolean => env === DEFAULTS.env;
-
-/** The entries of a campaign. */
-export type ChosenSettings = readonly { readonly target: string; readonly settings: object | null }[];
-
-/**
- * Failures of different systems are never one bug. Settings count if the user has chosen them, because a stale read that
- * is accepted for a weak mode must not hide one in a strong mode.
- */
-export function systemOf(plan: TestPlan, entries: ChosenSettings): string {
-  const own = entries.filter(({ target }) => target === targetNameIn(plan));
-  const chosen = new Set(own.flatMap(({ settings }) => Object.keys(settings ?? {})));
-  const settings = Object.entries(targetIn(plan).settings)
-    .filter(([name, { fallback }]) => chosen.has(name) && plan.settings[name] !== fallback)
-    .map(([name]) => [name, plan.settings[name]]);
-  return JSON.stringify([targetNameIn(plan).replace(/^\.\//, ''), isSimulated(plan), plan.bug, settings]);
-}

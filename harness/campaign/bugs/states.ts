@@ -5,10 +5,10 @@ import { targetNameIn } from '../../plan/test.ts';
 import { type Bug, type BugState, type Night, STATES } from './bug.ts';
 import { freeName } from './bug-file.ts';
 import { type Group, knownBugsOf } from './grouping.ts';
-import { isSameSymptom, nameOf, symptomOf } from './identity.ts';
+import { type ChosenSettings, isSameSymptom, nameOf, symptomOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import type { Replayed } from './replays.ts';
-import { type ChosenSettings, isSimulated } from './sighting.ts';
+import { isSimulated } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { shownOf } from './triage.ts';
 
@@ -88,6 +88,7 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
 function whyNotAccepted({ members, identity }: Group, known: KnownBug): string | undefined {
   if (known.accepted === known.latest?.outdatedReason)
     return 'The reason in its file is from before its repair. To accept it again, give another reason.';
+  if (identity.race !== undefined && identity.race === known.identity.race) return undefined;
   // Another schedule of its events may have hit another bug.
   const isProven = members.some(
     ({ proves, plan, shrunk }) =>

@@ -17,10 +17,11 @@ const isFinding = object({
     checker: text,
     kind: text,
     site: optional(text),
+    race: optional(text),
     needs: optional(listOf(text)),
     isShrunk: (value) => typeof value === 'boolean',
   }),
-  failure: object({ checker: text, shape: text, because: text }),
+  failure: object({ checker: text, shape: text, because: text, race: optional(text) }),
   firstNight: night,
   nightBefore: night,
 });

@@ -8,9 +8,10 @@ import { eventCount } from '../../explain/cause/steps.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { type ExamineOptions, examine } from './examine.ts';
 import { distance, featuresOf, type Group, groupsOf, knownBugsOf } from './grouping.ts';
+import type { ChosenSettings } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { narrow } from './narrow.ts';
-import { type ChosenSettings, isSimulated, type Sighting } from './sighting.ts';
+import { isRace, isSimulated, type Sighting } from './sighting.ts';
 
 export interface TriageOptions extends ExamineOptions {
   readonly entries: ChosenSettings;
@@ -31,7 +32,7 @@ const MOST_EXAMINED = 6;
 
 export async function triage(given: readonly Sighting[], options: TriageOptions): Promise<readonly Group[]> {
   const { entries, runs, mostKept, signal } = options;
-  const sightings = [...given];
+  const sightings = given.flatMap(withOtherRaces);
   const searchedBehind = new Set<Sighting>();
   let spare = Math.min(SPARE_EFFORT.perRootOfRuns * Math.sqrt(runs), SPARE_EFFORT.atMost);
   let left = MOST_EXAMINED * mostKept;
@@ -48,21 +49,31 @@ export async function triage(given: readonly Sighting[], options: TriageOptions)
       .filter((group) => links.get(group)?.accepted)
       .flatMap(({ members }) => members.filter((one) => !searchedBehind.has(one)));
     for (const one of masking) searchedBehind.add(one);
-    const masked = masking.flatMap(otherViolations);
+    const masked = masking.flatMap(otherViolations).filter((one) => !isRace(one));
     sightings.push(...masked);
     if (masked.length > 0) continue;
-    const kept = groups.filter(({ proven, examples }) => !proven && examples.length > 0).length;
+    const kept = groups.filter(({ proven, examples }) => !proven && !examples.every(isRace)).length;
     const hasRoom = kept < mostKept;
-    const needed = firstNeeded(groups.filter(({ proven, examples }) => hasRoom || proven || examples.length > 0));
+    // A race needs no shrinking, and without its file it could not be accepted.
+    const race = mostKept > 0 ? groups.map(shownOf).find((one) => isRace(one) && isOpen(one)) : undefined;
+    const needed =
+      race ?? firstNeeded(groups.filter(({ proven, examples }) => hasRoom || proven || examples.length > 0));
     const next = needed ?? (hasRoom && spare > 0 ? leastAlike(groups) : undefined);
     if (next === undefined || left === 0 || signal.aborted) return groups;
     if (next.proves === undefined) {
-      left--;
+      if (race === undefined) left--;
       options.onShrinking?.(next);
     }
     const spent = await examine(next, options);
+    for (const one of sightings) if (isRace(next) && isRace(one) && one.plan === next.plan) one.run ??= next.run;
     if (needed === undefined) spare -= Math.max(spent, SPARE_EFFORT.leastCost);
   }
+}
+
+/** Each race of a run is a bug of its own. They share the stored run, which has files for each. */
+function withOtherRaces(sighting: Sighting): readonly Sighting[] {
+  const races = otherViolations(sighting).filter(isRace);
+  return [sighting, ...races.map((one) => (isRace(sighting) ? { ...one, run: sighting.run } : one))];
 }
 
 function otherViolations({ plan, record, replayOf, circumstances, run }: Sighting): readonly Sighting[] {
@@ -107,7 +118,7 @@ const unlikeAccepted = ({ proven, members, identity }: Group): readonly Sighting
 function leastAlike(groups: readonly Group[]): Sighting | undefined {
   const ranked = groups.flatMap(({ identity, members, examples }) =>
     members
-      .filter((one) => isOpen(one) && one.plan.bug === null)
+      .filter((one) => isOpen(one) && one.plan.bug === null && !isRace(one))
       .map((one) => {
         const differs = one.circumstances?.before.join() !== identity.needs?.join();
         return { one, doubt: differs ? 1 + Number(one.isNarrowed === true) : 0, far: distance(one, examples) };

@@ -1,7 +1,9 @@
 /** `harness accept`: puts the file of a bug among the regressions, with the reason why it may fail for now. */
+
 import { join, resolve } from 'node:path';
 import { REGRESSIONS, readBugFile, readRegressions, writeBugFile } from '../../campaign/bugs/bug-file.ts';
-import { nameOf } from '../../campaign/bugs/identity.ts';
+import { nameOf, systemOf } from '../../campaign/bugs/identity.ts';
+import { isSameRace } from '../../campaign/bugs/known-bugs.ts';
 import { UserError } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { printable } from '../../core/wording.ts';
@@ -42,7 +44,11 @@ export const accept: Command = {
     const inPlace = bugs.find(({ file }) => file === read.file);
     // Only campaigns give names that no other bug has.
     const isUnnamed = inPlace === undefined && read.firstNight === null;
-    const name = isUnnamed ? nameOf(read.plan.target, stringifyJson(read.plan), read.identity) : read.name;
+    // Each run that has a race writes another reproduction of it.
+    const entries = [{ target: read.target, settings: read.plan.settings }];
+    const twin = inPlace ? undefined : bugs.find((bug) => isSameRace(bug, read, entries));
+    const system = read.identity.race === undefined ? stringifyJson(read.plan) : systemOf(read.plan, entries);
+    const name = twin?.name ?? (isUnnamed ? nameOf(read.plan.target, system, read.identity) : read.name);
     const earlier = inPlace ?? bugs.find((bug) => bug.name === name);
     const file = earlier?.file ?? join(folder, `${name}.json`);
     if (earlier && stringifyJson(earlier.plan.reproduction ?? null) !== stringifyJson(read.plan.reproduction ?? null)) {

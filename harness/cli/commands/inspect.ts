@@ -6,7 +6,7 @@ import type { Json } from '../../core/json.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { storyOfFile } from '../../explain/file-story.ts';
-import { type StoredVerdict, storedVerdicts } from '../../explain/stored-verdicts.ts';
+import { type StoredVerdict, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { planLine, type Story, storyOf } from '../../explain/story.ts';
 import { findCampaign } from '../../report/campaign/folder.ts';
 import { campaignSummary } from '../../report/campaign/summary.ts';
@@ -92,7 +92,7 @@ export const inspect: Command = {
     session.printJson({
       run: run.path,
       ...story,
-      ...sizeOf(story, storedVerdicts(run.results)),
+      ...sizeOf(story, toldVerdicts(run.results)),
       ...(cause && causeFields(cause)),
     } as unknown as Json);
     // Success means that the run was explained, also if the run is invalid.

@@ -4,10 +4,9 @@
  * nemeses and time.
  */
 
-import { join } from 'node:path';
 import { failedIn } from '../../../histories/episodes.ts';
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
-import { reproductionFile } from '../../../histories/runs/opened-run.ts';
+import { reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { explainRun } from '../../actions/explain.ts';
 import { addReport } from '../../actions/test.ts';
 import { UserError } from '../../core/errors.ts';
@@ -16,7 +15,8 @@ import type { Json } from '../../core/json.ts';
 import { objectOf } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
-import { storedFailure } from '../../explain/stored-failure.ts';
+import { storedFailure, storedPlace } from '../../explain/stored-failure.ts';
+import { toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../../plan/target-file.ts';
@@ -98,7 +98,7 @@ export const shrink: Command = {
     if (shrunk === undefined) return reportNoFailure(session, run.path);
     // The report of shrinking says if it has not finished.
     if (cause === undefined && doubt !== undefined) session.warn(doubt);
-    const file = join(run.path, reproductionFile);
+    const file = reproductionPath(run.path, storedPlace(run.results, shrunk.plan.reproduction.failure));
     const replay = replayLineOf(file);
     const story = cause === undefined ? [] : [causeText(cause, session)];
     session.print([shrinkReport(shrunk, { file, replay }, session), ...story].join('\n\n'));
@@ -156,7 +156,7 @@ async function shrinkRealProcesses(
 /** Checks the name against the stored results, before the run is repeated. */
 function refuseUnknownChecker(results: Json | undefined, asked: string | undefined): void {
   if (asked === undefined || typeof results !== 'object' || results === null || !('checkers' in results)) return;
-  const known = Object.keys(results.checkers ?? {});
+  const known = toldVerdicts(results).map(({ checker }) => checker);
   if (!known.includes(asked)) throw unknownName('checker', asked, known);
 }
 

@@ -1,9 +1,12 @@
 /** Says what the comparison with serial orders has found. It reads only the history. */
-import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
-import { invalid, withAdvice } from '../../../checkers/violation.ts';
+
+import type { AnyChecker } from '../../../checkers/checker.ts';
+import { invalid, operationAt, type Violation, withAdvice } from '../../../checkers/violation.ts';
 import { isRequestInput, requestLabel } from '../../../histories/api-requests.ts';
-import { type ComparedEpisodes, comparedIn, type SerialRace } from '../../../histories/episodes.ts';
+import { type ComparedEpisodes, comparedIn, type RaceKind, type SerialRace } from '../../../histories/episodes.ts';
+import type { FindingOperation } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
+import { groupedBy } from '../../core/lists.ts';
 import { count, joinNames, printable } from '../../core/wording.ts';
 import { shownRequest } from '../../workloads/api/verdicts.ts';
 
@@ -21,8 +24,11 @@ export const serialChecker: AnyChecker = {
       const advice = 'Add rules, or run it with --episodes 500 and without --nemesis.';
       return withAdvice({ valid: 'unknown' as const, because: WITHOUT_RULES }, advice);
     }
-    const [race] = compared.races;
-    if (race !== undefined) return violationOf(race, history);
+    const [first, ...rest] = compared.races.map((race) => violationOf(race, history));
+    const others = rest.map(({ finding }) => finding);
+    if (first !== undefined) {
+      return others.length === 0 ? first : { ...first, finding: { ...first.finding, others } };
+    }
     const evidence = { episodes: compared.episodes };
     if (compared.doubt === undefined) return { valid: true, evidence };
     const because = `The comparison with serial orders decided nothing, because ${compared.doubt}.`;
@@ -32,7 +38,32 @@ export const serialChecker: AnyChecker = {
 
 const SHOWN_DIFFERENCES = 5;
 
-function violationOf({ group, requests, nearest, differences, times }: SerialRace, history: readonly Op[]): Verdict {
+const EFFECTS: { readonly [kind in RaceKind]: string } = {
+  data: 'leaves data that no serial order leaves',
+  error: 'ends in an error that no serial order gives',
+  answer: 'gives an answer that no serial order gives',
+  intermediate: 'shows a state that a request also passes through alone',
+  record: 'differs from the serial orders only in a record of how the requests went',
+};
+
+function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRace): string {
+  if (kind === undefined) return `Race of ${group}: no order of them, one after the other, gives this result.`;
+  const first = differences.find(({ request }) => request === undefined) ?? differences[0];
+  const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
+  const what = (kind === 'error' && error) || (first && `${where}: ${first.raced}, not ${first.serial}`);
+  return `Race of ${group} ${EFFECTS[kind]}${what ? ` (${what})` : ''}.`;
+}
+
+/** The outcome of a 500 is unknown, but here the answer itself may be the violation. */
+export function shownWithError(operation: number, history: readonly Op[]): FindingOperation {
+  const shown = shownRequest({ operation }, history);
+  const end = history[operationAt(history, operation)?.completion ?? -1];
+  if (end?.type !== 'info' || !('error' in end)) return shown;
+  return { ...shown, toNs: end.time, completion: end.index, text: `${shown.text} -> ${end.error}` };
+}
+
+function violationOf(race: SerialRace, history: readonly Op[]): Violation {
+  const { group, requests, nearest, differences, times, kind, key, errors = [] } = race;
   const calls = requests.map((index) => history[index]);
   const numbers = calls.map((call) => (isRequestInput(call?.value) ? call.value.request : 0));
   const labels = calls.map((call, place) => {
@@ -45,21 +76,23 @@ function violationOf({ group, requests, nearest, differences, times }: SerialRac
   });
   const order = nearest.length === 0 ? 'no request at all' : nearest.map((place) => labels[place]).join(', then ');
   const hidden = sentences.length - SHOWN_DIFFERENCES;
-  const operations = requests.map((operation) => shownRequest({ operation }, history));
-  const violation = invalid(
-    'no-serial-order',
-    `Race of ${group}: no order of them, one after the other, gives this result.`,
-    {
-      details: [
-        `The nearest serial order is ${order}.`,
-        ...sentences.slice(0, SHOWN_DIFFERENCES).map((sentence) => `Differs in ${sentence}`),
-        ...(hidden > 0 ? [`Differs in ${count(hidden, 'places')} more.`] : []),
-        `This order of statements differed ${times} of ${times} times. If that is harmless, name the place under ignore, or list the answer under fail.`,
-      ],
-      operations,
-      facts: { group, nearest, differences },
-    },
-  );
+  const operations = requests.map((operation) => shownWithError(operation, history));
+  const advice =
+    kind === 'error'
+      ? 'If clients expect this answer, list it under fail.'
+      : 'If that is harmless, name the place under ignore, or list the answer under fail.';
+  const violation = invalid('no-serial-order', headlineOf(race), {
+    details: [
+      `The nearest serial order is ${order}.`,
+      ...sentences.slice(0, SHOWN_DIFFERENCES).map((sentence) => `Differs in ${sentence}`),
+      ...(hidden > 0 ? [`Differs in ${count(hidden, 'places')} more.`] : []),
+      ...errors.slice(Number(kind === 'error')).map((error) => printable(`The database refused a statement: ${error}`)),
+      `This order of statements differed ${times} of ${times} times. ${advice}`,
+    ],
+    operations,
+    facts: { group, nearest, differences, ...(kind && { raceKind: kind, errors }) },
+    ...(key !== undefined && { race: key }),
+  });
   const timeNs = Math.max(...operations.map(({ fromNs, toNs = fromNs }) => toNs));
   return { ...violation, witness: { timeNs, requests: [...new Set(numbers)] } };
 }
@@ -71,29 +104,52 @@ const listOf = (names: readonly string[]): string =>
     names.length > SHOWN_NAMES ? [...names.slice(0, SHOWN_NAMES), `${names.length - SHOWN_NAMES} more`] : names,
   );
 
-/** Beside rules, only races and a comparison that failed are worth a line. */
+/** Beside rules, a comparison that has found nothing is not worth a line. */
 export const serialLines = (result: ComparedEpisodes): readonly string[] => [
   ...resultLines(result),
+  ...gapLines(result).map(printable),
   ...(result.unknownTables ?? []).map((name) =>
     printable(`Warning: ignore.tables has ${name}, but no table has this name.`),
   ),
 ];
 
 function resultLines(result: ComparedEpisodes): readonly string[] {
-  const { decides, episodes, compared, varying, records, tooLarge, races, doubt } = result;
-  const warnings = races.map(({ group, differences: [first] }) => {
-    const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
-    return `Warning: no serial order gives the result of ${group} (${where}: ${first?.raced}, not ${first?.serial}). No rule is broken: add one, or name the place under ignore.`;
-  });
-  if (doubt !== undefined) return [printable(`the comparison with serial orders decided nothing, because ${doubt}`)];
-  if (!decides) return warnings.map(printable);
-  if (races.length > 0) return [];
-  const gaps = Object.entries({ 'varies by itself': varying, 'log, session or lock': records, 'too large': tooLarge })
-    .filter(([, names]) => names.length > 0)
-    .map(([why, names]) => `${listOf(names)} (${why})`);
+  const { decides, episodes, compared, races, warnings = [], doubt } = result;
+  const beside = decides ? [] : races;
+  const warned = [
+    ...beside.map(
+      (race) => `Warning: ${headlineOf(race)} If that is wrong, add a rule; otherwise name the place under ignore.`,
+    ),
+    ...warnings.map((race) => `Warning: ${headlineOf(race)}`),
+  ];
+  if (doubt !== undefined)
+    return [
+      ...warned,
+      `the comparison with serial orders decided nothing${races.length > 0 ? ' more' : ''}, because ${doubt}`,
+    ].map(printable);
+  if (!decides) return warned.map(printable);
+  const places = listOf(['the answers', ...compared]);
   return [
-    `${count(episodes, 'races')} gave what a serial order gives, in ${listOf(['the answers', ...compared])}`,
-    ...(gaps.length === 0 ? [] : [`not compared: ${gaps.join('; ')}`]),
+    races.length + warnings.length === 0
+      ? `${count(episodes, 'races')} gave what a serial order gives, in ${places}`
+      : `${count(episodes, 'episodes')} compared with serial orders, in ${places}`,
+    ...warned,
     'without rules, nothing judges kills, or a mistake that a request also makes alone',
   ].map(printable);
+}
+
+/** A long paragraph would lose its middle. */
+const PLACES_IN_LINE = 30;
+
+/** Names each place, because a race can hide in any of them. */
+function gapLines({ varying, records, tooLarge, leftOut = [] }: ComparedEpisodes): readonly string[] {
+  const whole = Object.entries({ 'varies by itself': varying, 'log, session or lock': records, 'too large': tooLarge })
+    .flatMap(([why, places]) => places.map((place) => ({ place, why })))
+    .filter(({ place }) => !leftOut.some((one) => one.place === place));
+  return [...groupedBy([...whole, ...leftOut], ({ why }) => why)].flatMap(([why, some]) => {
+    const places = [...new Set(some.map(({ place }) => place))];
+    return places.flatMap((_, at) =>
+      at % PLACES_IN_LINE === 0 ? `not compared: ${joinNames(places.slice(at, at + PLACES_IN_LINE))} (${why})` : [],
+    );
+  });
 }

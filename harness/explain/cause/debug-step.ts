@@ -14,7 +14,7 @@ export function withDebugStep(
   run: Pick<OpenedRun, 'path'>,
   cause: Cause | undefined,
 ): readonly NextStep[] {
-  if (cause === undefined || cause.isReplayed || !hasReproduction(run)) return next;
+  if (cause === undefined || cause.isReplayed || cause.isRecorded || !hasReproduction(run)) return next;
   const { step, node, atNs } = firstRequestIn(cause) ?? cause.focus ?? violationIn(cause);
   // With all digits, because the run stops at the first event from then on.
   const seconds = (atNs / NS_PER_S).toFixed(9).replace(/\.?0+$/, '');

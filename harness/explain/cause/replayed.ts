@@ -2,6 +2,7 @@
  * Tells why a backend has failed from one replay: the requests of the violation with their statements side by side, and
  * the faults at that time. It makes no further runs, so it does not know which steps the failure needs.
  */
+import { failedIn } from '../../../histories/episodes.ts';
 import { msToNs } from '../../core/time.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { nsOf } from '../../plan/reproduction/reproduction.ts';
@@ -46,7 +47,8 @@ export function toldFrom(traced: Trace): Replayed {
   );
   const turns = new Turns(traced);
   const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, []) };
-  const shown = ids.length > 0 ? new Set(ids) : violation.operations;
+  const setUp = interleaving?.episodeMs === undefined ? [] : (failedIn(traced.history)?.[0]?.before ?? []);
+  const shown = ids.length > 0 ? new Set([...setUp, ...ids]) : violation.operations;
   // An episode with a kill has one request, which may be sent again.
   const hasKill = traced.plan.reproduction.episodes?.some(({ kill }) => kill !== undefined) === true;
   const operations = operationsOf(telling, Number.POSITIVE_INFINITY, hasKill ? undefined : shown);

@@ -6,13 +6,14 @@
 import { join } from 'node:path';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { readJsonIfExists, writeFileAtomically } from '../../../histories/runs/json-file.ts';
-import { causeFile } from '../../../histories/runs/run-directory.ts';
+import { causePath } from '../../../histories/runs/opened-run.ts';
+import { resultsFile } from '../../../histories/runs/run-directory.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { harnessVersions, type MadeWith } from '../../core/versions.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { faultEventCount, type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
-import type { Story } from '../story-data.ts';
+import { type NamedFailure, storedPlace } from '../stored-failure.ts';
 import type { Cause } from './steps.ts';
 
 export interface StoredCause extends Cause {
@@ -30,7 +31,7 @@ export interface StoredCause extends Cause {
 const CAUSE_VERSION = 1;
 
 /** `run` is the folder of the run, and `plan` the reproduction that the cause explains. */
-export function storeCause(run: string, cause: Cause, { reproduction }: ReproductionPlan): void {
+export function storeCause(run: string, cause: Cause, { reproduction }: ReproductionPlan, place = 0): void {
   const { checker } = reproduction.failure;
   const stored: StoredCause = {
     version: CAUSE_VERSION,
@@ -40,12 +41,12 @@ export function storeCause(run: string, cause: Cause, { reproduction }: Reproduc
     ...cause,
     madeWith: harnessVersions(),
   };
-  writeFileAtomically(join(run, causeFile), `${stringifyJson(stored as unknown as Json, 2)}\n`);
+  writeFileAtomically(causePath(run, place), `${stringifyJson(stored as unknown as Json, 2)}\n`);
 }
 
 /** Undefined if no cause is stored. Throws a UserError if the file is damaged or from another version. */
-export function storedCause({ path }: Pick<OpenedRun, 'path'>): StoredCause | undefined {
-  const file = join(path, causeFile);
+export function storedCause({ path }: Pick<OpenedRun, 'path'>, place = 0): StoredCause | undefined {
+  const file = causePath(path, place);
   const value = readJsonIfExists(file);
   if (value === undefined) return undefined;
   const { version } = objectOf(value);
@@ -60,13 +61,11 @@ export function storedCause({ path }: Pick<OpenedRun, 'path'>): StoredCause | un
 }
 
 /** The stored cause of the violation that a story tells. A damaged file does not prevent a summary. */
-export function causeOfStory(
-  { checker }: Pick<Story, 'checker'>,
-  run: Pick<OpenedRun, 'path'>,
-): StoredCause | undefined {
+export function causeOfStory(named: NamedFailure, run: Pick<OpenedRun, 'path'>): StoredCause | undefined {
   try {
-    const cause = storedCause(run);
-    return cause?.checker === checker ? cause : undefined;
+    const place = storedPlace(readJsonIfExists(join(run.path, resultsFile)), named);
+    const cause = storedCause(run, place);
+    return place > 0 || cause?.checker === named.checker ? cause : undefined;
   } catch (error) {
     if (error instanceof UserError) return undefined;
     throw error;
@@ -123,6 +122,7 @@ const SHAPE: Shape = {
 
 const INTERLEAVING: Shape = {
   omitted: 'number',
+  episodeMs: 'number?',
   'others?': { requests: 'number', statements: 'number' },
   actions: [
     {
@@ -133,6 +133,7 @@ const INTERLEAVING: Shape = {
       text: 'text',
       'statement?': { database: 'text', text: 'text', result: 'text', transaction: 'number?', state: 'text' },
       isBackground: 'flag?',
+      mark: 'text?',
       source: [{ file: 'text', line: 'number', code: 'text?', package: 'text?' }],
     },
   ],

@@ -8,9 +8,9 @@ import type { CausalEvent } from '../../environments/causality.ts';
 import type { ClusterObserver } from '../../environments/environment.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
-import type { ReproductionPlan } from '../../plan/plan.ts';
+import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { TestResult } from '../../runner/result.ts';
-import { runTest } from '../../runner/run.ts';
+import { runTest, tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { checkingOptions } from '../../search/search.ts';
 import { contentText } from './content.ts';
@@ -101,6 +101,27 @@ export async function trace(plan: ReproductionPlan, { target, signal }: Trying, 
     decoded,
     contentOf,
   };
+}
+
+/** Runs any plan of a simulated service, and records only what its processes did. Undefined if the signal aborts. */
+export async function recordServices(plan: TestPlan, trying: Trying, stacksFromNs: number) {
+  const [records, states]: [ServiceRecord[], StateChange[]] = [[], []];
+  const observer: ClusterObserver = {
+    stacksFromNs,
+    sent() {},
+    delivered() {},
+    dropped() {},
+    state: (time, node, state) => void states.push({ time, node, ...state }),
+    serviceRecord: (record) => void records.push(record),
+  };
+  let history: readonly Op[] = [];
+  const result = await tryRun(plan, trying, {
+    observer,
+    onHistory(recorded) {
+      history = recorded;
+    },
+  });
+  return result && { plan, target: trying.target, result, history, states, records };
 }
 
 export function decodedBy(program: Program | Service, bytes: Uint8Array): unknown {

@@ -1,8 +1,14 @@
 /** Where a story ends: the operations, the nodes and the event that show the violation of a traced run. */
+
 import { type Finding, UNNAMED_KIND } from '../../../histories/finding.ts';
+import type { Op } from '../../../histories/op.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { objectOf } from '../../core/json.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
+import { blamedIn } from '../../episodes/reproduction.ts';
+import { SERIAL } from '../../episodes/serial/verdict.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
+import { findingOf } from '../../runner/failure.ts';
 import { resultOf } from '../../workloads/api/rule-event.ts';
 import { cellsOf } from '../../workloads/api/witness.ts';
 import { listOf } from '../stored-verdicts.ts';
@@ -60,16 +66,31 @@ export function witnessedIn(
   { plan, result, history }: Pick<Trace, 'plan' | 'result' | 'history'>,
   needsAll: boolean,
 ): Witnessed {
-  const verdict = result.checkers[plan.reproduction.failure.checker];
-  const { finding, witness } = verdict?.valid === false ? verdict : {};
-  const { rule, rows } = finding?.facts ?? {};
+  const { failure } = plan.reproduction;
+  const verdict = result.checkers[failure.checker];
+  const { witness } = verdict?.valid === false ? verdict : {};
+  const [finding, span] = [findingOf(result.checkers, failure), episodeSpan(history, failure)];
+  const { rule, rows, differences } = finding?.facts ?? {};
   const found = typeof rule === 'string' ? resultOf(history, rule) : undefined;
   return {
     operations: finding?.operations.map(({ process, fromNs }) => ({ client: `c${process}`, fromNs })) ?? [],
     isGuess: objectOf(witness).isGuess === true,
     rule: found && { row: cellsOf(listOf(rows)[0], ''), atNs: found.op.time },
-    needsAll,
+    needsAll: needsAll || span !== undefined,
+    episode: span && { ...span, places: listOf(differences).map((one) => String(objectOf(one).place)) },
   };
+}
+
+/** From the first racing request of the failed episode until the next episode. Undefined unless exactly one has failed. */
+export function episodeSpan(history: readonly Op[], failure: Failure): { fromNs: number; untilNs: number } | undefined {
+  const [episode, other] = blamedIn(history, failure) ?? [];
+  const first = episode && history[Math.min(...episode.requests)];
+  if (episode === undefined || first === undefined || other !== undefined) return undefined;
+  const last = Math.max(...episode.requests);
+  // A broken rule ends the run, so only a retry can follow.
+  const next =
+    failure.checker === SERIAL ? history.find(({ type, index }) => index > last && type === 'invoke') : undefined;
+  return { fromNs: first.time, untilNs: next?.time ?? Number.POSITIVE_INFINITY };
 }
 
 function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Violation, 'event' | 'clause'> {

@@ -64,8 +64,13 @@ export function parseReproduction(json: Json, file: string): Reproduction {
 }
 
 const failureIn = (fields: JsonReader): Failure => {
-  fields.allowOnly('checker', 'shape', 'because');
-  return { checker: fields.text('checker'), shape: fields.text('shape'), because: fields.text('because') };
+  fields.allowOnly('checker', 'shape', 'because', 'race');
+  return {
+    checker: fields.text('checker'),
+    shape: fields.text('shape'),
+    because: fields.text('because'),
+    ...(fields.has('race') && { race: fields.text('race') }),
+  };
 };
 
 function originalIn(fields: JsonReader): Original {

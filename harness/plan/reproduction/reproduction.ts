@@ -76,6 +76,8 @@ export interface Failure {
   readonly shape: string;
   /** The checker's message about this run. */
   readonly because: string;
+  /** The identity of a race of requests. Missing in files of 0.3.0. */
+  readonly race?: string;
 }
 
 export interface ScriptedOperation {

@@ -110,12 +110,12 @@ function Violation({ report, cause: { picture, smallest } }: Pick<CausePageProps
   );
 }
 
-function sizeText({ smallest, isReplayed }: ReportedCause): string {
+function sizeText({ smallest, isReplayed, isRecorded }: ReportedCause): string {
   if (smallest === undefined) return 'Real processes: one recorded run';
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
   const faults = size.faults === undefined ? '' : `, ${part(size.faults, whole.faults, 'faults')}`;
-  return `${isReplayed ? 'One replay' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
+  return `${isReplayed ? 'One replay' : isRecorded ? 'One episode' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
 }
 
 /** The left and right arrow keys go from step to step, also if nothing has the focus. */

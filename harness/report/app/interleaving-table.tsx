@@ -35,6 +35,7 @@ export function InterleavingTable({ interleaving }: { readonly interleaving: Int
                     <td key={name} class={classOf(at)} data-column={at === column ? name : undefined}>
                       {at === column &&
                         (action?.statement ? <Statement node={action.node} {...action.statement} /> : text)}{' '}
+                      {at === column && action?.mark && <strong>{`<- ${action.mark} `}</strong>}
                       {at === column && source !== '' && <code>{source}</code>}
                     </td>
                   ))

@@ -14,6 +14,7 @@ import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, printable, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
 import { shrunkCauseLines } from '../cause.ts';
+import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
 import { episodeRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
@@ -247,10 +248,17 @@ export function bugsLines(bugs: readonly Bug[], canvas: Canvas, mostInFull = MAX
 }
 
 /** Line by line, because a long paragraph loses its middle. */
-const causeLines = (cause: Finding['cause'], canvas: Canvas): readonly string[] =>
-  (cause === undefined ? [] : shrunkCauseLines(cause)).map((line, at) =>
-    labelled(at === 0 ? '  Cause' : '', printable(line), canvas),
-  );
+function causeLines(cause: Finding['cause'], canvas: Canvas): readonly string[] {
+  if (cause === undefined) return [];
+  const draw = (shown: typeof cause): string =>
+    shrunkCauseLines(shown)
+      .map((line, at) => labelled(at === 0 ? '  Cause' : '', printable(line), canvas))
+      .join('\n');
+  return [fitted(cause, canvas.width - BESIDE_STEP, draw)];
+}
+
+/** The label, the number and the time. */
+const BESIDE_STEP = 30;
 
 /** Planted bugs that were found, as a table with one line for each bug. */
 function plantedTable(findings: readonly Finding[], canvas: Canvas): string {

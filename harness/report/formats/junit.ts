@@ -10,7 +10,7 @@ import { withPackages } from '../../core/optional-package.ts';
 import { printable } from '../../core/wording.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { type JudgedFile, storyOfFile } from '../../explain/file-story.ts';
-import { numberOf, type StoredVerdict, scalarOf, storedVerdicts, textOf } from '../../explain/stored-verdicts.ts';
+import { numberOf, type StoredVerdict, scalarOf, toldVerdicts, textOf } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { styleOf } from '../layout.ts';
 import { page } from '../terminal/page.ts';
@@ -71,7 +71,7 @@ const WIDTH = 100;
 /** A stored run as a suite with one case per checker. */
 export function suiteOf(run: OpenedRun): JUnitSuite {
   const results = objectOf(run.results);
-  const verdicts = storedVerdicts(run.results);
+  const verdicts = toldVerdicts(run.results);
   const properties = Object.entries(run.plan).flatMap(([name, value]) => {
     const text = scalarOf(value);
     return text === undefined ? [] : [[name, text] as const];

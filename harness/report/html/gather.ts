@@ -21,7 +21,7 @@ import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { observedCause } from '../../explain/cause/observed.ts';
 import { type StoredCause, storedCause } from '../../explain/cause/stored-cause.ts';
 import { decidedFaults } from '../../explain/faults.ts';
-import { numberOf, storedVerdicts, textOf } from '../../explain/stored-verdicts.ts';
+import { numberOf, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { type Story, secondsText, storyOf } from '../../explain/story.ts';
 import { countsAsFault } from '../../plan/reproduction/reproduction.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
@@ -65,7 +65,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
   if (decoded !== undefined && history.length === 0) notes.push('The history is empty: no operation was recorded.');
   if (changes.length === 0)
     notes.push('The states of the nodes were not stored, so their roles and clocks are not shown.');
-  const verdicts = storedVerdicts(run.results);
+  const verdicts = toldVerdicts(run.results);
   const endNs = Math.max(1, history.at(-1)?.time ?? 0, changes.at(-1)?.time ?? 0, messages?.sentNs.at(-1) ?? 0);
   return {
     report: {
@@ -130,7 +130,7 @@ function reportedCause({ run, story, stored, history, changes, messages, lines }
 
 /** The model that the checker used, or else the model of the workload. */
 function modelOf({ plan, results }: OpenedRun): string | undefined {
-  const judgement = storedVerdicts(results).find(({ checker }) => checker === 'linearizable');
+  const judgement = toldVerdicts(results).find(({ checker }) => checker === 'linearizable');
   const judgedBy = textOf(judgement?.evidence.model);
   return judgedBy ?? builtInWorkload(textOf(plan.workload) ?? '')?.model;
 }

@@ -2,6 +2,7 @@
  * Chooses what an explanation shows of a run with many requests, or with requests of many statements: the requests that
  * have written the row of the rule, and of their statements those that collide. The choice is an estimate.
  */
+
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { groupedBy } from '../../../core/lists.ts';
 import { isDistinct } from '../../../workloads/api/witness.ts';
@@ -10,6 +11,7 @@ import { namesOf, wordsOf } from './databases/noise.ts';
 import { type BrokenRule, rowIdOf, ruleQueryIn, writersOf } from './databases/row-writers.ts';
 import type { Told } from './databases/timeline.ts';
 import type { Exchange } from './exchange.ts';
+import { type Mark, staleReadIn, type Used } from './stale-read.ts';
 
 /** What the checker knows about a violation. */
 export interface Witnessed {
@@ -19,6 +21,10 @@ export interface Witnessed {
   readonly rule: BrokenRule | undefined;
   /** The run was shrunk, so the failure needs each of its requests. */
   readonly needsAll: boolean;
+  /** Only what was sent in this time is shown. At `places`, the episode differs from a serial order. */
+  readonly episode?:
+    | { readonly fromNs: number; readonly untilNs: number; readonly places: readonly string[] }
+    | undefined;
 }
 
 export interface Focus {
@@ -30,6 +36,8 @@ export interface Focus {
   readonly skipped: number;
   /** Whether statements have named the requests. Otherwise they are those of the checker. */
   readonly hasWriters: boolean;
+  /** In an episode: the statements that make the race. */
+  readonly marks: ReadonlyMap<Told, Mark>;
 }
 
 /** More columns do not fit into a terminal. */
@@ -39,8 +47,6 @@ const MAX_WITNESSES = 6;
 const SHORT_REQUEST = 8;
 /** Of a longer one: the statements beside those that wrote the row, and that begin and end transactions. */
 const COLLIDING = 4;
-
-type Used = Told & { readonly access: Access };
 
 /** `own` are the statements of the service since the first request, and `all` those of the run. */
 export function focusOf(
@@ -66,7 +72,10 @@ export function focusOf(
   const ofRequests = groupedBy(used, ({ request }) => request);
   const lists = chosen.map((request) => ofRequests.get(request) ?? []);
   const row = rule?.row.map(([, value]) => value) ?? [];
+  const suspects = [...(witnessed.episode?.places ?? []), ...(asked?.tables ?? [])];
+  const marks = staleReadIn(witnessed.episode ? lists : [], suspects);
   const kept = new Set([
+    ...withTransactions(new Set(marks.keys()), used),
     ...lists.flatMap((list) => colliding(list, { others: lists.filter((one) => one !== list), writers, asked, row })),
     ...(isFew ? (ofRequests.get(undefined) ?? []) : related(used, chosen, row, writers)),
   ]);
@@ -75,6 +84,7 @@ export function focusOf(
     statements: used.filter((one) => kept.has(one)),
     skipped: lists.flat().filter((one) => !kept.has(one) && one.statement.role !== 'setup').length,
     hasWriters: writers.length > 0,
+    marks,
   };
 }
 

@@ -35,8 +35,7 @@ export function gateExchanges(run: GatedRun): { records: readonly ServiceRecord[
   const { records, raced } = recordsOf(run.traffic);
   const requests = requestsIn(run, records);
   const statements = withoutGreetings(exchangesOf(records));
-  const openAt = ({ sent }: Exchange): readonly Exchange[] =>
-    requests.filter(({ received, answer }) => isBetween(sent, received, answer?.sent));
+  const openAt = openRequests(requests);
   const placeOf = ({ from, to, statement }: Exchange): string => `${from} ${statement?.sql ?? statement?.verb ?? to}`;
   const background = new Set(statements.filter((one) => openAt(one).length === 0).map(placeOf));
   const directOwner = (one: Exchange): number | undefined => {
@@ -59,6 +58,15 @@ export function gateExchanges(run: GatedRun): { records: readonly ServiceRecord[
     return { ...one, sent: { ...one.sent, process, context: requestKey(process, 0) } };
   });
   return { records, exchanges: [...requests, ...owned] };
+}
+
+/** Finds the requests that were open when a statement was sent. A whole run has thousands of both. */
+function openRequests(requests: readonly Exchange[]): (statement: Exchange) => readonly Exchange[] {
+  const at = (moment: Moment | undefined, some: readonly Exchange[] = []) =>
+    some.filter(({ received, answer }) => isBetween(moment, received, answer?.sent));
+  const afterEach: (readonly Exchange[])[] = [];
+  for (const request of requests) afterEach.push([...at(request.received, afterEach.at(-1)), request]);
+  return ({ sent }) => at(sent, afterEach[countWhile(requests, ({ received }) => isBetween(sent, received)) - 1]);
 }
 
 /** SQLAlchemy asks a new connection for its version and types in a transaction, with a savepoint. */

@@ -3,6 +3,7 @@
  * statements it sent to other nodes, which files it used, where it waited while another one ran, and what it answered,
  * each with its lines of code.
  */
+
 import { hasFinished, type StateChange } from '../../../../histories/states.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { nsToMs } from '../../../core/time.ts';
@@ -14,6 +15,7 @@ import type { Exchange } from './exchange.ts';
 import { exchangesOf } from './exchanges.ts';
 import { type Focus, focusOf, type Witnessed } from './focus.ts';
 import { type SourceLine, SourceLines } from './source-lines.ts';
+import type { Mark } from './stale-read.ts';
 import { type Row, type StatementParts, waitRows } from './waits.ts';
 
 export interface Interleaving {
@@ -23,6 +25,8 @@ export interface Interleaving {
   readonly omitted: number;
   /** Also left out: the other requests of the run, and the statements of these requests that do not seem to collide. */
   readonly others?: { readonly requests: number; readonly statements: number };
+  /** If the actions are those of one episode: when its racing requests were sent. Earlier steps are its set-up. */
+  readonly episodeMs?: number;
 }
 
 export interface Action {
@@ -39,6 +43,8 @@ export interface Action {
   readonly statement?: StatementParts | undefined;
   /** The node does it for no request, as a worker does. */
   readonly isBackground?: true | undefined;
+  /** Its part in the race of an episode. This is an estimate. */
+  readonly mark?: Mark | undefined;
   /** The line that did it, and then its callers. Empty if it is not known. */
   readonly source: readonly SourceLine[];
 }
@@ -62,16 +68,34 @@ export function focusedInterleaving(
   exchanges = exchangesOf(records),
 ): { readonly interleaving?: Interleaving; readonly focus?: Focus | undefined } {
   const attribution = new Attribution(exchanges, records);
-  const requests = exchanges.filter(({ from, statement }) => isClient(from) && statement?.role !== 'setup');
+  const episode = witnessed?.episode;
+  const isInTime = ({ timeNs } = { timeNs: -1 }): boolean =>
+    episode === undefined || (timeNs >= episode.fromNs && timeNs < episode.untilNs);
+  const ofClients = exchanges.filter(({ from, statement }) => isClient(from) && statement?.role !== 'setup');
+  const requests = ofClients.filter(({ received }) => isInTime(received));
   if (requests.length === 0) return {};
   const { all, own } = statementsOf(exchanges, { attribution, requests });
-  const focus = witnessed && focusOf(witnessed, { all, own, requests });
-  const statements = statementRows(focus?.statements ?? own, all);
+  const focus = witnessed && focusOf(witnessed, { all, own: own.filter(({ began }) => isInTime(began)), requests });
+  const { rows, omitted } = statementRows(focus?.statements ?? own, all);
+  const statements = { rows: rows.map((row) => withMark(row, focus)), omitted };
   const shown = focus?.requests ?? requests;
   const others = { requests: requests.length - shown.length, statements: focus?.skipped ?? 0 };
-  const seen = { records, states, exchanges, attribution, requests: shown, isPart: others.requests > 0 };
-  const interleaving = { ...actionsOf(seen, statements), ...(others.requests + others.statements > 0 && { others }) };
+  const seen = { records, states, exchanges, attribution, requests: shown, isPart: shown.length < ofClients.length };
+  const interleaving = {
+    ...actionsOf(seen, statements),
+    ...(others.requests + others.statements > 0 && { others }),
+    ...(episode && { episodeMs: nsToMs(episode.fromNs) }),
+  };
   return { interleaving, focus };
+}
+
+/** Pipelined statements begin at one moment, and the row of a MULTI has several. */
+function withMark(row: Row, focus: Focus | undefined): Row {
+  const [, mark] =
+    [...(focus?.marks ?? [])].find(
+      ([{ began, exchange }]) => began.order === row.at.order && row.text.includes(exchange.text),
+    ) ?? [];
+  return mark === undefined ? row : { ...row, mark };
 }
 
 interface Seen {
@@ -114,21 +138,17 @@ function actionsOf(
   const faults = statements.rows.length === 0 ? [] : faultRows(states, records, rows);
   const waits = waitRows(records, { attribution, rows, calls, requests: chosen });
   const all = [...rows, ...(isPart ? nearRows(faults, rows) : faults), ...waits].sort(byTime);
+  const kept = all.filter(({ mark }, at) => mark !== undefined || at >= all.length - MAX_ACTIONS);
   const lines = new SourceLines();
   return {
-    actions: all.slice(-MAX_ACTIONS).map(({ at, frames, ...row }) => {
+    actions: kept.map(({ at, frames, ...row }) => {
       return {
         timeMs: nsToMs(at.timeNs),
         ...row,
         source: lines.of(frames, { isStatement: row.statement !== undefined }),
       };
     }),
-    omitted:
-      Math.max(0, all.length - MAX_ACTIONS) +
-      attributed.length +
-      unattributed.length -
-      shown.length +
-      statements.omitted,
+    omitted: all.length - kept.length + attributed.length + unattributed.length - shown.length + statements.omitted,
   };
 }
 

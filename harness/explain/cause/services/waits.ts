@@ -1,4 +1,5 @@
 /** What a request of a service did between its messages: calls of files and other waits, one row for each call of its code. */
+
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { nsToMs } from '../../../core/time.ts';
 import { duration, printable } from '../../../core/wording.ts';
@@ -7,6 +8,7 @@ import { type Attribution, isClient } from './attribution.ts';
 import { type Moment, type RequestKey, requestKey, type Write } from './connections.ts';
 import type { Exchange } from './exchange.ts';
 import { bytesText } from './protocols.ts';
+import type { Mark } from './stale-read.ts';
 
 /** An action whose lines are not looked up yet. */
 export interface Row {
@@ -17,6 +19,7 @@ export interface Row {
   readonly text: string;
   readonly statement?: StatementParts;
   readonly isBackground?: true;
+  readonly mark?: Mark;
   readonly frames: readonly Frame[];
 }
 
