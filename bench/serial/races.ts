@@ -15,8 +15,8 @@ export const FIRST: { readonly [race: string]: ApiRequests } = {
   'lost-update': { view: post('view') },
   'write-skew': {
     shift: post('shift', { shift: '{{unique}}' }),
-    ann: post('leave', { shift: '{{shift.body.shift}}', name: 'ann' }),
-    bob: post('leave', { shift: '{{shift.body.shift}}', name: 'bob' }),
+    ann: post('leave', { shift: '{{shift.body.shift}}', name: 'ann' }, { unknown: 500 }),
+    bob: post('leave', { shift: '{{shift.body.shift}}', name: 'bob' }, { unknown: 500 }),
   },
   overdraft: {
     open: post('open'),

@@ -116,10 +116,11 @@ export class Survey implements Habits {
     const course = `${isOk} ${[...(this.#alone.get(request.f)?.at(-1)?.places ?? [])].sort()}`;
     const hasChanged = course !== (this.#courses.get(request.f) ?? course);
     if (isOk) this.#courses.set(request.f, course);
+    const touched = [this.#touched.get(request.f) ?? together([])];
     for (const { statement, transaction } of seen.filter((one) => !this.isBackground(one.statement))) {
-      const footprint = await this.#footprints.of(statement, transaction);
-      this.#touched.set(request.f, together([this.#touched.get(request.f) ?? footprint, footprint]));
+      touched.push(await this.#footprints.of(statement, transaction));
     }
+    this.#touched.set(request.f, together(touched));
     return { isOk, hasChanged, kills: await this.#killsAmong(seen) };
   }
 

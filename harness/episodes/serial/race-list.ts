@@ -40,7 +40,7 @@ export class RaceList {
     return isCovered(identity, related);
   }
 
-  /** It replaces the races of the same requests that show only a part of it. */
+  /** It replaces the races that show only a part of it. */
   add(observed: Observed, { order, differences }: Nearest, times: number): void {
     if (this.has(observed, differences)) return;
     const { group, episode, errors } = observed;
@@ -67,17 +67,25 @@ export class RaceList {
       ...(errors.length > 0 && { errors }),
     };
     const isPart = (known: Identity): boolean =>
-      known.size >= identity.size && `${known.names}` === `${names}` && isCovered(known, [identity]);
+      known.size >= identity.size && isRelated(identity, known) && isCovered(known, [identity]);
     this.#entries = [...this.#entries.filter((known) => !isPart(known)), { ...identity, race }].sort(byKind);
   }
 }
 
-/** A request that loses updates loses those of each rival. And three requests also show the races of any two of them. */
+/**
+ * Three requests also show the races of any two of them. A request that loses updates loses those of each rival; its race with
+ * itself stands for all of these, so that the key does not depend on which pair came first.
+ */
 function isRelated(known: Identity, found: Identity): boolean {
   if (`${known.names}` === `${found.names}`) return true;
   const [victim = '', ...others] = known.victims;
   if (known.size < found.size && includesAll(found.names, known.names)) return true;
-  return others.length === 0 && found.victims.includes(victim) && includesAll(known.places, found.places);
+  return (
+    found.names.length > 1 &&
+    others.length === 0 &&
+    found.victims.includes(victim) &&
+    includesAll(known.places, found.places)
+  );
 }
 
 /** Wrong answers follow from damaged data. Damage at a further place, and an error, are races of their own. */
