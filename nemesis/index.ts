@@ -138,7 +138,8 @@ export function parseNemeses(text: string, families: NemesisFamilies = nemeses):
   return parsed;
 }
 
-const ALIASES: ReadonlyMap<string, NemesisName> = new Map([
+/** Other names of built-in nemeses. */
+export const ALIASES: ReadonlyMap<string, NemesisName> = new Map([
   ['skew', 'clock'],
   ['clock-skew', 'clock'],
 ]);

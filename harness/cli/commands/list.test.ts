@@ -108,3 +108,8 @@ describe('harness list', () => {
     expect([...new Set(named)].filter((name) => !out.includes(`\n  ${name} `))).toEqual([]);
   });
 });
+
+test('shows a nemesis by its alias', async () => {
+  const { out } = await sandbox.run('list nemeses clock');
+  expect(await sandbox.run('list nemeses clock-skew')).toMatchObject({ code: 0, out });
+});

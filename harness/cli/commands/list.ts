@@ -1,4 +1,5 @@
 /** `harness list`: lists the names that flags accept, in one line each, and the details of a name or a target. */
+import { ALIASES } from '../../../nemesis/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { didYouMean, lookUp } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
@@ -90,6 +91,8 @@ function named(name: string, lists: Lists, kind: string | undefined): Lists {
   const fits = (item: CatalogueItem): boolean => item.name === name || (kind !== undefined && item.target === name);
   const found = Object.entries(mapped(lists, (items) => items.filter(fits))).filter(([, items]) => items.length > 0);
   if (found.length > 0) return Object.fromEntries(found);
+  const meant = kind === 'nemeses' ? ALIASES.get(name) : undefined;
+  if (meant !== undefined) return named(meant, lists, kind);
   const known = Object.values(lists).flatMap((items) => items.flatMap((item) => [item.name, item.target ?? item.name]));
   throw new UserError(`no ${kind} for the name ${name}${didYouMean(name, known)}; run harness list ${kind} to see all`);
 }
