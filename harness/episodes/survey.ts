@@ -5,8 +5,8 @@
 import type { EpisodeKill } from '../../histories/episodes.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Command } from '../environments/gate/cutter.ts';
-import type { Statement } from '../environments/gate/gate.ts';
-import { type Footprint, isWeak, mayConflict, mayWrite, together } from './footprint.ts';
+import type { Route, Statement } from '../environments/gate/gate.ts';
+import { conflict, type Footprint, isWeak, mayWrite, together } from './footprint.ts';
 import type { Footprints } from './footprints.ts';
 import { labelOf } from './labels.ts';
 import type { Habits } from './race.ts';
@@ -93,7 +93,7 @@ export class Survey implements Habits {
   /** `weak`: neither reads what the other writes. Only their runs alone are known, so this can order a search, but not end it. */
   conflictOf(first: string, second: string): 'strong' | 'weak' | 'none' {
     const [a = 'all', b = 'all'] = [this.#touched.get(first), this.#touched.get(second)];
-    return !mayConflict(a, b) ? 'none' : isWeak(a, b) ? 'weak' : 'strong';
+    return !conflict(a, b) ? 'none' : isWeak(a, b) ? 'weak' : 'strong';
   }
 
   async watchIdle(): Promise<void> {
@@ -118,7 +118,8 @@ export class Survey implements Habits {
     if (isOk) this.#courses.set(request.f, course);
     const touched = [this.#touched.get(request.f) ?? together([])];
     for (const { statement, transaction } of seen.filter((one) => !this.isBackground(one.statement))) {
-      touched.push(await this.#footprints.of(statement, transaction));
+      const footprint = await this.#footprints.of(statement, transaction);
+      touched.push(onAnyObject(footprint, statement.connection.route));
     }
     this.#touched.set(request.f, together(touched));
     return { isOk, hasChanged, kills: await this.#killsAmong(seen) };
@@ -184,4 +185,11 @@ export class Survey implements Habits {
     const { service, statement: label } = killAt(this.#stage, statement);
     return `${service} ${label}`;
   }
+}
+
+/** Each request ran with rows and keys of its own, which do not tell whether two of them can meet. */
+function onAnyObject(footprint: Footprint, { protocol, server }: Route): Footprint {
+  if (footprint === 'all') return footprint;
+  if (protocol !== 'redis') return { ...footprint, rows: new Map() };
+  return { reads: new Set([server]), locks: new Set(), writes: new Set(mayWrite(footprint) ? [server] : []) };
 }

@@ -38,7 +38,8 @@ interface Known {
 
 /** Two runs of an order show what varies. */
 const RUNS = 2;
-const ATTEMPTS = 3;
+/** For one repetition. Statements that real processes run freely collide only by chance. */
+const ATTEMPTS = { ordered: 3, free: 12 };
 
 export class Comparison {
   readonly #stage: Stage;
@@ -312,10 +313,12 @@ export class Comparison {
 
   /** A statement more or less, as after a miss in a cache, can lead to another order. */
   async #repeat(first: Observed, pauseMs: number): Promise<Observed> {
+    const needsLuck = this.#stage.isReal && first.episode.order.some(({ withNext }) => withNext);
     for (let attempt = 1; ; attempt++) {
       const again = await this.#player.follow(first.group, first.episode.order, pauseMs);
       await this.#runOrdersFor(again);
-      if (attempt === ATTEMPTS || this.#violates(again) || isLike(again, first)) return again;
+      const isLast = needsLuck ? attempt === ATTEMPTS.free : attempt === ATTEMPTS.ordered || isLike(again, first);
+      if (isLast || this.#violates(again)) return again;
     }
   }
 
