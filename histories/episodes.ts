@@ -63,6 +63,8 @@ export type TriedEpisodes = {
   readonly neverRefused?: readonly string[];
   /** The time limit of real processes has ended the episodes. */
   readonly isOutOfTime?: boolean;
+  /** In a result: a broken rule has ended the episodes. */
+  readonly hasBrokenRule?: boolean;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */
   readonly obstacles: readonly string[];
   readonly serial?: ComparedEpisodes;

@@ -71,6 +71,8 @@ class CampaignDriver {
   readonly #realLane: RealLane;
   /** They end the runs in progress when the minutes are over. */
   readonly #timeOver = { real: new AbortController(), simulated: new AbortController() };
+  /** The numbers of the runs with episodes that are in progress. */
+  readonly #exploring = { real: new Set<number>(), simulated: new Set<number>() };
   #hasCollided = false;
 
   constructor(options: DriveOptions) {
@@ -125,7 +127,13 @@ class CampaignDriver {
 
   *#simulatedTasks(): Generator<CampaignTask> {
     const numbers = simulatedNumbers(this.#options.journal.campaign);
-    for (const number of this.#unfinished('simulated', numbers)) yield this.#task({ lane: 'simulated', number });
+    for (const number of this.#unfinished('simulated', numbers))
+      yield this.#begun(this.#task({ lane: 'simulated', number }));
+  }
+
+  #begun(task: CampaignTask): CampaignTask {
+    if (task.plan.episodes !== undefined) this.#exploring[task.runNumber.lane].add(task.runNumber.number);
+    return task;
   }
 
   #runReal(untilMs: number): Promise<void> {
@@ -135,7 +143,7 @@ class CampaignDriver {
       mayBegin: (task, isAlone) =>
         !this.#refused.has(task.plan.env) &&
         ((isAlone && !this.#hasRunIn('real')) || this.#endOf(this.#fitted(task, untilMs)) <= untilMs),
-      fitted: (task) => this.#fitted(task, untilMs),
+      fitted: (task) => this.#begun(this.#fitted(task, untilMs)),
       onFinished: async (finished) => {
         this.#finish(finished);
         const run = finished.task.stored?.run ?? null;
@@ -179,10 +187,14 @@ class CampaignDriver {
     return { ...task, plan: { ...task.plan, timeLimitSeconds } };
   }
 
-  /** Without any run a lane would have no verdict, so its first one may take longer. */
+  /**
+   * Without any run a lane would have no verdict, so its first one may take longer. So may episodes, because they report
+   * their races only at their end.
+   */
   #endIfTimeIsOver(): void {
     if (this.#atMs < this.#limitMs) return;
-    for (const lane of ['real', 'simulated'] as const) if (this.#hasRunIn(lane)) this.#timeOver[lane].abort();
+    for (const lane of ['real', 'simulated'] as const)
+      if (this.#hasRunIn(lane) && this.#exploring[lane].size === 0) this.#timeOver[lane].abort();
   }
 
   #task(runNumber: RunNumber): CampaignTask {
@@ -215,6 +227,7 @@ class CampaignDriver {
   /** Aborted runs do not get here. The campaign repeats them when it is resumed. */
   #finish(finished: Finished<CampaignTask>): void {
     const { runNumber, drawn, stored, plan } = finished.task;
+    this.#exploring[runNumber.lane].delete(runNumber.number);
     const changed = plan !== drawn.plan && stored && { nemesis: plan.nemesis, timeLimitSeconds: plan.timeLimitSeconds };
     const done = { ...runNumber, drawn, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {

@@ -43,7 +43,8 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...(neverRefused.length === 0 ? [] : [`no limit within ${MAX_REPEATS} repetitions of ${joinNames(neverRefused)}`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
-    ...(hasGaps && hasAdvice
+    ...(tried.hasBrokenRule ? ['the broken rule has ended the episodes'] : []),
+    ...(hasGaps && hasAdvice && !tried.hasBrokenRule
       ? [`harness test with a higher ${isOutOfTime ? '--time-limit' : '--episodes'} tries more`]
       : []),
   ];

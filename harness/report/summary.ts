@@ -103,11 +103,12 @@ export function endingText({ valid, checkers, run }: TestResult, canvas: Canvas)
   const { because } = verdict;
   const finding = verdict.valid === false ? verdict.finding : undefined;
   const [reason = ''] = (finding ? sentencesOf({ because, finding })[0] : printable(because)).split('\n', 1);
+  const which = finding?.others ? `, the first of ${count(finding.others.length + 1, 'races')}` : '';
   const short =
     reason.length > LONGEST_REMINDER ? `${reason.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : reason;
   return lines(
     '',
-    labelled('Verdict', `${verdictWord(valid, canvas.style)} (${checker}): ${short}`, canvas),
+    labelled('Verdict', `${verdictWord(valid, canvas.style)} (${checker}${which}): ${short}`, canvas),
     run === null ? undefined : labelledCommand('Explain', inspectLine(run), canvas),
   );
 }

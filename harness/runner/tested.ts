@@ -4,7 +4,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
-import { type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
+import { failedIn, type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
@@ -119,7 +119,9 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),
     ...(test.target.hasStandIns && { calls: callCounts(history) }),
-    ...(episodes && { episodes }),
+    ...(episodes && {
+      episodes: failedIn(history) && !episodes.serial?.decides ? { ...episodes, hasBrokenRule: true } : episodes,
+    }),
     ...trialsAndWarningsIn([observed]),
     ...(trials && { trials }),
     ...warningOf(served, trials),

@@ -10,7 +10,7 @@ import { withPackages } from '../../core/optional-package.ts';
 import { printable } from '../../core/wording.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { type JudgedFile, storyOfFile } from '../../explain/file-story.ts';
-import { numberOf, type StoredVerdict, scalarOf, toldVerdicts, textOf } from '../../explain/stored-verdicts.ts';
+import { numberOf, type StoredVerdict, scalarOf, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { styleOf } from '../layout.ts';
 import { page } from '../terminal/page.ts';
