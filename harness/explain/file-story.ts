@@ -98,7 +98,7 @@ interface Clock {
 function clockOf(history: readonly Op[]): Clock {
   const firstNs = history[0]?.time ?? 0;
   const spanNs = (history.at(-1)?.time ?? 0) - firstNs;
-  const note = 'Each event is drawn 1 ms after the one before it.';
+  const note = 'The history has no times. Its events are drawn 1 ms apart, so the times here show only an order.';
   if (spanNs === 0) return { drawnNs: (_, index) => index * NS_PER_MS, note };
   if (history.every(({ time, index }) => time === index)) return { drawnNs: (timeNs) => timeNs * NS_PER_MS, note };
   if (spanNs >= NS_PER_MS) return { drawnNs: (timeNs) => timeNs };

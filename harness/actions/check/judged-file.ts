@@ -7,7 +7,7 @@ import { capitalize } from '../../explain/telling.ts';
 import { meaning } from './judge-history.ts';
 import { levelRows } from './judge-transactions.ts';
 import type { Judgement } from './judgement.ts';
-import { isNumber } from './legend.ts';
+import { isNumber, ONLY_AN_ORDER } from './legend.ts';
 
 export function judgedFileOf(
   judgement: Judgement,
@@ -35,7 +35,8 @@ export function judgedFileOf(
     verdicts,
     summary: printable(`${count(operations, 'operations')}, ${by}`),
     notes: [
-      ...notes,
+      // Pictures say themselves how they draw a history without times.
+      ...notes.filter((note) => note !== ONLY_AN_ORDER),
       ...rows.map(([label, text]) => `${label}: ${text}.`),
       ...Object.entries(promises).map(([name, promise]) => `Checker ${name}: ${promise}`),
     ],

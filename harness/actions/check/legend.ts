@@ -7,6 +7,7 @@ import { withClientNames } from '../../explain/telling.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 const MOST_ENTRIES = 12;
+export const ONLY_AN_ORDER = 'The file has no times, so those above show only an order.';
 
 export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }: Judgement): readonly string[] {
   if (valid !== false) return [];
@@ -23,7 +24,7 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
   const entries = [...clients, ...lines];
   return [
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),
-    ...(facts.lacksTimes || facts.lacksRealTime ? ['The file has no times, so those above show only an order.'] : []),
+    ...(facts.lacksTimes || facts.lacksRealTime ? [ONLY_AN_ORDER] : []),
   ];
 }
 

@@ -84,11 +84,8 @@ function timelineSpec(operations: Operations, page: Page, list: () => OperationL
   };
 }
 
-/** The axis has room for about nine characters. Long names often differ only at their ends. */
-function rowLabel(name: string): string {
-  if (/^\d{1,3}$/.test(name)) return `client ${name}`;
-  return name.length > 9 ? `…${name.slice(-7)}` : name;
-}
+/** The axis has room for about nine characters. */
+const rowLabel = (name: string): string => (/^\d{1,2}$/.test(name) ? `client ${name}` : name);
 
 const MAX_TEXTS = 600;
 

@@ -33,6 +33,7 @@ testGeneratedParts([
   ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read', 'open: (', 'sqlClient(pg)']],
   ['docs/test-a-backend.md', ['idempotency-key']],
   ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
-  ['docs/check-a-history.md', ['"type":"invoke"', 'Stale read']],
+  ['docs/check-a-history.md', ['anna,write', 'Stale read', '(line 6)']],
+  ['docs/histories.md', ['"type":"invoke"']],
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
 ]);

@@ -8,7 +8,7 @@ import { code, codes, page, type Row, table } from '../docs/markdown.ts';
 
 const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
   jsonl: [
-    'The format of the harness: [one event on each line](../check-a-history.md#record-your-own). It supports every model and checker.',
+    'The format of the harness: [one event on each line](../histories.md#logs-of-events). It supports every model and checker.',
   ],
   edn: [
     "Jepsen's history.edn: `{:process 0, :type :invoke, :f :write, :value 1}`, one after another or in a vector. `test.jepsen` and `results.edn` are refused, and the message names the file to use.",
