@@ -90,3 +90,8 @@ describe('harness compare', () => {
     );
   });
 });
+
+test('real processes are not compared with the simulation unasked', async () => {
+  const { code, err } = await sandbox.run('compare raft etcd');
+  expect([code, err]).toEqual([254, expect.stringContaining('choose --env local')]);
+});
