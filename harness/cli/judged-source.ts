@@ -6,12 +6,11 @@ import { levelNames } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { checkerNames } from '../../checkers/table.ts';
 import { assertFits, historyFormats } from '../../histories/index.ts';
-import { withSharedValues } from '../../histories/values.ts';
 import { judgeFile } from '../actions/check/judge-history.ts';
 import type { Choices, FileToJudge, Judgement } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
 import { number } from '../core/wording.ts';
-import { judgeFittingHistory } from '../runner/judge.ts';
+import { judgeHistory } from '../runner/judge.ts';
 import { CHECKER_FLAGS, choicesOf, columnsOf, ELLE_FLAGS, formatOf, NIL_READINGS } from './check-flags.ts';
 import type { Flags, Session } from './command.ts';
 import type { Values } from './config.ts';
@@ -58,7 +57,7 @@ export const HISTORY_FLAGS = {
   columns: {
     group: 'Judging:',
     describe:
-      'Which column of a table has which role, such as op=verb,start=sent,end=done; if it has no header, list all roles, such as op,key,value,start,end',
+      'Which column of a table or log has which role, such as op=verb,start=sent,end=done; if it has no header, list all roles, such as op,key,value,start,end',
     isConfigurable: false,
   },
   level: {
@@ -154,5 +153,5 @@ async function judgeSource(
   if (model === undefined || isAsFile) return judgeFile({ ...choices, name, history, isNilSeen: true, judging });
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return { source: name, ...(await judgeFittingHistory(withSharedValues(history), { ...judging, model })) };
+  return { source: name, ...(await judgeHistory(history, { ...judging, model })) };
 }

@@ -21,9 +21,9 @@ const harness = (typed: string, input = '') =>
 const ADVICE = 'raise the limit of 96 MiB, as with NODE_OPTIONS=--max-old-space-size=192.';
 
 const writes = (count: number): string =>
-  Array.from({ length: count }, (_, i) => `0 :invoke :write [${i % 99} ${i}]\n0 :ok :write [${i % 99} ${i}]\n`).join(
-    '',
-  );
+  Array.from({ length: count }, (_, i) => `0 :invoke :write [${i % 99} ${i}]\n0 :ok :write [${i % 99} ${i}]\n`)
+    .join('')
+    .concat('0 :invoke :read [99 nil]\n0 :ok :read [99 nil]\n');
 
 test('check decides what fits into the heap', async () => {
   expect(await harness('check -', writes(200_000))).toMatchObject({ exitCode: 0, stderr: '' });

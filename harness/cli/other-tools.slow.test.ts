@@ -122,7 +122,7 @@ const cases: readonly Case[] = [
     ['invoke', 'ok']
       .map(
         (type, index) =>
-          `${JSON.stringify({ index, time: index, process: 'a', type, f: 'txn', value: [['w', 0, 1]] })}\n`,
+          `${JSON.stringify({ index, time: index, process: 'a', type, f: 'txn', value: [['r', 0, null]] })}\n`,
       )
       .join(''),
     '',

@@ -147,8 +147,16 @@ const cases: readonly Case[] = [
     flags: ['--nil', 'seen'],
   },
   { what: 'a cas that failed because of another value', text: edn(`${refusedCas}; :value-mismatch`), code: 1 },
-  { what: 'a cas that was never sent', text: log(`${refusedCas}; :connection-refused`, OLD), code: 0 },
-  { what: 'a cas without a leader', text: edn(`${refusedCas}; [:leader-stepping-down "n1"]`), code: 0 },
+  {
+    what: 'a cas that was never sent',
+    text: log(`0 invoke read | 0 ok read | ${refusedCas}; :connection-refused`, OLD),
+    code: 0,
+  },
+  {
+    what: 'a cas without a leader',
+    text: edn(`0 invoke read | 0 ok read | ${refusedCas}; [:leader-stepping-down "n1"]`),
+    code: 0,
+  },
   {
     what: 'a read of text after a write of a number',
     text: jsonLines('0 invoke write 83 | 0 ok write 83 | 1 invoke read | 1 ok read "83"'),

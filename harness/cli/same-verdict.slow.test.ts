@@ -37,5 +37,5 @@ test.each<[string, fc.Arbitrary<Call>]>([
   });
   await fc.assert(property, { numRuns: 60 });
   // Both verdicts must occur, otherwise the comparison proves little.
-  expect(verdicts).toEqual(new Set([true, false]));
+  expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
 });

@@ -29,11 +29,12 @@ test.each(files)('%s alone', inGate(4), (file) => expectSame(['check', file, '--
 
 test('all files together', () => expectSame(['check', ...files]));
 
+const READ = '0 :invoke :read nil\n0 :ok :read 1\n';
 const WRITE = '0 :invoke :write 1\n0 :ok :write 1\n';
 
 test('an attempt that would take too long does not abort a process with a tracing agent', async () => {
   sandbox.write('agent.cjs', "require('node:async_hooks').createHook({ init() {} }).enable();");
-  writeFileSync(sandbox.path('long.gz'), gzipSync(WRITE.repeat(300_000)));
+  writeFileSync(sandbox.path('long.gz'), gzipSync(WRITE.repeat(300_000) + READ));
   const words = ['--require', sandbox.path('agent.cjs'), join(root, 'bin/harness.js'), 'check', 'long.gz'];
   expect(await execa('node', words, { cwd: sandbox.path(), reject: false })).toMatchObject({ exitCode: 0, stderr: '' });
 });
@@ -43,7 +44,7 @@ test('damaged compiled code is replaced', async () => {
   const filter = (source: string): boolean => !/\.map$|compiled$/.test(source);
   for (const name of ['package.json', 'bin', 'dist/bundles', 'dist/checkers/linearizable/core.wasm'])
     cpSync(join(root, name), sandbox.path(join('copy', name)), { recursive: true, filter });
-  sandbox.write('short.txt', WRITE);
+  sandbox.write('short.txt', WRITE + READ);
   // Several files are never given up, so each command uses the same cache.
   const check = () =>
     execa('node', ['copy/bin/harness.js', 'check', 'short.txt', 'short.txt'], { cwd: sandbox.path() });

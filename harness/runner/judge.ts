@@ -11,6 +11,7 @@ import { checkHistory, type LinearizableOptions } from '../../checkers/lineariza
 import { liveness } from '../../checkers/liveness.ts';
 import { modelFor } from '../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
+import { type Outcomes, withOutcomes } from '../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import { withAdvice } from '../../checkers/violation.ts';
 import { outcomesIn } from '../../histories/faults.ts';
@@ -262,6 +263,8 @@ export interface JudgedHistory {
   readonly model: string;
   readonly algorithm: string;
   readonly operations: number;
+  /** How many of them succeeded, failed and stayed unknown. */
+  readonly outcomes?: Outcomes;
   readonly elapsedMs: number;
   readonly because?: string;
   readonly finding?: Finding;
@@ -271,25 +274,14 @@ export interface JudgedHistory {
 /** Judges a history for linearizability. The model is given by name. Throws if it would misread a value. */
 export async function judgeHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
   assertUnderstood(operationsOf(history), options.model);
-  return judgeFittingHistory(withSharedValues(history), options);
+  return withOutcomes(await judgeFittingHistory(withSharedValues(history), options), history);
 }
 
-/** For a history that is known to fit the model, and whose equal values are shared. */
+/** For a history that is known to fit the model, and whose equal values are shared. It also passes one that observed nothing. */
 export async function judgeFittingHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
   const { model, ...bounds } = options;
   const result = await checkHistory(history, modelFor(model), bounds);
   const { valid, algorithm, operations, elapsedMs } = result;
-  // An empty history is linearizable, but calling it valid would suggest that something was tested.
-  if (valid === true && !history.some(({ process, type }) => process !== 'nemesis' && type === 'ok')) {
-    return {
-      valid: 'unknown',
-      model,
-      algorithm,
-      operations,
-      elapsedMs,
-      because: 'No operation completed: there is nothing to judge.',
-    };
-  }
   if (valid === true) return { valid, model, algorithm, operations, elapsedMs };
   const { because } = result;
   const witness = valid === false ? { finding: result.finding, witness: result.witness as unknown as Json } : {};

@@ -19,7 +19,7 @@ export interface Decoded {
   readonly facts?: Facts;
   /** What the reader had to guess, or did not understand. `history` has the first meaning of each. */
   readonly doubts?: readonly Doubt[];
-  /** Reads the file with other meanings, such as `{ order: 'times' }`. Only present if there are doubts. */
+  /** Reads the file with other meanings, such as `{ order: 'times' }`. Only present if it may have others. */
   readonly reread?: (assumed: Assumptions) => Decoded;
 }
 
@@ -35,6 +35,8 @@ export interface Facts {
   readonly finalEvents?: ReadonlySet<number>;
   /** The indices of the invocations of writes of nil that say that they removed a value. */
   readonly foundValues?: ReadonlySet<number>;
+  /** The history has operations `size`, or adds whose answer has the new count in `value`. No built-in model has them. */
+  readonly hasCounts?: true;
   /** Transactions have no process, so each one got its own. */
   readonly lacksSessions?: true;
   /** Each operation is one row of the file. */

@@ -21,6 +21,10 @@ export interface Doubt<Meaning extends string = string> {
   readonly isExcuse?: boolean;
   /** Like `isUnread`, but only for a valid history: another meaning may show a violation. */
   readonly mayHideViolations?: boolean;
+  /** It is about what answers mean, so a message names all its meanings, also in place of another start state. */
+  readonly isAboutAnswers?: boolean;
+  /** The field that Jepsen would ignore. The other meanings apply only on request. */
+  readonly ignoredField?: string;
   /** For a part that is unread: a sentence about a meaning that another flag gives to it. */
   readonly advice?: string;
   /** How the file shows that the first meaning is right, as a sentence. The others then change no verdict. */
@@ -32,6 +36,7 @@ export type Assumptions = { readonly [name: string]: string | undefined };
 
 /** Answers the questions of one reading of a file, and records them. */
 export class Guesses {
+  takesRequests = false;
   readonly #assumed: Assumptions;
   readonly #asked = new Map<string, { readonly doubt: Doubt; readonly meaning: string }>();
 
@@ -48,13 +53,29 @@ export class Guesses {
     return new Guesses(this.#assumed);
   }
 
-  /** The meaning with which to read on. Of several doubts with one name, the first is reported. */
+  /** Whether the user chose a meaning that the file does not suggest. */
+  requested(doubt: Doubt): boolean {
+    this.takesRequests = true;
+    return Object.hasOwn(doubt.meanings, this.given(doubt.name) ?? '') && this.choose(doubt) !== undefined;
+  }
+
+  /** What the user chose. */
+  given(name: string): string | undefined {
+    return Object.hasOwn(this.#assumed, name) ? this.#assumed[name] : undefined;
+  }
+
+  /** The meaning with which to read on. Of several doubts with one name, the first that matters is reported. */
   choose<Meaning extends string>(doubt: Doubt<Meaning>): Meaning {
     const { name, meanings } = doubt;
     const known = this.#asked.get(name);
-    if (known !== undefined) return known.meaning as Meaning;
+    if (known !== undefined) {
+      if (known.doubt.ignoredField !== undefined) this.#asked.set(name, { ...known, doubt });
+      else if (doubt.isUnread && !known.doubt.isUnread)
+        this.#asked.set(name, { ...known, doubt: { ...known.doubt, isUnread: true } });
+      return known.meaning as Meaning;
+    }
     const names = Object.keys(meanings);
-    const meaning = (Object.hasOwn(this.#assumed, name) ? this.#assumed[name] : undefined) ?? names[0] ?? '';
+    const meaning = this.given(name) ?? names[0] ?? '';
     if (!names.includes(meaning))
       throw new UserError(`--assume ${name}: expected ${names.join(' or ')}, got ${JSON.stringify(meaning)}`);
     this.#asked.set(name, { doubt, meaning });
@@ -64,7 +85,7 @@ export class Guesses {
 
 /**
  * Reads with the default meanings. `read` is called again for other meanings, so it must not use up its input. That
- * input stays in memory only if there is a doubt.
+ * input stays in memory only if there is a doubt, or a meaning on request.
  */
 export function readWithGuesses<Read extends object>(
   read: (guesses: Guesses) => Read,
@@ -73,7 +94,7 @@ export function readWithGuesses<Read extends object>(
   const guesses = new Guesses(assumed);
   const decoded = read(guesses);
   const { doubts } = guesses;
-  return doubts.length === 0
+  return doubts.length === 0 && !guesses.takesRequests
     ? decoded
     : { ...decoded, doubts, reread: (others: Assumptions) => readWithGuesses(read, others) };
 }

@@ -5,7 +5,7 @@
  */
 import { excerptOf, type UserError } from '../../harness/core/errors.ts';
 import { malformed } from './decoded.ts';
-import { type Edn, EventFields, type Form, fieldsOf, type RawEvent, toRawEvent } from './edn.ts';
+import { EventFields, type Form, fieldsOf } from './edn.ts';
 import { EdnReader, endOfLine, isInWord } from './edn-reader.ts';
 import { HeldText, MAX_DEPTH, tooDeep } from './pieces.ts';
 
@@ -36,11 +36,7 @@ const IS_STRUCTURE = Uint8Array.from({ length: 128 }, (_, code) =>
   Number('"\n;\\()[]{}'.includes(String.fromCharCode(code))),
 );
 
-export function ednEvents(
-  file: string,
-  onEvent: (event: RawEvent, others: ReadonlyMap<string, Edn> | undefined) => void,
-): MapFinder {
-  const onFields = (fields: EventFields, line: number): void => onEvent(toRawEvent(fields, file, line), fields.others);
+export function ednMaps(file: string, onFields: (fields: EventFields, line: number) => void): MapFinder {
   return new MapFinder({ file, onFields, onMap: (form) => onFields(fieldsOf(form, file), form.line) });
 }
 

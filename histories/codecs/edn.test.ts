@@ -14,8 +14,8 @@ import {
   txnCall,
 } from '../testing/arbitrary.ts';
 import { encodeEdn } from './edn-encode.ts';
-import { ednDecoder } from './importer.ts';
 import { decodeText } from './pieces.ts';
+import { ednDecoder } from './records.ts';
 
 const decodeEdn = (text: string, file: string) => decodeText(ednDecoder(file), text);
 

@@ -5,10 +5,23 @@
  */
 import type { Op, Process, Vocabulary } from '../op.ts';
 import { pairOperations } from '../operations.ts';
-import { type Doubt, Guesses } from './doubts.ts';
+import { type Doubt, Guesses, kindOfField } from './doubts.ts';
 import type { RawEvent } from './edn.ts';
-import type { OtherClock } from './other-fields.ts';
-import { Clock, type Instant, parseTime } from './times.ts';
+import { Clock, type Instant, parseTime, unitOfField } from './times.ts';
+
+/** The field that has the times. `isCertain`: its name leaves no doubt, as `time_ns` does, but not `t` or `seq`. */
+export const otherClock = (name: string, isChosen: boolean) => ({
+  name,
+  unitNs: unitOfField(name),
+  isCertain: isChosen || /time|date|[nuµm]s$/i.test(name),
+});
+export type OtherClock = ReturnType<typeof otherClock>;
+
+/** Whether a field of all events may be a time or a counter. An id or a key has at most one value for each call. */
+export const isClock = (name: string, values: readonly unknown[], calls: number): boolean =>
+  (kindOfField(name) === undefined || /^(?:index|idx|seq|elapsed)/i.test(name)) &&
+  values.every((value) => parseTime(value) !== undefined) &&
+  new Set(values).size > (kindOfField(name) === undefined ? calls : values.length - 1);
 
 interface Client {
   time: Instant;

@@ -12,15 +12,13 @@ import { type Completion, type Dialect, DialectMismatch, splitKey } from './dial
 import { isFailureInValue, reportOtherFields } from './dialects/dropped-values.ts';
 import { type Recogniser, recognise, recogniseBySample } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
-import { kvDialect } from './dialects/registers.ts';
 import { type Guesses, readWithGuesses } from './doubts.ts';
 import { type Edn, errorText, type RawEvent, toJson } from './edn.ts';
-import { ednEvents } from './edn-maps.ts';
-import { Extent, extentOf, sortedByTime } from './event-order.ts';
+import { withEmptyAnswers } from './empty-answers.ts';
+import { Extent, extentOf, type OtherClock, sortedByTime } from './event-order.ts';
 import { EventTable } from './event-table.ts';
 import { Endings } from './last-line.ts';
-import { type OtherClock, OtherFields } from './other-fields.ts';
-import type { PieceDecoder } from './pieces.ts';
+import { OtherFields } from './other-fields.ts';
 import { withPossibleKeys } from './possible-keys.ts';
 import { RepeatedValues } from './repeated-values.ts';
 import { type Instant, zoneGuard } from './times.ts';
@@ -74,7 +72,9 @@ export class EventImporter {
 
   end(): Decoded {
     const read = this.#read.bind(this);
-    return readWithGuesses((guesses) => withPossibleKeys(read(guesses, []), this.#fields.possibleKeys, guesses, read));
+    return readWithGuesses((guesses) =>
+      withEmptyAnswers(withPossibleKeys(read(guesses, []), this.#fields.possibleKeys, guesses, read), guesses),
+    );
   }
 
   #read(guesses: Guesses, keys: readonly string[]): Decoded {
@@ -97,7 +97,9 @@ export class EventImporter {
 }
 
 export const importEvents = (events: readonly RawEvent[], file: string, model?: string): Decoded =>
-  readWithGuesses((guesses) => importInOrder(events, { file, model, guesses, recogniser: recognise }));
+  readWithGuesses((guesses) =>
+    withEmptyAnswers(importInOrder(events, { file, model, guesses, recogniser: recognise }), guesses),
+  );
 
 /** For a reader that knows the dialects of its events. */
 export const importHistory = (events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded =>
@@ -272,32 +274,4 @@ class ProcessNumbers {
     if (type === 'info') this.#unknown.add(process);
     return this.#current.size === 0 ? process : (this.#current.get(process) ?? process);
   }
-}
-
-export function ednDecoder(file: string, model?: string): PieceDecoder {
-  return mapsDecoder(file, new EventImporter(file, model));
-}
-
-/**
- * Decodes the test data of Porcupine's key-value store: one map per line, such as
- * `{:process 0, :type :invoke, :f :get, :key "7", :value nil}`. Only accepts operations on maps.
- */
-export function porcupineKvDecoder(file: string): PieceDecoder {
-  const asMap: Recogniser = (events) => ({
-    events: numberProcesses(events, file).events,
-    dialects: [kvDialect],
-    facts: {},
-  });
-  return mapsDecoder(file, new EventImporter(file, undefined, asMap));
-}
-
-function mapsDecoder(file: string, importer: EventImporter): PieceDecoder {
-  const maps = ednEvents(file, importer.add);
-  return {
-    push: (piece) => maps.push(piece),
-    end() {
-      maps.end();
-      return importer.end();
-    },
-  };
 }

@@ -7,12 +7,11 @@ import type { Op } from '../op.ts';
 import { suggestModel } from '../shapes.ts';
 import { type Decoded, malformed } from './decoded.ts';
 import { endOfValue, parseEdn } from './edn.ts';
-import { ednDecoder, porcupineKvDecoder } from './importer.ts';
 import { jepsenLogDecoder, looksLikeJepsenLog } from './jepsen-log.ts';
-import { jsonEventsDecoder } from './json-events.ts';
 import { isOwnFormat, jsonlDecoder } from './jsonl.ts';
 import { HeldText, LineEnds, type PieceDecoder } from './pieces.ts';
 import { decodePolySi, looksLikePolySi } from './polysi.ts';
+import { ednDecoder, jsonEventsDecoder, porcupineKvDecoder } from './records.ts';
 import { COLUMNS_ADVICE, type Columns } from './tables/columns.ts';
 import { CsvDecoder, looksLikeTable } from './tables/csv.ts';
 import { decodeIntervals, looksLikeIntervals } from './tables/intervals.ts';
@@ -66,7 +65,7 @@ export interface DecodeOptions {
   readonly format?: HistoryFormat;
   /** The name of the model or checker that will judge the history. It decides where the events allow two readings. */
   readonly model?: string;
-  /** Reads the file as a table with these columns: `{ start: 'sent' }`, or all their names if it has no header. */
+  /** Reads the file as a table, or a log of events, with these columns: `{ start: 'sent' }`, or all their names if it has no header. */
   readonly columns?: Columns;
 }
 
@@ -135,9 +134,10 @@ export class HistoryDecoder {
   #namedFormat(start: string): HistoryFormat | undefined {
     const { format, columns } = this.#options;
     if (columns === undefined) return format;
-    if (format === undefined) return /^\s*(?:\[\s*)?\{\s*"/.test(start) ? 'jepsen-json' : 'csv';
-    if (format === 'csv' || format === 'jepsen-json') return format;
-    throw new UserError(`${this.#file}: --columns applies to the formats csv and jepsen-json, not to ${format}`);
+    if (format === undefined)
+      return /^\s*(?:\[\s*)?\{\s*"/.test(start) ? 'jepsen-json' : EDN.test(start) ? 'edn' : 'csv';
+    if (format === 'csv' || format === 'edn' || format === 'jepsen-json') return format;
+    throw new UserError(`${this.#file}: --columns applies to the formats csv, edn and jepsen-json, not to ${format}`);
   }
 
   #chooseByWhole(text: string) {
@@ -206,6 +206,7 @@ function isResult(text: string): boolean {
   }
 }
 
+const EDN = /^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/;
 const OTHER_THAN_KV = /:f\s+:(?!(?:get|put|append|delete|cas)[\s,}])/;
 
 function detectFormat(text: string, file: string): HistoryFormat | undefined {
@@ -215,7 +216,7 @@ function detectFormat(text: string, file: string): HistoryFormat | undefined {
   if (/^\s*\{[^{}]*:key\b/.test(text) && !OTHER_THAN_KV.test(text.slice(0, START_LENGTH))) return 'porcupine-kv';
   if (looksLikePolySi(text)) return 'polysi';
   if (looksLikeJepsenLog(text)) return 'jepsen-log';
-  if (/^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#[\w.]+\s*)?(?:[[(]\s*(?:[{#:\])]|;|$)|\{)/.test(text)) return 'edn';
+  if (EDN.test(text)) return 'edn';
   if (looksLikeIntervals(text)) return 'intervals';
   return looksLikeTable(text) ? 'csv' : undefined;
 }

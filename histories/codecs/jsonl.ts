@@ -117,7 +117,7 @@ export class OpReader {
 export function isOwnFormat(events: readonly unknown[]): boolean {
   const sample = events.filter(isObject).slice(0, SAMPLE_SIZE);
   const [first] = sample;
-  if (first === undefined) return false;
+  if (first === undefined || sample.every((event) => 'op' in event)) return false;
   // The reader of Jepsen's events numbers them, and converts their times.
   const isConverted = (time: Json | undefined): boolean => !Number.isSafeInteger(time) && time !== null;
   if (sample.every((event) => !('index' in event) || isConverted(event.time))) return false;

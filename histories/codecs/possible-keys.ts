@@ -7,7 +7,8 @@ import { type Json, objectOf } from '../../harness/core/json.ts';
 import type { Op } from '../op.ts';
 import { canonical } from '../values.ts';
 import type { Decoded } from './decoded.ts';
-import { type Guesses, unreadField } from './doubts.ts';
+import { type Guesses, kindOfField, unreadField, wordsOf } from './doubts.ts';
+import { isNameOf } from './tables/columns.ts';
 
 export interface PossibleKey {
   readonly name: string;
@@ -30,7 +31,10 @@ export function withPossibleKeys(
     const quoted = JSON.stringify(name);
     const keyed = unlessRefused(() => read(guesses.copy(), [name]));
     const doubt = unreadField<'key'>(name, line, { key: `${quoted} is the key` });
-    const isShared = keyed !== undefined && sharesValues(keyed.history);
+    // Under the name of a key, such a read is rather an answer from the wrong object.
+    const isNamedAsKey =
+      kindOfField(name) === undefined && wordsOf(name).some((word) => word === 'id' || isNameOf('key', word));
+    const isShared = !isNamedAsKey && keyed !== undefined && sharesValues(keyed.history);
     const meaning = guesses.choose({
       ...doubt,
       subject: `the field ${quoted} on line ${line}`,
@@ -57,7 +61,7 @@ function canBeKey({ name, values }: PossibleKey): boolean {
   const all = values();
   const { size } = new Set(all);
   if (all.some((value) => value == null || typeof value === 'object')) return false;
-  return size > 1 && (size < all.length || !/index|idx|uuid/i.test(name));
+  return size > 1 && (size < all.length || !/index|idx|uuid|^u?id$/i.test(name));
 }
 
 function unlessRefused(read: () => Decoded): Decoded | undefined {

@@ -352,7 +352,7 @@ export const bad: { readonly [file: string]: string } = {
   'gap-in-index.jsonl': ':2: expected index 1, got 2: indices must be consecutive',
   'index-not-whole.jsonl': ':1: expected index to be a whole number from 0, got 0.5',
   'json-array.json':
-    ':1: expected an event like {"process": 0, "type": "invoke", "f": "read", "value": null}, got an object without such a type; if it has a row for each operation, name its columns, as in --columns op=NAME,value=NAME,start=NAME,end=NAME',
+    ':1: expected a column for op, start, end, got "index, time"; name it with --columns op=NAME,start=NAME,end=NAME, or with event=NAME if answers have their own lines',
   'key-not-a-string.txt': ':1: invoke put: expected a string as :key, got 1',
   'micro-op-unknown.edn': ':1: invoke txn: expected [:r key value] or [:w key value], got ["increment","x",1]',
   'lock-with-a-word.edn': ':1: invoke acquire: expected nil, a number of permits, or a map with :client, got "now"',

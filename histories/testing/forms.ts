@@ -1,8 +1,8 @@
 /** Writes a history in all formats of Jepsen and related tools, for tests that decode them. */
 
-import { type RawEvent, toJson } from '../codecs/edn.ts';
+import { type RawEvent, toJson, toRawEvent } from '../codecs/edn.ts';
 import { encodeEdn } from '../codecs/edn-encode.ts';
-import { ednEvents } from '../codecs/edn-maps.ts';
+import { ednMaps } from '../codecs/edn-maps.ts';
 import type { Op } from '../op.ts';
 
 /** Log headers that different versions and tools print before an operation. */
@@ -45,7 +45,7 @@ function logOf(history: readonly Op[], header: string, between: string): string 
 
 function jsonOf(history: readonly Op[]): readonly object[] {
   const events: RawEvent[] = [];
-  const maps = ednEvents('x', (event) => events.push(event));
+  const maps = ednMaps('x', (fields, line) => events.push(toRawEvent(fields, 'x', line)));
   maps.push(encodeEdn(history));
   maps.end();
   return events.map(({ process, type, f, value }) => ({

@@ -7,6 +7,7 @@
 import { mergeValidity, type Verdict } from '../../../checkers/checker.ts';
 import { implies } from '../../../checkers/isolation/levels.ts';
 import { models } from '../../../checkers/models/index.ts';
+import { outcomesText } from '../../../checkers/observed.ts';
 import type { CheckerName } from '../../../checkers/table.ts';
 import { suggestModel } from '../../../histories/index.ts';
 import { changedArgument, misfitOf, nearestMisfit } from '../../../histories/misfit.ts';
@@ -24,12 +25,14 @@ import { judgeReadings } from './judge-readings.ts';
 import { hasTransactions, levelsText } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { coarseTimesOf, inTermsOfFile, legendOf } from './legend.ts';
+import { withoutCounts } from './other-answers.ts';
 
 export const judgeFile = (file: FileToJudge): Promise<Judgement> => judgeReadings(file, judgeReading);
 
 async function judgeReading(file: FileToJudge): Promise<Judgement> {
   refuse(file, changedArgument(file.history));
-  const judged = await (file.checkers === undefined ? judgeByDefault(file) : judgeAsChosen(file, file.checkers));
+  const plain = withoutCounts(file);
+  const judged = await (file.checkers === undefined ? judgeByDefault(plain) : judgeAsChosen(plain, file.checkers));
   const checkers = judged.checkers && withExtents(judged.checkers, file.history);
   const extended = { ...withExtent(judged, file.history), ...(checkers && { checkers }) };
   const notes = [...ignoredReads(file), ...legendOf(file, judged), ...coarseTimesOf(file, judged)];
@@ -100,6 +103,7 @@ const WEAKER: { readonly [model: string]: CheckerName | undefined } = {
 async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerName): Promise<readonly string[]> {
   // Only a bank has a rule that its model lacks: no account is overdrawn.
   if (judged.valid === true ? name !== 'bank' : file.model !== undefined && judged.valid !== false) return [];
+  if (file.counted !== undefined) return [];
   // These checkers know no start state.
   if (name !== 'bank' && judged.model?.includes(':')) return [];
   const { valid, because, promises } = await judgeByCheckers(file, [name]);
@@ -246,12 +250,13 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
       ...(assumed === undefined ? [] : [labelled('Assumed', assumed, canvas)]),
       ...Object.entries(promises).map(([name, promise]) => labelled('Checker', `${name}: ${promise}`, canvas)),
       labelled('Checked', checked, canvas),
+      ...(judgement.outcomes ? [labelled('Outcomes', outcomesText(judgement.outcomes), canvas)] : []),
     ].join('\n'),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
 }
 
-export function meaning({ valid, checkers, isolation, dependsOn }: Judgement): string {
+export function meaning({ valid, checkers, isolation, dependsOn, model }: Judgement): string {
   if (dependsOn !== undefined) return 'the file can be read in more than one way';
   if (checkers !== undefined) {
     const all = Object.values(checkers);
@@ -266,6 +271,7 @@ export function meaning({ valid, checkers, isolation, dependsOn }: Judgement): s
     if (valid === 'unknown') return `it is not known whether the transactions are ${level}`;
     return `the transactions are ${valid ? '' : 'not '}${level}`;
   }
+  if (valid === 'unknown' && model === null) return 'the history shows too little';
   if (valid === true) return 'the history is linearizable';
   return valid === false ? 'the history is not linearizable' : 'it is not known whether the history is linearizable';
 }

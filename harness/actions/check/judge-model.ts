@@ -5,7 +5,6 @@
 import { stateThatFits } from '../../../checkers/assumed-state.ts';
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
 import { withOrigin } from '../../../checkers/linearizable/kinds/index.ts';
-import { modelFor } from '../../../checkers/models/index.ts';
 import { withAllAccounts } from '../../../histories/bank-reads.ts';
 import { operationsOf } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -14,6 +13,7 @@ import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { shellWord } from '../../core/wording.ts';
 import { type JudgedHistory, judgeFittingHistory } from '../../runner/judge.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
+import { counterThatMayFit, withOtherAnswers } from './other-answers.ts';
 
 /** Other models that have the same operations as the inferred one. The verdict can differ between them. */
 const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
@@ -32,8 +32,8 @@ const REENTRANT: { readonly [model: string]: string } = {
 export async function judgeByModel(file: FileToJudge, model: string): Promise<Judgement> {
   const { name, judging } = file;
   const history = file.assumed?.accounts === 'some' ? file.history : withAllAccounts(file.history);
-  const judge = (read: readonly Op[], by = model): Promise<JudgedHistory> =>
-    judgeFittingHistory(read, { ...judging, model: by });
+  const judge = async (read: readonly Op[], by = model): Promise<JudgedHistory> =>
+    withOtherAnswers(await judgeFittingHistory(read, { ...judging, model: by }), file);
 
   let judged: JudgedHistory & Pick<Judgement, 'hasOtherStart'> = await judge(history);
   const notes: string[] = [];
@@ -62,38 +62,15 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
       if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
     }
   }
-  if (judged.valid === true) judged = await withFoundValues(judged, history, file);
+  const counter = judged.valid === false && model === 'counter' && counterThatMayFit(file.counted ?? []);
+  if (counter && (await judge(history, counter)).valid === true) judged = undecidedByState(judged, counter);
   if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
   if (file.model === undefined) notes.push(...(await otherModels(judged, history, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
 }
 
-/** No model of a register has a delete that says whether it found a value, so a second search checks those answers. */
-async function withFoundValues(
-  judged: JudgedHistory,
-  history: readonly Op[],
-  { facts, judging }: FileToJudge,
-): Promise<JudgedHistory> {
-  const found = facts?.foundValues;
-  if (found === undefined || found.size === 0) return judged;
-  const { begins: _, ...plain } = modelFor(judged.model);
-  const result = await checkLinearizable(
-    operationsOf(history),
-    {
-      ...plain,
-      step: (state, one) => (state === null && found.has(one.id) ? [] : plain.step(state, one)),
-      overwrites: (one) => one.f === 'write' && !found.has(one.id),
-      operationClass: (one) => (found.has(one.id) ? 'delete' : (plain.operationClass?.(one) ?? one.id)),
-      describe: (one) => (found.has(one.id) ? 'the delete that found a value' : plain.describe(one)),
-    },
-    judging,
-  );
-  if (result.valid === true) return judged;
-  const witness = result.valid === false && { finding: result.finding, witness: result.witness as unknown as Json };
-  return { ...judged, valid: result.valid, because: result.because, ...witness };
-}
-
-const blockedOf = ({ witness }: JudgedHistory): number => Number(objectOf(witness).blocked ?? -1);
+export const blockedOf = ({ witness }: Pick<JudgedHistory, 'witness'>): number =>
+  Number(objectOf(witness).blocked ?? -1);
 
 /** An empty set, list or counter is no unset register, but nothing else shows which object it is. */
 function readsOnlyEmpty(history: readonly Op[]): boolean {
@@ -130,15 +107,16 @@ const ANY_BALANCES =
  * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such
  * as `cas-register:0`.
  */
-function undecidedByState(judged: JudgedHistory, fits: string): JudgedHistory {
+function undecidedByState(judged: JudgedHistory, fits: string): JudgedHistory & Pick<Judgement, 'legalAs'> {
   const state = fits.slice(fits.indexOf(':') + 1);
   const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
   const flag = shellWord(fits);
-  return withoutVerdict(
+  const undecided = withoutVerdict(
     judged,
     `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
       `It is not linearizable if it began as ${judged.model} does by default.`,
   );
+  return { ...undecided, legalAs: fits };
 }
 
 /** Notes for other models with the same operations whose verdict differs. */

@@ -5,11 +5,13 @@
  */
 import type { Validity } from '../../../checkers/checker.ts';
 import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
+import { withOutcomes } from '../../../checkers/observed.ts';
 import { accountDoubts } from '../../../histories/bank-reads.ts';
 import type { Assumptions, Doubt } from '../../../histories/codecs/doubts.ts';
 import { withNilDoubt } from '../../../histories/nil-reads.ts';
-import { UserError } from '../../core/errors.ts';
+import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable, shellWord } from '../../core/wording.ts';
+import { blockedOf } from './judge-model.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
 type Judge = (file: FileToJudge) => Promise<Judgement>;
@@ -28,25 +30,48 @@ interface Reading {
 }
 
 export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Judgement> {
+  const given = { ...file.assumed, ...(file.nil && { nil: file.nil }) };
+  const chosen = readingOf(file, given);
+  const agreed = await judgeAll(file, chosen, judge);
+  const counted = withOutcomes(agreed, chosen.history, Boolean(chosen.facts?.foundValues?.size));
+  const judged =
+    counted.valid === agreed.valid
+      ? counted
+      : {
+          ...undecided(agreed, counted.because ?? '', []),
+          outcomes: counted.outcomes,
+          ...(agreed.notes && { notes: agreed.notes }),
+        };
+  const ignored = (chosen.doubts ?? []).flatMap(({ name, ignoredField }) =>
+    name in given ? [] : (ignoredField ?? []),
+  );
+  if (ignored.length === 0) return judged;
+  const fields = printable(`other fields mean nothing, as in Jepsen: ${excerptOf(ignored.join(', '))}`);
+  return { ...judged, assumed: judged.assumed === undefined ? fields : `${judged.assumed}; ${fields}` };
+}
+
+async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): Promise<Judgement> {
   const read = async (assumed: Assumptions, isShown: IsShown = () => true): Promise<Reading> => {
-    const reading = readingOf(file, assumed);
-    const open = (reading.doubts ?? []).filter(({ name }) => assumed[name] === undefined);
+    const reading = assumed === chosen.assumed ? chosen : readingOf(file, assumed);
+    const open = (reading.doubts ?? []).filter(
+      ({ name, ignoredField }) => (assumed[name] ?? ignoredField) === undefined,
+    );
     const unused = Object.keys(file.assumed ?? {}).filter((name) => !reading.doubts?.some((one) => one.name === name));
     const judged = await judge(isShown(open) ? reading : { ...reading, judging: { ...file.judging, explain: false } });
     if (unused.length === 0) return { assumed, open, judged };
     const note = printable(`--assume ${unused.join(', ')} had no effect, because the file raises no such question.`);
     return { assumed, open, judged: { ...judged, notes: [...(judged.notes ?? []), note] } };
   };
-  const first = await read({ ...file.assumed, ...(file.nil && { nil: file.nil }) }, hasNoLaxerReading);
+  const first = await read(chosen.assumed ?? {}, hasNoLaxerReading);
   const unread = first.open.filter((one) => one.isUnread || (one.mayHideViolations && first.judged.valid === true));
   if (unread.length > 0) return withUnread(first.judged, unread);
-  if (first.judged.valid === 'unknown') return first.judged;
   // A meaning with which the file is malformed is not the one of its author.
   const readOther = (assumed: Assumptions, isShown?: IsShown): Promise<Reading | undefined> =>
     read(assumed, isShown).catch((error: unknown) => {
       if (error instanceof UserError) return undefined;
       throw error;
     });
+  if (first.judged.valid === 'unknown') return beforeStartState(first, readOther);
   let judged = await agreed(first, readOther);
   if (judged === first.judged && judged.valid === false && !hasNoLaxerReading(first.open))
     ({ judged } = await read(first.assumed));
@@ -60,12 +85,44 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   return notes.length === 0 ? judged : { ...judged, notes };
 }
 
+/** A queue that answers `<empty>` is also legal if it began with that word, but that advice must not come first. */
+async function beforeStartState(
+  { assumed, open, judged }: Reading,
+  read: (assumed: Assumptions) => Promise<Reading | undefined>,
+): Promise<Judgement> {
+  if (judged.legalAs === undefined) return judged;
+  for (const doubt of open.filter(({ evidence }) => evidence === undefined)) {
+    for (const meaning of Object.keys(doubt.meanings).slice(1)) {
+      const other = await read({ ...assumed, [doubt.name]: meaning });
+      if (other === undefined || (other.judged.valid !== true && !doubt.isAboutAnswers)) continue;
+      const sentences = [
+        `The verdict depends on ${doubt.subject}.`,
+        sentence(other.judged.valid, doubt, meaning),
+        ...otherFlags(doubt, [meaning]),
+        judged.because,
+      ];
+      return undecided(judged, sentences.join(' '), [doubt]);
+    }
+  }
+  return judged;
+}
+
+const otherFlags = (doubt: Doubt, named: readonly string[]): readonly string[] =>
+  Object.entries(doubt.meanings).flatMap(([meaning, clause]) =>
+    named.includes(meaning) ? [] : `If ${clause}, use ${flagOf(doubt, meaning)}.`,
+  );
+
 function readingOf(file: FileToJudge, assumed: Assumptions): FileToJudge {
-  const isOther = file.doubts?.some((doubt) => (assumed[doubt.name] ?? defaultOf(doubt)) !== defaultOf(doubt));
+  const isOther = Object.entries(assumed).some(([name, meaning]) => {
+    const doubt = file.doubts?.find((one) => one.name === name);
+    return doubt === undefined ? name.startsWith('field.') : meaning !== defaultOf(doubt);
+  });
   const other = isOther ? file.reread?.(assumed) : undefined;
-  const facts = { ...file.facts, ...other?.facts, ...(file.facts?.notes && { notes: file.facts.notes }) };
+  // The notes of a table are about its reading. Those of other files may come from their folder.
+  const notes = other?.facts?.hasRows ? other.facts.notes : (file.facts?.notes ?? other?.facts?.notes);
+  const facts = { ...file.facts, ...other?.facts, notes: notes ?? [] };
   const reading = other === undefined ? file : { ...file, doubts: [], ...other, facts, fitting: undefined };
-  const { history, doubts = [] } = withNilDoubt(reading, file.isNilSeen, assumed);
+  const { history, doubts = [] } = withNilDoubt(reading, file.isNilSeen || facts.isNilSeen === true, assumed);
   return { ...reading, assumed, history, doubts: [...doubts, ...accountDoubts(history, assumed)] };
 }
 
@@ -91,7 +148,9 @@ async function agreed(
       const judged = await agreed(other, read);
       if (judged.valid !== valid) return judged;
       // A violation that needs no strict meaning holds for the strict ones too.
-      if (doubt.isStrictestFirst && shown === first.judged) shown = judged;
+      // A later violation does not blame an answer that the other reading explains.
+      const isLater = doubt.isAboutAnswers && blockedOf(judged) > blockedOf(shown);
+      if ((doubt.isStrictestFirst && shown === first.judged) || isLater) shown = judged;
       else shown = withCommonLevels(shown, judged);
     }
     assumed = { ...assumed, [doubt.name]: defaultOf(doubt) };
@@ -112,6 +171,7 @@ function withDisagreement(first: Judgement, other: Judgement, doubt: Doubt, mean
     `The verdict depends on ${doubt.subject}.`,
     sentence(first.valid, doubt, defaultOf(doubt)),
     sentence(other.valid, doubt, meaning),
+    ...(doubt.isAboutAnswers ? otherFlags(doubt, [defaultOf(doubt), meaning]) : []),
     ...(other.valid === 'unknown' ? [other.because] : []),
   ];
   return undecided(first, sentences.join(' '), [doubt]);
@@ -126,15 +186,11 @@ function withUnread(judged: Judgement, doubts: readonly Doubt[]): Judgement {
   const all = shellWord(doubts.map((doubt) => `${doubt.name}=${defaultOf(doubt)}`).join(','));
   const sentences = [
     `The verdict may depend on ${shown.map(({ subject }) => subject).join(', and on ')}${more}.`,
+    ...new Set(shown.flatMap(({ advice }) => advice ?? [])),
     only !== undefined && doubts.length === 1
       ? sentence(judged.valid, only, defaultOf(only))
       : `Without them, the history is ${wordOf(judged.valid)} (--assume ${all}).`,
-    ...shown.flatMap((doubt) =>
-      Object.entries(doubt.meanings)
-        .slice(1)
-        .map(([meaning, clause]) => `If ${clause}, use ${flagOf(doubt, meaning)}.`),
-    ),
-    ...shown.flatMap(({ advice }) => advice ?? []),
+    ...shown.flatMap((doubt) => otherFlags(doubt, [defaultOf(doubt)])),
   ];
   return undecided(judged, sentences.join(' '), doubts);
 }
@@ -159,7 +215,7 @@ function undecided(judged: Judgement, because: string, doubts: readonly Doubt[])
     elapsedMs,
     because: printable(because),
     reading: judged.reading,
-    dependsOn: doubts.map(({ name }) => name),
+    ...(doubts.length > 0 && { dependsOn: doubts.map(({ name }) => name) }),
     ...(assumed && { assumed }),
     ...(promises && { promises }),
   };

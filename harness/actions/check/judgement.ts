@@ -2,6 +2,7 @@
 import type { Validity } from '../../../checkers/checker.ts';
 import type { LevelName } from '../../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
+import type { Outcomes } from '../../../checkers/observed.ts';
 import type { CheckerName, CheckerOptions } from '../../../checkers/table.ts';
 import type { Decoded, Facts } from '../../../histories/codecs/decoded.ts';
 import type { Assumptions } from '../../../histories/codecs/doubts.ts';
@@ -34,6 +35,8 @@ export interface RunFacts extends Facts {
 
 export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'doubts' | 'reread'> {
   readonly facts?: RunFacts;
+  /** The history with its sizes and counts, if `history` is the one without them. */
+  readonly counted?: Decoded['history'];
   /** For messages. */
   readonly name: string;
   /** True if the format records that a read of nil returned nil, as the harness's own format does. */
@@ -53,6 +56,7 @@ export interface Judgement {
   readonly model: string | null;
   readonly algorithm: string;
   readonly operations: number;
+  readonly outcomes?: Outcomes;
   readonly elapsedMs: number;
   readonly because?: string;
   readonly finding?: Finding;
@@ -61,6 +65,8 @@ export interface Judgement {
   readonly assumed?: string;
   /** If the verdict is unknown because the file has several readings: the names to decide with `--assume`. */
   readonly dependsOn?: readonly string[];
+  /** If the verdict is unknown because of the start state: the model with which the history is legal. */
+  readonly legalAs?: string;
   /** Assumptions that the verdict depends on, one sentence each. */
   readonly notes?: readonly string[];
   /** The events that were judged, because a file may have several readings. It is not printed as JSON. */

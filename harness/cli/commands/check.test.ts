@@ -27,6 +27,7 @@ describe('harness check', () => {
     algorithm: text,
     operations: number,
     elapsedMs: number,
+    outcomes: { ok: number, fail: number, info: number },
     assumed: expect.stringMatching(/^model cas-register, .* --model/),
   };
 
@@ -43,7 +44,7 @@ describe('harness check', () => {
 
   test('gives each of several files a line, also after one that is refused', async () => {
     const { code, out } = await sandbox.run(['check', 'missing.edn', bad, '-', undecided, good], {
-      stdin: 'enq 5 1 2',
+      stdin: 'enq 5 1 2\ndeq 5 3 4',
     });
     expect(code).toBe(254);
     expect(out.split('\n').slice(0, 7)).toEqual([
@@ -149,8 +150,9 @@ describe('harness check', () => {
 
   test('warns about an incomplete last line and checks the rest', async () => {
     const { code, out, err } = await sandbox.run(`check ${fixture('torn-last-line.jsonl')} --json`);
-    expect(code).toBe(0);
-    expect(JSON.parse(out).valid).toBe(true);
+    // The rest is one write, which shows nothing.
+    expect(code).toBe(2);
+    expect(JSON.parse(out).outcomes).toEqual({ ok: 1, fail: 0, info: 0 });
     expect(err).toMatch(/^\S+torn-last-line\.jsonl:3: ignored the incomplete last line/);
   });
 
@@ -161,6 +163,7 @@ describe('harness check', () => {
     expect(result).toEqual({
       ...judged,
       assumed: undefined,
+      outcomes: undefined,
       source: run.result.run,
       operations: run.result.operations,
       checkers: result.checkers,

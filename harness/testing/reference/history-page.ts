@@ -18,14 +18,14 @@ const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
     'history.txt, jepsen.log or the console output of Jepsen: `0  :invoke  :write  1`, after any prefix. It supports the models of `edn`, except `kv`.',
   ],
   'jepsen-json': [
-    '`{"process": 0, "type": "invoke", "f": "write", "value": 1}`: in an array, one on each line, or in an object such as `{"history": [...]}`. It supports the models of `edn`. The objects may also be the rows of a [table](#columns-of-tables), or operations of Porcupine:',
+    '`{"process": 0, "type": "invoke", "f": "write", "value": 1}`: in an array, one on each line, or in an object such as `{"history": [...]}`. It supports the models of `edn`. The objects may also be the rows or events of a [table](#columns-of-tables), or operations of Porcupine:',
     '    {"ClientId": 0, "Input": {"op": "put", "key": "x", "value": 1}, "Call": 1, "Output": null, "Return": 2}',
     '`Input` may have `Op`, `Key`, `Value`, `From`, `To` and `Version`. `Output` may have `Value`, `Ok`, `Exists`, `Unknown`, `Err` and `Version`. `Op` is a name, or 0 for get, 1 for put and 2 for append. With `arg1` and `arg2`, as in Porcupine\'s model of etcd, 2 is a cas. A `Return` of -1 or 2^63 - 1 means an unknown outcome. A read of `""` found no value, unless the file uses `null` or `Exists` for that.',
     'A put with a `Version`, as in the labs of MIT 6.5840, succeeds only at that version and increases it. It is judged and shown as a cas between values such as `"x (version 1)"`. `ErrVersion` means that it found another version, and `ErrNoKey` that it found no key. `ErrMaybe` counts as two operations: a cas that may have happened, and its repetition, which was refused. Unlike the model of the labs, the harness also checks the version that a get returns.',
   ],
   csv: [
-    'A [table](#columns-of-tables) with a row for each operation, in any order. Commas, semicolons, tabs, bars or blanks separate the cells. Title rows above the header, empty rows and lines with `#` are skipped.',
-    "It supports registers, `kv`, queues, stacks and `set`. For other models, use Jepsen's names of the operations, and its values as JSON. A lock may have the columns `owner`, `token` and `permits`, and a transfer `from`, `to` and `amount`.",
+    'A [table](#columns-of-tables) with a row for each operation, in any order, or for each event. Commas, semicolons, tabs, bars or blanks separate the cells. Title rows above the header, empty rows and lines with `#` are skipped.',
+    "It supports registers, `kv`, counters, queues, stacks and `set`. For other models, use Jepsen's names of the operations, and its values as JSON. A lock may have the columns `owner`, `token` and `permits`, and a transfer `from`, `to` and `amount`.",
   ],
   intervals: [
     'Lines in one of three forms: `enq 5 1 2` (method, value, call, return), `0 1 2 ENQ 5` (process, call, return, method, value), or `[1] call enq(5)` with `[1] return`. `# queue` in the first line names the object, and `true` or `false` after the values is the result.',
@@ -51,7 +51,11 @@ const EVENTS = [
 ];
 
 const COLUMNS: { readonly [role in Role]: string } = {
-  op: '`read` or `get`; `write`, `put` or `set`; `cas`, `delete`, `append`, `enqueue`, `dequeue`, `push`, `pop`, `add`, `remove`, `contains`.',
+  event:
+    'Makes the file a [log of events](../histories.md#logs-of-events). It is found by its words, under any name: `invoke`, `call`, `start` or `request` for a call, and `return`, `end`, `response` or a status for an answer. With other words, name the column: the first event is then a call.',
+  time: 'In a log: the time of the event, also as `ts`, `timestamp` or `time_ns`. Without it, the order of the lines counts.',
+  id: 'In a log: pairs a call with its answer. Each client may count its own. Without it, the client pairs them.',
+  op: '`read` or `get`; `write`, `put` or `set`; `cas`, `delete`, `append`, `enqueue`, `dequeue`, `push`, `pop`, `add`, `remove`, `contains`, `incr`, `decr`, `size`.',
   start:
     'A number, also with a decimal comma, or a date: ISO, `27.12.2026 10:00:00,5`, `27/Dec/2026:10:00:00`. Times that cannot be ordered with certainty are refused: `01/03/2026`, `1.77236E+12`, or `1.200` beside `999`.',
   end: 'As `start`. Without an end, the outcome is unknown. Operations that share an instant overlap.',
@@ -62,7 +66,8 @@ const COLUMNS: { readonly [role in Role]: string } = {
     'What was written, or what was read if there is no `result`. For a cas, `[1, 2]` or `1->2`. An empty cell, `null` and `NaN` are nil.',
   from: 'The value that a cas expects.',
   to: 'The value that a cas writes.',
-  result: 'What was read. For a cas, a delete, a lock and for sets, `true` or `false`.',
+  result:
+    'What was read, the previous value of a put, or the count of an increment. For a cas, a delete, a lock and for sets, `true` or `false`.',
   status:
     '`ok` (the default); `fail` (it did not happen); `unknown` or `timeout`; `error`; `not found`; `mismatch` (a cas found another value); or a status of HTTP.',
   error:
@@ -113,7 +118,22 @@ const AMBIGUOUS: readonly Row[] = [
   ],
   ['silent-cas', 'a cas of Porcupine without an answer', '`refused`, `applied`'],
   ['flag', 'only a few reads and writes, all with `Ok: false`', '`cas`: only a cas sets `Ok`; `failure`'],
-  ['taken', 'a dequeue, or a get in a file with deletes, with `:empty`, -1 or the like', '`value`, `empty`'],
+  [
+    'taken',
+    'an answer that nobody wrote: any text, or, if values are also removed, `false` or a number up to 0',
+    '`value`; `empty:WORD`: that word means nothing was there (write `_` for a comma or `=`); `empty`: so do usual words such as `empty` and -1, or else the first such answer',
+  ],
+  [
+    'field.NAME',
+    'a put, a delete or an increment that answers a value',
+    '`previous`, `ignored`; for an increment also `new`, and `amount` if the table has no column for results',
+  ],
+  [
+    'field.NAME',
+    "in Jepsen's events, a field that may be the missing key, or one such as `success` or `error` that contradicts an `ok`",
+    '`ignored`, `key`, `failed`',
+  ],
+  ['wrapped', 'an answer such as `Some(5)` or `ok:5`, where 5 was written', '`whole`, `inner`'],
   ['drain-order', 'a drain of several values, while no other operation begins or ends', '`any`, `dequeued`'],
   [
     'values',
@@ -132,12 +152,18 @@ const AMBIGUOUS: readonly Row[] = [
 ];
 
 const NOT_UNDERSTOOD: readonly Row[] = [
+  [
+    'unanswered',
+    'a log without ids, in which a client calls again before its answer',
+    '`abandoned`: an answer belongs to the last call',
+  ],
+  ['other-events', 'a line of a log that is neither a call nor an answer', '`ignored`'],
   ['no-key', 'a change without a key, where only completions have keys', '`separate`: it used an object of its own'],
   ['versions', 'an `expected_version` that no put reached', '`counted`: each put adds 1'],
   [
     'field.NAME',
-    'an unknown field or column such as `ttl` or `k` (in events, unless all have the same value), an `error` in an `ok` event, a count that an add returns, or a `txn_id` or `request_id` that several operations share',
-    '`ignored`; `key` or `time` if it can be one; `condition` for a column `version`, or for the `expected` of a write',
+    'an unknown column such as `ttl` (in a log, unless all events have the same value), or a `txn_id` or `request_id` that several operations share',
+    '`ignored`; `key`; `condition` for a column `version`, or for the `expected` of a write',
   ],
   ['field.value.NAME', 'an unknown field in the value of a lock or a transfer', '`ignored`'],
   ['status.WORD', 'an unknown status in a table', '`unknown`, `ok`, `fail`'],

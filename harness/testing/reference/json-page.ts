@@ -30,6 +30,8 @@ const CHECK: Fields = {
   model: 'The model; null if the checkers use none',
   algorithm: 'The algorithm that decided',
   operations: 'The number of operations',
+  outcomes: 'For a file: how many operations succeeded (`ok`), failed (`fail`) and stayed unknown (`info`)',
+  legalAs: 'If only the start state leaves the verdict unknown: the model with which the history is legal',
   elapsedMs: 'The duration of the check',
   because: 'Why the history is not valid',
   finding: 'The violation, as a [Finding](#finding)',

@@ -34,36 +34,17 @@ function echoed(input: Json, field: string, rawValue: Edn): Completion {
   return { type: 'ok', value: isOther ? { ...(input as JsonObject), [field]: value } : input };
 }
 
-/** Clients also answer so if nothing was there. */
-export const isWordForEmpty = (value: Edn): boolean =>
-  value === -1 ||
-  value === false ||
-  (typeof value === 'string' && /^(?:|empty|exhausted|false|none|null|nil|not.?found)$/i.test(value));
-
-/** Asks about such an answer that was not put in. */
-export function meansEmpty(answer: Edn, f: string, line: number, guesses: Guesses): boolean {
-  const meaning = guesses.choose({
-    name: 'taken',
-    subject: `the answer ${excerptOfEdn(answer)} to the ${f} on line ${line}`,
-    meanings: { value: 'that is a value', empty: 'it means that nothing was there' },
-  });
-  return meaning === 'empty';
-}
-
-/** `words` collects the words for empty that were put in, and so are values. */
-const container = (put: string, take: string, words = new Set<Edn>()): Dialect => ({
+const container = (put: string, take: string): Dialect => ({
   fs: [put, take],
   input({ f, value: rawValue }) {
     if (f === take) return keyOnly(rawValue);
     const { keyed, value } = splitKey(rawValue);
-    if (isWordForEmpty(value)) words.add(value);
     return { ...keyed, value: element(value) };
   },
-  ok({ f, value: rawValue, line }, input, guesses) {
+  ok({ f, value: rawValue }, input) {
     if (f === put) return echoed(input, 'value', rawValue);
     const { keyed, value } = splitKey(rawValue ?? null);
-    const isEmpty = isWordForEmpty(value) && !words.has(value) && meansEmpty(value, f, line, guesses);
-    return { type: 'ok', value: { ...keyed, value: value === null || isEmpty ? null : element(value) } };
+    return { type: 'ok', value: { ...keyed, value: value === null ? null : element(value) } };
   },
 });
 

@@ -98,7 +98,7 @@ export function threadsOf(events: readonly Pick<RawEvent, 'process' | 'type'>[])
   for (const { process, type } of events) {
     if (process === 'nemesis') continue;
     if (type === 'info') retired.add(process);
-    while (process >= threads && !retired.has(process - threads)) threads++;
+    while (threads <= MOST_THREADS && process >= threads && !retired.has(process - threads)) threads++;
     if (threads > MOST_THREADS) break;
   }
   return threads;

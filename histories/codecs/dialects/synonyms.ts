@@ -4,7 +4,6 @@
  */
 import type { Guesses } from '../doubts.ts';
 import type { Edn, RawEvent } from '../edn.ts';
-import { isWordForEmpty, meansEmpty } from './containers.ts';
 import { splitKey } from './dialect.ts';
 import { reportValue } from './dropped-values.ts';
 import { untagged } from './independent-keys.ts';
@@ -85,8 +84,6 @@ export function renameGetAndPut(events: readonly RawEvent[], model: string | und
   if (hasKeyField && (hasTexts || events.every((event) => !isOfMap(event) || isOfTexts(event)))) return { events };
   const hasKeys =
     !hasKeyField && events.every((event) => event.f !== 'put' || event.type !== 'invoke' || isPair(event.value));
-  const hasDeletes = !hasTexts && events.some(({ f }) => f === 'delete');
-  const written = new Set<Edn>();
   const keys = new Map<RawEvent['process'], Edn>();
   const meaningOf = ({ process, f, type, line }: RawEvent, value: Edn): Edn => {
     if (f === 'delete') {
@@ -94,10 +91,7 @@ export function renameGetAndPut(events: readonly RawEvent[], model: string | und
       // dropped-values.ts reports other answers, but takes `true` from a write for success.
       return value === true && reportValue({ process, f, type, line, value }, guesses) ? false : value;
     }
-    // Go reads a deleted key as 0 or as the empty text.
-    if (!hasDeletes || !(value === 0 || isWordForEmpty(value))) return value;
-    if (f === 'put') written.add(value);
-    return f === 'get' && type === 'ok' && !written.has(value) && meansEmpty(value, f, line, guesses) ? null : value;
+    return value;
   };
   const renamed = events.map((event) => {
     if (!isClient(event)) return event;

@@ -12,6 +12,7 @@ import { type Guesses, unreadField } from '../doubts.ts';
 import { parseEvent } from '../jsonl.ts';
 import { jointKey, type PossibleKey } from '../possible-keys.ts';
 import { SharedIds } from '../shared-ids.ts';
+import { columnsFlag } from './advice.ts';
 import { isHarmlessColumn, kindOfColumn, type Role } from './columns.ts';
 import { type Cell, Column, NO_VALUE, type Table } from './table.ts';
 import { isInterruption, isServerError, type Outcome, outcomeNamed, outcomeOfCode, truthOf } from './words.ts';
@@ -30,6 +31,7 @@ export class Cells {
   readonly of: { [R in Role]?: Column | undefined };
   /** The columns that are fields in the value of a lock or a transfer, by the names of those fields. */
   readonly fields: ReadonlyMap<string, Column>;
+  #flag: string | undefined;
   readonly #unread = new Set<Column>();
   readonly #writtenWords = new Set<string>();
   readonly #statuses = new Map<Cell, Outcome>();
@@ -42,7 +44,13 @@ export class Cells {
     const { result, value, status } = this.of;
     // `result` is a name for the status, too.
     const isWord = (cell: Cell): boolean => typeof cell === 'string' && outcomeNamed(cell) !== undefined;
-    if (result !== undefined && value !== undefined && status === undefined && !/^output/i.test(result.name)) {
+    if (
+      result !== undefined &&
+      value !== undefined &&
+      status === undefined &&
+      !/^output/i.test(result.name) &&
+      this.find((row) => isWord(result.at(row))) !== undefined
+    ) {
       if (
         this.find((row) => (!isEmpty(result.at(row)) && !isWord(result.at(row))) || isWord(value.at(row))) === undefined
       )
@@ -94,10 +102,12 @@ export class Cells {
     if (row === undefined || (/^(?:id|)$/i.test(name) && this.#isUnique(column))) return;
     const isVersion = /^version$/i.test(name) && this.of.version === undefined;
     const mayBeClient = name !== '' && !isVersion && this.of.client === undefined;
+    this.#flag ??= columnsFlag(this.table, this.of, {});
     const meaning = this.guesses.choose({
       ...(mayBeClient && {
         advice: `If ${JSON.stringify(name)} is the client, use --columns ${shellWord(`client=${name}`)}.`,
       }),
+      ...(this.#flag !== '' && { advice: `If these are the roles of the columns, use ${this.#flag}.` }),
       ...unreadField<'key' | 'condition'>(
         name || `column ${this.table.columns.indexOf(column) + 1}`,
         this.table.lineOf(row),
@@ -134,6 +144,15 @@ export class Cells {
       this.table.file,
       this.table.lineOf(row),
       `expected ${what}, got ${got === undefined ? 'nothing' : excerptOf(got)}`,
+    );
+  }
+
+  /** For a value that no column has. */
+  missing(role: Role, what: string, row: number): UserError {
+    return this.expected(
+      `${what} (name its column with ${columnsFlag(this.table, this.of, { [role]: undefined })})`,
+      undefined,
+      row,
     );
   }
 
@@ -308,5 +327,6 @@ export interface Translation {
   /** `isOpen`: the row has no end. */
   operation(row: number, isOpen: boolean): Operation;
   readonly isNilSeen?: boolean;
+  readonly hasCounts?: boolean;
   readonly notes?: readonly string[] | undefined;
 }

@@ -1,30 +1,33 @@
-/** Finds the role of each column of a table by its name, in any letter case and spelling: `Start (ms)`, `startTime`. */
-import { excerptOf, UserError } from '../../../harness/core/errors.ts';
+/** Finds the role of each column or field by its name, in any letter case and spelling: `Start (ms)`, `startTime`. */
 import { kindOfField, wordsOf } from '../doubts.ts';
 import { unitOfField } from '../times.ts';
 
 /**
  * Each role takes the first of its names that is still free, so `return` is the end unless there is an `end`. The names
- * with `input` and `output` are the fields inside those of Porcupine.
+ * with `input` and `output` are the fields inside those of Porcupine. Only a log of events has the first three roles.
  */
 export const COLUMN_NAMES = {
+  event: 'event eventtype eventkind ev phase type kind',
+  time: 'time t clock when date',
+  id: 'opid operationid callid requestid reqid rpcid correlationid id uid',
   start:
     'start started begin began call called invoke invoked invocation inv sent send issued request t0 tstart tbegin tcall tinvoke',
   end: 'end ended finish finished complete completed completion stop return returned ret response resp received recv t1 tend treturn',
   duration: 'duration latency elapsed took',
-  op: 'inputop inputoperation inputf inputmethod inputoptype inputtype inputkind op operation f optype operationtype opname function func method command cmd action verb kind type',
+  op: 'inputop inputoperation inputf inputmethod inputoptype inputtype inputkind inputname op operation f optype operationtype opname function func method command cmd action verb kind type',
   client:
-    'client clientid process processid thread threadid worker workerid session sessionid goroutine proc actor tid pid',
+    'client clientid process processid thread threadid worker workerid session sessionid goroutine proc actor tid pid cid procid p',
   key: 'inputkey key k register',
-  value: 'inputvalue inputval inputarg1 value val v input argument arg args element writevalue written',
-  from: 'inputfrom inputold inputexpected from old oldvalue expected expectedvalue expect',
+  value: 'inputvalue inputval inputarg1 value val v input argument arg args element writevalue written delta',
+  from: 'inputfrom inputold inputexpected from old oldvalue expected expectedvalue expectedval expect',
   to: 'inputto inputnew inputarg2 to new newvalue',
-  result: 'outputvalue outputval result output readvalue returnvalue retval return returned ret response observed out',
+  result:
+    'outputvalue outputval result output readvalue returnvalue retval return returned ret response observed out res previous',
   status: 'outputstatus status outcome ok success succeeded statuscode type',
   error: 'outputerr outputerror error err errormessage exception',
   applied: 'outputapplied outputswapped outputok outputsuccess applied swapped',
-  found: 'outputexists outputfound exists found',
-  unknown: 'outputunknown outputtimeout outputtimedout unknown timedout',
+  found: 'outputexists outputfound exists found present',
+  unknown: 'outputunknown outputtimeout outputtimedout unknown timedout indeterminate',
   version: 'inputversion expectedversion',
   'read-version': 'outputversion',
 } as const;
@@ -58,10 +61,13 @@ function stemOf(name: string): string {
     .replace(/time$/, '');
 }
 
-export const isTimeRole = (role: string): boolean => role === 'start' || role === 'end' || role === 'duration';
+export const isTimeRole = (role: string): boolean => /^(?:start|end|duration|time)$/.test(role);
+export const isAnswerRole = (role: string): boolean =>
+  /^(?:result|status|error|applied|found|unknown|read-version)$/.test(role);
+export const isNameOf = (role: Role, name: string): boolean => COLUMN_NAMES[role].split(' ').includes(compact(name));
 
 /** A role whose chosen name is not among the names has no position. */
-export function positionsOf(names: readonly string[], columns: Columns = {}): Positions {
+export function positionsOf(names: readonly string[], columns: Columns = {}, isLog = 'event' in columns): Positions {
   const chosen = isHeader(columns) ? {} : columns;
   const [whole, stems] = [names.map(compact), names.map(stemOf)];
   const positions: { [R in Role]?: number } = {};
@@ -76,16 +82,27 @@ export function positionsOf(names: readonly string[], columns: Columns = {}): Po
     if (name !== undefined)
       take(role, names.includes(name) ? names.indexOf(name) : whole.indexOf(compact(name) || '?'));
   }
-  for (const role of roles) {
-    const isReplaced = role === 'duration' ? positions.end !== undefined : role === 'end' && chosen.duration;
-    if (chosen[role] !== undefined || isReplaced) continue;
-    const forms = role === 'end' ? endsAmong(whole, stems) : isTimeRole(role) ? stems : whole;
+  const times = isLog ? names.map(clockOf) : stems;
+  const takeFirst = (role: Role, prefix: string): void => {
+    const isReplaced = role === 'duration' ? isLog || 'end' in positions : role === 'end' && chosen.duration;
+    if (chosen[role] !== undefined || role in positions || isReplaced || (!isLog && /^(?:event|time|id)$/.test(role)))
+      return;
+    const forms = role === 'end' && !isLog ? endsAmong(whole, stems) : isTimeRole(role) ? times : whole;
     const found = COLUMN_NAMES[role]
       .split(' ')
-      .map((name) => forms.findIndex((form, at) => form === name && !taken.has(at)));
+      .map((name) => forms.findIndex((form, at) => form === prefix + name && !taken.has(at)));
     take(role, found.find((at) => at !== -1) ?? -1);
-  }
+  };
+  for (const role of roles) takeFirst(role, '');
+  for (const role of roles) if (!isTimeRole(role)) takeFirst(role, isAnswerRole(role) ? 'output' : 'input');
   return positions;
+}
+
+/** In an event, a bare `request` or `return` is no time. */
+function clockOf(name: string): string {
+  const stem = stemOf(name);
+  if (stem === compact(name)) return isNameOf('time', stem) || stem === 'start' || stem === 'end' ? stem : '';
+  return stem.replace(/wall|mono(?:tonic)?|rel(?:ative)?|event|log|real|local|nano|stamp|iso/g, '') || 'time';
 }
 
 /** Beside `start` and a duration, a bare `return` or `response` is what was returned. */
@@ -97,21 +114,6 @@ function endsAmong(whole: readonly string[], stems: readonly string[]): readonly
 
 export const hasTimes = ({ start, end, duration }: Positions): boolean =>
   start !== undefined && (end !== undefined || duration !== undefined);
-
-/** Throws if a column that every table needs, or one that the user named, is missing. */
-export function requireColumns(names: readonly string[], columns: Columns | undefined, place: string): void {
-  const positions = positionsOf(names, columns);
-  const got = `got ${excerptOf(names.join(', '))}`;
-  for (const [role, name] of isHeader(columns) ? [] : Object.entries(columns ?? {})) {
-    if (positions[role as Role] === undefined)
-      throw new UserError(`${place}: expected the column ${excerptOf(name)} of --columns, ${got}`);
-  }
-  const needed: readonly Role[] = positions.duration === undefined ? ['op', 'start', 'end'] : ['op', 'start'];
-  const missing = needed.filter((role) => positions[role] === undefined);
-  if (missing.length === 0) return;
-  const flag = missing.map((role) => `${role}=NAME`).join(',');
-  throw new UserError(`${place}: expected a column for ${missing.join(', ')}, ${got}; name it with --columns ${flag}`);
-}
 
 export const kindOfColumn = (name: string) => kindOfField(name.replace(/^(?:input|output)\./i, ''));
 

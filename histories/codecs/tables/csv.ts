@@ -7,7 +7,8 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import { type Decoded, malformed } from '../decoded.ts';
 import { HeldText, type PieceDecoder } from '../pieces.ts';
 import { parseTime } from '../times.ts';
-import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf, requireColumns } from './columns.ts';
+import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf } from './columns.ts';
+import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
 import type { LastCell } from './last-row.ts';
 import { cellOf, Table } from './table.ts';
@@ -54,10 +55,12 @@ function findHeader(text: string, columns: Columns | undefined): Header {
       for (const delimiter of delimiters.filter((one) => line.includes(one))) {
         const names = line.replaceAll('"', '').split(delimiter, 1_000);
         const positions = positionsOf(names, columns);
-        const known = Object.keys(positions).length;
+        const ofLog = positionsOf(names, columns, true);
+        const isLog = ofLog.event !== undefined && ofLog.op !== undefined && (ofLog.client ?? ofLog.id) !== undefined;
+        const known = Object.keys(ofLog.event === undefined || hasTimes(positions) ? positions : ofLog).length;
         // A sentence may have these words, too.
         const isProse = delimiter === BLANKS && 2 * known <= names.filter((name) => name !== '').length;
-        const isComplete = hasTimes(positions) && positions.op !== undefined && !isProse;
+        const isComplete = (isLog || (hasTimes(positions) && positions.op !== undefined)) && !isProse;
         const header = { line: at + 1, delimiter, known, isComplete };
         if (isComplete) return header;
         if (header.known > nearest.known && delimiter !== BLANKS) nearest = header;
@@ -87,6 +90,7 @@ export class CsvDecoder implements PieceDecoder {
   #enough = 0;
   #line = 1;
   readonly #titles: string[] = [];
+  readonly #sample: readonly string[];
   #rows: Rows | undefined;
 
   constructor(file: string, model: string | undefined, start: string, columns?: Columns) {
@@ -94,6 +98,7 @@ export class CsvDecoder implements PieceDecoder {
     this.#model = model;
     this.#columns = columns;
     this.#header = findHeader(start, columns);
+    this.#sample = start.split('\n', 2 * MAX_TITLE_ROWS).slice(this.#header.line);
     this.#parser = parserFor(this.#header.delimiter);
     this.#held = new HeldText((limit) =>
       malformed(file, this.#line, `expected a row of at most ${limit}, got more: is a quote not closed?`),
@@ -146,7 +151,11 @@ export class CsvDecoder implements PieceDecoder {
   #begin(header: readonly string[]): Rows {
     const [file, line, columns] = [this.#file, this.#line, this.#columns];
     const names = header.map((name) => name.trim());
-    requireColumns(names, columns, `${file}:${line}`);
+    const { data } = this.#parser.parse(this.#sample.join('\n'), 0, false);
+    const sample = data.map((cells) =>
+      cells.filter((cell) => cell !== '' || this.#header.delimiter !== BLANKS).map(cellOf),
+    );
+    const event = eventColumn(names, sample, columns);
     const { start = 0 } = positionsOf(names, columns);
     const above = this.#titles.findIndex((title) => {
       const cells = title.replaceAll('"', '').split(this.#header.delimiter);
@@ -154,7 +163,7 @@ export class CsvDecoder implements PieceDecoder {
     });
     if (above !== -1)
       throw malformed(file, above + 1, `expected the header of line ${line} above this row: move it up`);
-    return new Rows(new Table({ file, line, names, columns, isText: true, model: this.#model }), header, columns);
+    return new Rows(new Table({ file, line, names, columns, event, isText: true, model: this.#model }), header);
   }
 }
 
@@ -174,19 +183,20 @@ class Rows {
   #last: readonly string[] | undefined;
   #longest = '';
 
-  constructor(table: Table, header: readonly string[], columns: Columns | undefined) {
+  constructor(table: Table, header: readonly string[]) {
     this.table = table;
     this.#header = header;
     const names = table.columns.map(({ name }) => name);
-    const { error, ...positions } = positionsOf(names, columns);
+    const { error, ...positions } = table.positions;
+    const { event, time = 0 } = positions;
     const needed = Object.values(positions);
     const kept = [...names.keys()].filter(
-      (at) => needed.includes(at) || at === error || !isHarmlessColumn(names[at] ?? ''),
+      (at) => event !== undefined || needed.includes(at) || at === error || !isHarmlessColumn(names[at] ?? ''),
     );
     this.#times = kept.filter((at) => table.isTime(at));
     this.#others = kept.filter((at) => !table.isTime(at));
-    this.#fewestCells = Math.max(...needed) + 1;
-    this.#op = positions.op ?? 0;
+    this.#fewestCells = Math.max(...(event === undefined ? needed : [event, time])) + 1;
+    this.#op = event ?? positions.op ?? 0;
     this.#isPadded = header.some((name, at) => name !== names[at]);
   }
 

@@ -2,28 +2,38 @@
  * Turns a table with a row for each operation into a history. All such formats end here: CSV, rows in JSON, Porcupine's
  * operations and the intervals of research tools. Objects that have no words in `words.ts` are read as Jepsen writes them.
  */
+import { isObject } from '../../../harness/core/json.ts';
 import type { Op } from '../../op.ts';
 import { type Decoded, type Facts, HistoryReader } from '../decoded.ts';
 import { readWithGuesses, unreadField } from '../doubts.ts';
+import { withoutColon } from '../edn.ts';
+import { withEmptyAnswers } from '../empty-answers.ts';
 import { withPossibleKeys } from '../possible-keys.ts';
+import { requireColumns } from './advice.ts';
 import { Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
-import { asJepsenEvents } from './jepsen-rows.ts';
+import { EventLog } from './events.ts';
+import { asJepsenEvents, isKeyOfRead } from './jepsen-rows.ts';
 import { endingChooser, type LastCell } from './last-row.ts';
 import { Operations, type VerbOf } from './operations.ts';
 import type { Cell, Table } from './table.ts';
 import { Timeline } from './timeline.ts';
 import { Versions } from './versions.ts';
-import { type Kind, kindOf, VERBS, type Verb } from './words.ts';
+import { JEPSEN_WORDS, type Kind, kindOf, likelyKindOf, VERBS, type Verb } from './words.ts';
 
 /** `kind` is the object, if the file names it. `last` is set if the file does not end with a line break. */
-export function historyOf(table: Table, kind?: Kind, last?: LastCell): Decoded {
-  const chooseEnding = last && endingChooser(table, last);
+export function historyOf(given: Table, kind?: Kind, last?: LastCell): Decoded {
+  const { event } = requireColumns(given);
+  const chooseEnding = last && endingChooser(given, last);
   return readWithGuesses((guesses) => {
     chooseEnding?.(guesses);
+    const log = event && new EventLog(given, event, guesses);
+    const table = log?.operations() ?? given;
+    requireColumns(given, table);
     const cells = new Cells(table, guesses, []);
-    return withPossibleKeys(read(cells, kind), cells.possibleKeys, guesses, (others, keys) =>
+    const decoded = withPossibleKeys(read(cells, kind), cells.possibleKeys, guesses, (others, keys) =>
       read(new Cells(table, others, keys), kind),
     );
+    return withEmptyAnswers({ ...decoded, warnings: [...(log?.warnings ?? []), ...decoded.warnings] }, guesses);
   });
 }
 
@@ -38,6 +48,7 @@ function read(cells: Cells, named: Kind | undefined): Decoded {
   const facts: Facts = {
     ...decoded.facts,
     hasRows: true,
+    ...(cells.table.paired?.lacksTimes && { lacksTimes: true }),
     ...(timeline.names.size > 0 && { processNames: timeline.names }),
     ...(cells.of.client === undefined && { lacksSessions: true }),
   };
@@ -69,11 +80,23 @@ function objectOf(cells: Cells, names: Names): Kind | undefined {
   const all = [...names.values()].map(({ name }) => name);
   const kind = kindOf(all);
   const { op, value, result = value, applied, found } = cells.of;
-  if (kind === 'set' && (cells.of.result ?? applied ?? found) === undefined) return undefined;
-  if (kind !== 'register' || !all.some((name) => VERBS.register(name) === 'append')) return kind;
+  const has = (test: (row: number) => boolean): boolean => cells.find(test) !== undefined;
   const isList = (row: number): boolean =>
     VERBS.register(op?.at(row)) === 'read' && Array.isArray(cells.datum(result?.at(row)));
-  return cells.find(isList) === undefined ? kind : undefined;
+  const isAdd = (row: number): boolean => VERBS.set(op?.at(row)) === 'add';
+  const isAnswered = (row: number): boolean => [cells.of.result, applied, found].some((one) => !isEmpty(one?.at(row)));
+  if (cells.table.paired && has((row) => isKeyOfRead(cells, row))) return undefined;
+  if (kind === 'set') return has(isAdd) && !has((row) => isAdd(row) && isAnswered(row)) ? undefined : kind;
+  if (kind !== undefined)
+    return all.some((name) => VERBS.register(name) === 'append') && has(isList) ? undefined : kind;
+  const isCount = (row: number): boolean => isAdd(row) && typeof cells.of.result?.at(row) === 'number';
+  if (kindOf(all, 'counter') && has(isCount) && !has(isList)) return 'counter';
+  const isOwn = has((row) => isObject(cells.datum(value?.at(row))));
+  if (isOwn || all.every((name) => JEPSEN_WORDS.includes(withoutColon(name).toLowerCase()))) return undefined;
+  // `translationOf` names the word that the likely object lacks.
+  const likely = likelyKindOf(all);
+  const isLikely = likely !== 'register' || (!has(isAdd) && all.some(VERBS.register));
+  return isLikely ? likely : kindOf(all, 'set');
 }
 
 function translationOf(cells: Cells, timeline: Timeline, kind: Kind, names: Names): Translation {
@@ -111,13 +134,13 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
 }
 
 function translated(cells: Cells, timeline: Timeline, translation: Translation): Decoded {
-  const { file, lineOf } = cells.table;
+  const { file, lineOf, answerLineOf } = cells.table;
   const reader = new HistoryReader(file);
   // Hardly any event is on the line after the last one, which is the only case that the reader stores cheaply.
   let lines = new Int32Array(2 * cells.table.length);
   const append = (op: Op, row: number): void => {
     if (op.index === lines.length) lines = Int32Array.from({ length: 2 * op.index }, (_, at) => lines[at] ?? 0);
-    lines[op.index] = lineOf(row);
+    lines[op.index] = op.type === 'invoke' ? lineOf(row) : answerLineOf(row);
     reader.append(op, op.index + 1);
   };
   const foundValues = new Set<number>();
@@ -141,8 +164,13 @@ function translated(cells: Cells, timeline: Timeline, translation: Translation):
       return type !== 'info';
     },
   });
-  const { isNilSeen, notes } = translation;
-  const facts: Facts = { ...(isNilSeen && { isNilSeen }), ...(notes && { notes }), foundValues };
+  const { isNilSeen, notes, hasCounts } = translation;
+  const facts: Facts = {
+    ...(isNilSeen && { isNilSeen }),
+    ...(notes && { notes }),
+    ...(hasCounts && { hasCounts }),
+    foundValues,
+  };
   return { history: reader.end(), warnings: [], lineOf: lineIn(lines), facts };
 }
 

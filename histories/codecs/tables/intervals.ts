@@ -125,7 +125,7 @@ function tableOf(intervals: readonly Interval[], kind: Kind, file: string): Tabl
   const table = new Table({ file, line: 1, names: NAMES, isText: true, definesEmpty: true });
   for (const { line, method, words, call, end } of intervals) {
     const verb = VERBS[kind](method);
-    const isRead = verb === 'read' || verb === 'take';
+    const isRead = verb === 'read' || verb === 'take' || verb === 'size';
     const values = words.slice(0, verb === 'cas' ? 2 : 1);
     const [result, ...more] = words.slice(values.length);
     // Any other word may be a key, a client or the value. So may a 0 or 1 after the value of a write.

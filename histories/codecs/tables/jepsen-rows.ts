@@ -12,7 +12,7 @@ import { importInOrder } from '../importer.ts';
 import { type Cells, isEmpty } from './cells.ts';
 import type { Column } from './table.ts';
 import type { Timeline } from './timeline.ts';
-import { outcomeNamed, truthOf } from './words.ts';
+import { isObservation, outcomeNamed, truthOf } from './words.ts';
 
 /** Their value is what they return. */
 const WITHOUT_ARGUMENT: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'pop', 'poll', 'drain', 'generate']);
@@ -22,18 +22,25 @@ const isOfLock = (f: string): boolean => f === 'acquire' || f === 'release';
 type Fields = Pick<RawEvent, 'type' | 'value' | 'error'>;
 
 export function asJepsenEvents(cells: Cells, timeline: Timeline): Decoded {
-  const { file, lineOf, model, isText } = cells.table;
+  const { file, lineOf, answerLineOf, model, isText } = cells.table;
   const { op } = cells.of;
   const events: RawEvent[] = [];
   const add = (f: string, row: number, { process, time }: { process: number; time: number }, fields: Fields): void => {
     const key = cells.key(row);
     // A spreadsheet leaves the other cells of a merged one empty.
     if (key === undefined && isText) cells.unread(cells.of.key, row);
-    events.push({ line: lineOf(row), process, time, f, ...fields, ...(key !== undefined && { key }) });
+    events.push({
+      line: (fields.type === 'invoke' ? lineOf : answerLineOf)(row),
+      process,
+      time,
+      f,
+      ...fields,
+      ...(key !== undefined && { key }),
+    });
   };
   const isBlank = blanksIn(cells);
   timeline.play<string>({
-    operations: (row) => [String(op?.at(row)).trim().toLowerCase()],
+    operations: (row) => [String(op?.at(row)).trim().toLowerCase().replace(/^:/, '')],
     call: (f, row, process, time) =>
       add(f, row, { process, time }, { type: 'invoke', value: argumentOf(cells, f, row) }),
     complete(f, row, process, time) {
@@ -73,6 +80,12 @@ function blanksIn(cells: Cells): (f: string, row: number) => boolean {
 
 const valueIn = (cells: Cells, column: Column | undefined, row: number): Edn => toEdn(cells.datum(column?.at(row)));
 
+/** Jepsen calls the read of a key with `[key nil]`. */
+export function isKeyOfRead(cells: Cells, row: number): boolean {
+  const value = cells.table.paired && isObservation(cells.of.op?.at(row)) && cells.datum(cells.of.value?.at(row));
+  return Array.isArray(value) && value.length === 2 && value[1] === null;
+}
+
 function argumentOf(cells: Cells, f: string, row: number): Edn {
   const { value, from, to, found, version, 'read-version': readVersion } = cells.of;
   const given = valueIn(cells, value, row);
@@ -83,7 +96,8 @@ function argumentOf(cells: Cells, f: string, row: number): Edn {
     return new Map(Object.entries({ from, to, amount }).map(([name, column]) => [name, valueIn(cells, column, row)]));
   }
   for (const column of [from, to, ...(isOfLock(f) ? [] : cells.fields.values())]) cells.unused(column, row);
-  if (!isOfLock(f)) return WITHOUT_ARGUMENT.has(f) ? null : f === 'txn' ? withoutResults(given) : given;
+  if (!isOfLock(f))
+    return WITHOUT_ARGUMENT.has(f) && !isKeyOfRead(cells, row) ? null : f === 'txn' ? withoutResults(given) : given;
   if (given instanceof Map) {
     for (const column of cells.fields.values()) cells.unused(column, row);
     return given;
@@ -122,7 +136,8 @@ function completionOf(cells: Cells, f: string, row: number): Fields {
     cells.unread(applied, row);
   if (WITHOUT_ARGUMENT.has(f) || (f === 'txn' && !hasResult)) {
     if (f === 'txn' && truthOf(applied?.at(row)) === false) cells.unread(applied, row);
-    if (hasResult && canonical(value?.at(row)) !== canonical(result?.at(row))) cells.unused(value, row);
+    if (hasResult && !isKeyOfRead(cells, row) && canonical(value?.at(row)) !== canonical(result?.at(row)))
+      cells.unused(value, row);
     return { type: 'ok', value: valueIn(cells, hasResult ? result : value, row) };
   }
   return { type: 'ok', value: answerOf(cells, f, row, isEmpty(column?.at(row)) ? undefined : column) };
@@ -143,7 +158,5 @@ function answerOf(cells: Cells, f: string, row: number, column: Column | undefin
   }
   const word = cells.of.result === undefined ? cells.outcome(row) : outcomeNamed(cells.of.result.at(row));
   if (column === undefined) return (f === 'acquire' && word === 'ok' && cells.of.applied === undefined) || argument;
-  // An event that repeats its value has no answer, but this may be the new count.
-  if (typeof answer === 'number' && answer === argument && f === 'add') cells.unread(column, row);
   return answer;
 }

@@ -49,7 +49,7 @@ function endingsOfValue(table: Table, { position, text }: LastCell): Endings {
   for (let row = 0; row < last; row++) {
     isEverEmpty ||= isEmpty(column.at(row));
     if (!isValue) endings.add('', [column.at(row)]);
-    else if (key?.at(row) === key?.at(last))
+    else if (key?.at(last) === undefined || key.at(row) === key?.at(last))
       endings.add(
         op?.at(row),
         values.map((one) => one?.at(row)),

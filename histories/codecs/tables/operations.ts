@@ -1,14 +1,18 @@
 /**
- * Translates the rows of registers, maps of strings, queues, stacks and sets. A result may be a value, an answer such as
- * `false`, a status, or a field that Go filled with zero. Where the file does not show which, that is a doubt.
+ * Translates the rows of registers, maps of strings, counters, queues, stacks and sets. A result may be a value, an
+ * answer such as `false`, a status, or a field that Go filled with zero. Where the file does not show which, that is a doubt.
  */
 import { excerptOf } from '../../../harness/core/errors.ts';
-import { isObject, type Json } from '../../../harness/core/json.ts';
-import { isWordForEmpty, meansEmpty } from '../dialects/containers.ts';
+import { isObject, type Json, objectOf } from '../../../harness/core/json.ts';
+import { nilDoubt } from '../../nil-reads.ts';
+import { whole } from '../../shape.ts';
+import { isWordForEmpty } from '../empty-answers.ts';
 import { RepeatedValues } from '../repeated-values.ts';
 import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
+import { answersPrevious, incrementsOf } from './changes.ts';
+import { positionsOf } from './columns.ts';
 import { type Cell, type Column, cellOf } from './table.ts';
-import { type Kind, type Outcome, outcomeNamed, truthOf, type Verb } from './words.ts';
+import { answerNamed, type Kind, type Outcome, outcomeNamed, truthOf, type Verb } from './words.ts';
 
 export type VerbOf = (row: number) => Verb;
 
@@ -21,6 +25,10 @@ const MANY_ROWS = 10;
 export class Operations implements Translation {
   readonly isNilSeen: boolean;
   notes: readonly string[] | undefined;
+  hasCounts: boolean;
+  /** The verbs that answer the previous value. */
+  readonly #swaps: readonly Verb[];
+  readonly #increments: ReturnType<typeof incrementsOf> | undefined;
   readonly #cells: Cells;
   readonly #kind: Kind;
   readonly #verbOf: VerbOf;
@@ -60,13 +68,18 @@ export class Operations implements Translation {
     for (let row = 0; row < cells.table.length; row++) if (verbOf(row) === 'write') cells.noteWritten(row);
     const isFound = (row: number): boolean => verbOf(row) === 'delete' && truthOf(found?.at(row)) === true;
     this.#isFoundOfDelete = this.#hasDeletes && cells.find(isFound) !== undefined;
+    this.hasCounts = verbs.has('size');
+    this.#swaps = (['write', 'delete'] as const).filter(
+      (verb) => verbs.has(verb) && answersPrevious(cells, (row) => verbOf(row) === verb, verb === 'write'),
+    );
+    this.#increments = kind === 'counter' ? incrementsOf(cells, (row) => verbOf(row) !== 'read') : undefined;
     this.#constantResult = this.#findConstantResult();
     this.#isFlagOfCas = verbs.has('cas') && this.#findFlagOfCas();
   }
 
   #isRead(row: number): boolean {
     const verb = this.#verbOf(row);
-    return verb === 'read' || verb === 'take';
+    return verb === 'read' || verb === 'take' || verb === 'size';
   }
 
   /** A read without a value, and without a sign that there was none. Its value may not have been recorded. */
@@ -121,7 +134,7 @@ export class Operations implements Translation {
   operation(row: number, isOpen: boolean): Operation {
     const verb = this.#verbOf(row);
     const [f, input] = [this.#nameOf(verb), this.#input(verb, row)];
-    const isRead = verb === 'read' || verb === 'take';
+    const isRead = this.#isRead(row);
     if (isOpen) {
       const answer = isRead ? this.#read?.at(row) : undefined;
       if (this.#isValue(answer) && !isWordForEmpty(answer)) this.#cells.unused(this.#read, row);
@@ -134,6 +147,8 @@ export class Operations implements Translation {
     if (isRead) return this.#observation(f, input, said, row);
     if (verb === 'cas') return this.#cas(input, said, row);
     if (verb === 'add' || verb === 'remove' || verb === 'contains') return this.#ofSet(verb, input, said, row);
+    const answered = said === 'absent' ? undefined : this.#withCountOrPrevious(verb, input, row);
+    if (answered !== undefined) return answered;
     const isFound = verb === 'delete' ? this.#flag(this.#cells.of.found, row) : undefined;
     const told = said === 'absent' ? said : this.#outcomeOfChange(input, row);
     const outcome = told === 'ok' && isFound === false && this.#isFoundOfDelete ? 'absent' : told;
@@ -144,6 +159,29 @@ export class Operations implements Translation {
     if (verb === 'delete' && (outcome === 'absent' || (outcome === 'error' && this.#isAbsent(row))))
       return this.#readOfNothing(row);
     return { f, input, type: this.#cells.failure(outcome, row, false), output: input };
+  }
+
+  /** A change that answers a value. Undefined if its result is to be read as a status. */
+  #withCountOrPrevious(verb: Verb, input: Json, row: number): Operation | undefined {
+    const { op, result, applied } = this.#cells.of;
+    const cell = result?.at(row);
+    if (
+      (!result && !this.#increments) ||
+      (!isEmpty(cell) && !this.#isValue(cell)) ||
+      this.#flag(applied, row) === false
+    )
+      return undefined;
+    if (this.#increments !== undefined) {
+      const { count } = this.#increments(row, verb === 'decr' ? -1 : 1, true);
+      this.hasCounts ||= count !== undefined;
+      return count === undefined
+        ? undefined
+        : { f: 'add', input, type: 'ok', output: { ...objectOf(input), value: count } };
+    }
+    const isSwap = this.#swaps.includes(verb);
+    if (!isSwap && !(verb === 'write' && answerNamed(op?.at(row)))) return undefined;
+    this.notes = ['A change that answers the previous value was judged, and is shown, as a cas from that value.'];
+    return this.#withAnswer(this.#casInput(row, cell, objectOf(input).value), true);
   }
 
   /** A change without a status, while others of its kind say `ok`. Redis answers so if SET NX finds a value. */
@@ -189,6 +227,7 @@ export class Operations implements Translation {
   }
 
   #nameOf(verb: Verb): string {
+    if (verb === 'incr' || verb === 'decr') return 'add';
     if (verb === 'put') return this.#kind === 'stack' ? 'push' : 'enqueue';
     if (verb === 'take') return this.#kind === 'stack' ? 'pop' : 'dequeue';
     if (this.#isMap) return verb === 'read' ? 'get' : verb === 'write' ? 'put' : verb;
@@ -197,6 +236,10 @@ export class Operations implements Translation {
 
   #key(row: number): Json | undefined {
     const key = this.#cells.key(row);
+    if (this.#kind === 'register' && this.#verbOf(row) === 'size') {
+      if (isZero(key)) return undefined;
+      throw this.#cells.expected('no key, because a size counts the keys of the map', key, row);
+    }
     if (this.#isMap) return typeof key === 'string' ? key : String(key ?? '');
     // A spreadsheet leaves the other cells of a merged one empty.
     if (key === undefined && this.#cells.of.key !== undefined && this.#cells.table.isText)
@@ -225,7 +268,9 @@ export class Operations implements Translation {
     cells.unused(from, row);
     const argument = to !== undefined && isEmpty(value?.at(row)) && verb === 'write' ? to : value;
     if (argument !== to) cells.unused(to, row);
-    if (verb === 'read' || verb === 'take' || verb === 'delete') {
+    if (this.#increments && verb !== 'read')
+      return { ...objectOf(this.#keyOnly(row)), delta: this.#increments(row, verb === 'decr' ? -1 : 1, false).delta };
+    if (this.#isRead(row) || verb === 'delete') {
       if (verb === 'delete') cells.unused(value, row);
       if (verb === 'delete' && !this.#isMap) return this.#entry(row, null);
       return this.#keyOnly(row);
@@ -233,16 +278,9 @@ export class Operations implements Translation {
     if (verb !== 'contains') cells.unused(found, row);
     const cell = argument?.at(row);
     const datum = this.#datum(cell, row);
-    if (
-      argument === undefined ||
-      (datum === null && verb !== 'write') ||
-      (cell === undefined && cells.table.isText && !this.#isMap)
-    )
-      throw cells.expected(
-        `the value of the ${cells.of.op?.at(row)}${argument ? '' : ' (name its column with --columns value=NAME)'}`,
-        cell,
-        row,
-      );
+    if (argument === undefined) throw cells.missing('value', `the value of the ${cells.of.op?.at(row)}`, row);
+    if ((datum === null && verb !== 'write') || (cell === undefined && cells.table.isText && !this.#isMap))
+      throw cells.expected(`the value of the ${cells.of.op?.at(row)}`, cell, row);
     if (this.#kind !== 'set') return this.#entry(row, datum);
     const key = this.#key(row);
     return key === undefined ? { element: datum } : { key, element: datum };
@@ -257,6 +295,10 @@ export class Operations implements Translation {
     if (from !== undefined) return [from.at(row), to?.at(row) === undefined ? cell : to.at(row)];
     if (to !== undefined) return [cell, to.at(row)];
     const datum = cells.datum(cell);
+    if (isObject(datum) && Object.keys(datum).length === 2) {
+      const { from: expected, to: next = 1 - Number(expected) } = positionsOf(Object.keys(datum));
+      if (expected !== undefined) return [Object.values(datum)[expected], Object.values(datum)[next]];
+    }
     const pair: unknown =
       typeof datum === 'string'
         ? datum
@@ -265,6 +307,8 @@ export class Operations implements Translation {
             .map(cellOf)
         : datum;
     if (Array.isArray(pair) && pair.length === 2) return [pair[0], pair[1]];
+    if (!Array.isArray(datum) && cells.guesses.doubts.some(({ isUnread }) => isUnread))
+      throw cells.missing('from', 'the value that the cas expects', row);
     throw cells.expected('the two values of a cas, as [from, to] or in the columns from and to', cell, row);
   }
 
@@ -317,15 +361,28 @@ export class Operations implements Translation {
       return { f, input, type: cells.failure(outcome, row, f === 'read' || f === 'get'), output: input };
     const isFound = this.#flag(found, row);
     const isAbsent = said === 'absent' || outcome === 'absent' || isRefused || isFound === false;
-    if (this.#read === undefined && !isAbsent)
-      throw cells.expected('the value that was read (name its column with --columns result=NAME)', undefined, row);
+    if (this.#read === undefined && !isAbsent) throw cells.missing('result', 'the value that was read', row);
     if (this.#read === result && value?.at(row) !== cell) cells.unused(value, row);
     const isWord = word !== undefined && this.#read === worded;
     if (isAbsent && !isWord) cells.unused(this.#read, row);
     if (isWord && !isAbsent) cells.unread(worded, row);
     // Go leaves out a zero, and so a key may be found without a value.
     if (isFound === true && cell === undefined) cells.unread(found, row);
-    const isNone = isAbsent || this.#meansEmpty(cell, f, row);
+    if (f === 'size' || this.#kind === 'counter') {
+      const count = isAbsent ? 0 : cells.datum(cell);
+      if (count === null && f === 'read') {
+        const isSeen =
+          cells.guesses.choose(nilDoubt(`the read of nil on line ${cells.table.answerLineOf(row)}`)) === 'seen';
+        if (!isSeen) return { f, input, type: 'fail', output: input };
+      } else if (!whole(count)) throw cells.expected(`a whole number as the result of the ${f}`, cell, row);
+      return { f, input, type: 'ok', output: this.#entry(row, count ?? 0) };
+    }
+    const isNone =
+      isAbsent ||
+      (cells.table.definesEmpty &&
+        (f !== 'read' || this.#hasDeletes) &&
+        isWordForEmpty(cell) &&
+        !this.#isWritten(cell));
     return { f, input, type: 'ok', output: this.#entry(row, this.#datum(isNone ? undefined : cell, row)) };
   }
 
@@ -342,15 +399,6 @@ export class Operations implements Translation {
       meanings: { value: 'that is a value', outcome: 'it says how the operation ended' },
     });
     return meaning === 'outcome' ? word : undefined;
-  }
-
-  /** A register can be empty again only after a delete. Go then reads it as 0. */
-  #meansEmpty(cell: Cell, f: string, row: number): boolean {
-    const { table, guesses } = this.#cells;
-    if (this.#kind === 'register' && !this.#hasDeletes) return false;
-    const isWord = isWordForEmpty(cell) || (cell === 0 && this.#hasDeletes);
-    if (!isWord || this.#datum(cell, row) === this.#datum(undefined, row) || this.#isWritten(cell)) return false;
-    return table.definesEmpty || meansEmpty(cell, f, table.lineOf(row), guesses);
   }
 
   #outcomeOfChange(input: Json, row: number): Outcome {

@@ -7,7 +7,7 @@ import { exactNumber } from '../../../harness/core/input.ts';
 import type { Json } from '../../../harness/core/json.ts';
 import { malformed } from '../decoded.ts';
 import { type Instant, parseTime, zoneGuard } from '../times.ts';
-import { type Columns, isHeader, isTimeRole, positionsOf, type Role, requireColumns } from './columns.ts';
+import { type Columns, isHeader, isTimeRole, positionsOf, type Role } from './columns.ts';
 
 /** Undefined if it is empty, or if the row lacks the field. */
 export type Cell = Json | undefined;
@@ -55,12 +55,24 @@ export class Column {
   }
 }
 
+export type Roles = { readonly [R in Role]?: Column | undefined };
+
+interface Paired {
+  readonly roles: Roles;
+  readonly answerLines: Column;
+  readonly lacksTimes: boolean;
+  /** The cell that one of the two events of a row has. */
+  sideOf(column: Column, row: number, side: 'call' | 'answer'): Cell;
+}
+
 interface Setup {
   readonly file: string;
   /** That of the header, or of the first row. */
   readonly line: number;
   readonly names: readonly string[];
   readonly columns?: Columns | undefined;
+  /** In a log of events, the column that tells calls from answers. */
+  readonly event?: string | undefined;
   /** The cells have no types, so `null` and `[1, 2]` are texts. */
   readonly isText?: boolean;
   /** The format says that -1 or `empty` is the answer of an empty container. */
@@ -78,7 +90,12 @@ export class Table {
   readonly definesEmpty: boolean;
   readonly model: string | undefined;
   readonly columns: Column[];
+  /** The columns that the user named. */
+  readonly named: { readonly [R in Role]?: string };
   length = 0;
+  /** Set if the rows were made from a log of events. */
+  paired: Paired | undefined;
+  readonly line: number;
   /** The first line with a time that is a date. */
   dateLine: number | undefined;
   readonly #guardZone: ReturnType<typeof zoneGuard>;
@@ -96,7 +113,7 @@ export class Table {
   #hasFractions = false;
   #hasWholeTimes = false;
 
-  constructor({ file, line, names, columns = {}, isText = false, definesEmpty = false, model }: Setup) {
+  constructor({ file, line, names, columns = {}, event, isText = false, definesEmpty = false, model }: Setup) {
     this.file = file;
     this.#guardZone = zoneGuard(file);
     this.isText = isText;
@@ -104,8 +121,10 @@ export class Table {
     this.model = model;
     this.columns = [];
     for (const name of names) this.addColumn(name, line);
-    this.#chosen = isHeader(columns) ? {} : { ...columns };
-    for (const [role, at] of Object.entries(positionsOf(names, columns))) {
+    this.line = line;
+    this.named = isHeader(columns) ? {} : columns;
+    this.#chosen = { ...this.named, ...(event !== undefined && { event }) };
+    for (const [role, at] of Object.entries(positionsOf(names, this.#chosen))) {
       if (!isTimeRole(role)) continue;
       this.#times.set(at, role);
       this.#chosen[role as Role] = names[at] ?? '';
@@ -201,20 +220,25 @@ export class Table {
   }
 
   readonly lineOf = (row: number): number => this.#lines.at(row) as number;
+  readonly answerLineOf = (row: number): number => (this.paired?.answerLines.at(row) ?? this.lineOf(row)) as number;
+
+  get positions() {
+    return positionsOf(
+      this.columns.map(({ name }) => name),
+      this.#chosen,
+    );
+  }
 
   /** The columns by their roles. Throws if the table as a whole cannot be read. */
-  end(): { readonly [R in Role]?: Column } {
+  end(): Roles {
+    if (this.paired !== undefined) return this.paired.roles;
     const { file, dateLine } = this;
-    const names = this.columns.map(({ name }) => name);
-    requireColumns(names, this.#chosen, `${file}:${this.lineOf(0)}`);
     if (dateLine !== undefined && this.#numberLine !== undefined)
       throw malformed(file, this.#numberLine, `expected a date as the time, as on line ${dateLine}, got a number`);
     if (this.#grouped !== undefined && this.#hasWholeTimes && !this.#hasFractions) {
       const { line, text } = this.#grouped;
       throw malformed(file, line, `the time ${text} may have a mark for thousands: remove it, or write ${text}0`);
     }
-    return Object.fromEntries(
-      Object.entries(positionsOf(names, this.#chosen)).map(([role, at]) => [role, this.columns[at]]),
-    );
+    return Object.fromEntries(Object.entries(this.positions).map(([role, at]) => [role, this.columns[at]]));
   }
 }

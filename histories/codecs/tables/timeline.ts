@@ -116,7 +116,7 @@ export class Timeline {
       while (next < byEnd.length && (ends[byEnd[next] as number] as Instant) < start) complete(byEnd[next++] as number);
       const client = this.#clientOf(row);
       const isTied = client?.row !== undefined && (ends[client.row] ?? Number.POSITIVE_INFINITY) <= start;
-      if (isTied && !isOneInstant && this.#areTiesOrdered(row)) complete(client.row as number);
+      if (isTied && !isOneInstant && this.#areTiesOrdered(client.row as number, row)) complete(client.row as number);
       const operations = listener.operations(row, this.isOpen(row));
       const processes = operations.map((operation, at) => {
         const process = this.#cells.of.client === undefined && at === 0 ? row : this.#take(client, row);
@@ -129,7 +129,9 @@ export class Timeline {
   }
 
   /** With a coarse clock, a client begins in the instant in which its last operation ended. Checkers keep their order. */
-  #areTiesOrdered(row: number): boolean {
+  #areTiesOrdered(last: number, row: number): boolean {
+    const { paired, answerLineOf, lineOf } = this.#cells.table;
+    if (paired !== undefined && answerLineOf(last) < lineOf(row)) return true;
     this.#ties ??= this.#cells.guesses.choose({
       name: 'ties',
       subject: `operations of one client that share an instant, as on line ${this.#cells.table.lineOf(row)}`,

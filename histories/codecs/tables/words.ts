@@ -22,43 +22,76 @@ function lookUpIn<Meaning extends string>(names: { readonly [M in Meaning]: stri
   };
 }
 
+const SIZE = 'size len length';
 const OF_REGISTERS = {
-  read: 'read get load r',
-  write: 'write put set store w',
+  read: 'read get load r lookup',
+  write: 'write put set store w getset getandset getandput',
   cas: 'cas compareandswap compareandset rmw readmodifywrite',
   delete: 'delete del remove',
   append: 'append',
+  size: SIZE,
 };
 const OF_CONTAINERS = {
   put: 'enq enqueue push offer add put insert',
   take: 'deq dequeue pop poll rem remove take get',
+  size: SIZE,
 };
-const OF_SETS = { add: 'add insert', remove: 'remove delete', contains: 'contains' };
+const OF_SETS = { add: 'add insert', remove: 'remove delete', contains: 'contains', size: SIZE };
+const OF_COUNTERS = {
+  read: OF_REGISTERS.read,
+  incr: 'incr inc increment incrby add fetchadd fetchandadd faa getandadd addandget getandincrement incrementandget',
+  decr: 'decr dec decrement decrby getanddecrement decrementandget',
+};
 
-export type Verb = keyof (typeof OF_REGISTERS & typeof OF_CONTAINERS & typeof OF_SETS);
+export type Verb = keyof (typeof OF_REGISTERS & typeof OF_CONTAINERS & typeof OF_SETS & typeof OF_COUNTERS);
 /** The objects whose operations a table can name in its own words. */
-export type Kind = 'register' | 'queue' | 'stack' | 'set';
+export type Kind = 'register' | 'queue' | 'stack' | 'set' | 'counter';
 
 export const VERBS: { readonly [K in Kind]: (cell: Cell) => Verb | undefined } = {
   register: lookUpIn(OF_REGISTERS),
   queue: lookUpIn(OF_CONTAINERS),
   stack: lookUpIn(OF_CONTAINERS),
   set: lookUpIn(OF_SETS),
+  counter: lookUpIn(OF_COUNTERS),
 };
+
+/** What the word means for the first object that has it. */
+export const verbOf = (cell: Cell): Verb | undefined =>
+  VERBS.register(cell) ?? VERBS.queue(cell) ?? VERBS.set(cell) ?? VERBS.counter(cell);
+export const isObservation = (cell: Cell): boolean => /read|take|size/.test(verbOf(cell) ?? '');
+
+/** The answer that a name such as `getAndAdd` promises. */
+export const answerNamed = (cell: Cell): 'previous' | 'new' | undefined =>
+  /^(?:get|fetch|faa)/i.test(String(cell)) ? 'previous' : /get$/i.test(String(cell)) ? 'new' : undefined;
+
+/** The words of a log for its two events. An answer may also have the word for its outcome. */
+export const sideNamed = lookUpIn({
+  call: 'invoke invoked invocation inv call called callevent start started begin request req send',
+  answer:
+    'return returned returnevent ret response respond resp res reply result end finish finished complete completed completion done receive recv',
+});
 
 /** The first that one of the operations matches. */
 const KINDS: readonly (readonly [name: RegExp, kind: Kind])[] = [
   [/^(?:enq|deq|offer)/, 'queue'],
   [/^(?:push|pop)/, 'stack'],
   [/^contains/, 'set'],
-  [/^/, 'register'],
+  [/^(?:inc|dec|faa)|.add|addand|crement/, 'counter'],
 ];
 
+export const likelyKindOf = (operations: readonly Cell[]): Kind =>
+  KINDS.find(([name]) => operations.some((op) => name.test(compact(op))))?.[1] ?? 'register';
+
 /** Undefined unless one object has all these operations. */
-export function kindOf(operations: readonly Cell[]): Kind | undefined {
-  const kind = KINDS.find(([name]) => operations.some((op) => name.test(compact(op))))?.[1];
-  return kind !== undefined && operations.every((op) => VERBS[kind](op) !== undefined) ? kind : undefined;
+export function kindOf(operations: readonly Cell[], kind = likelyKindOf(operations)): Kind | undefined {
+  return operations.every((op) => VERBS[kind](op) !== undefined) ? kind : undefined;
 }
+
+/** The operations that the dialects of Jepsen's events know. */
+export const JEPSEN_WORDS =
+  'read write cas get put append delete add remove contains enqueue dequeue drain push pop insert poll acquire release txn transfer generate echo broadcast final-read send assign subscribe crash init await-init'.split(
+    ' ',
+  );
 
 /**
  * `fail` certainly did not happen, and `error` may have. `absent` found no value, and `mismatch` another one than it
@@ -67,7 +100,7 @@ export function kindOf(operations: readonly Cell[]): Kind | undefined {
 export type Outcome = 'ok' | 'fail' | 'info' | 'error' | 'absent' | 'mismatch';
 
 export const outcomeNamed = lookUpIn<Outcome>({
-  ok: 'ok okay success successful succeeded done complete completed committed applied ack acked acknowledged stored void',
+  ok: 'ok okay success successful succeeded done complete completed committed applied ack acked acknowledged stored void putok writeok casok deleteok getok readok',
   fail: 'fail aborted rejected',
   info: 'info unknown timeout timedout errtimeout maybe errmaybe indeterminate pending deadlineexceeded',
   error: 'error err failed failure exception',

@@ -23,7 +23,7 @@ if (!/^\d{1,15}$/.test(count) || !/^\d{1,15}$/.test(seed)) refuse('--seed and --
 
 const counts = { valid: 0, invalid: 0, unknown: 0, refused: 0, wrong: 0 };
 for (let next = Number(seed); next < Number(seed) + Number(count); next++) {
-  const { verdict, problem } = await trial(next);
+  const { verdict, problem } = await trial(next, next % 2 === 0);
   counts[verdict]++;
   if (problem !== undefined && ++counts.wrong <= MOST_SHOWN) console.log(problem);
 }

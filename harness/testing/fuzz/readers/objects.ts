@@ -4,8 +4,11 @@
  */
 import type { Random } from '../../../core/random.ts';
 
-/** A `cache` is a register whose deletes say whether there was a value. The adds of a `tally` return its new count. */
-export type Kind = 'register' | 'cache' | 'tally' | 'counter' | 'set' | 'queue' | 'lock' | 'txn';
+/**
+ * A `cache` is a register whose deletes say whether there was a value, and the writes of a `map` return the previous one.
+ * The adds of a `tally` return its new count, and a `sized` queue tells its length.
+ */
+export type Kind = 'register' | 'map' | 'sized' | 'cache' | 'tally' | 'counter' | 'set' | 'queue' | 'lock' | 'txn';
 export type Value = number | boolean | null | readonly number[];
 
 export interface Call {
@@ -34,7 +37,8 @@ type Step = readonly [next: State, result: Value];
 
 function step(kind: Kind, state: State, { f, argument, process }: Omit<Call, 'result'>, clients: number): Step {
   const number = Number(argument);
-  if (f === 'write') return [[number], null];
+  if (f === 'write') return [[number], kind === 'map' ? (state[0] ?? null) : null];
+  if (f === 'size') return [state, state.length];
   if (f === 'delete') return [[], state.length > 0];
   if (kind === 'tally') return [[(state[0] ?? 0) + 1], (state[0] ?? 0) + 1];
   if (f === 'add' || f === 'enqueue') return [[...state, number], null];
@@ -49,7 +53,7 @@ function step(kind: Kind, state: State, { f, argument, process }: Omit<Call, 're
     const [from, to = 0] = argument as readonly number[];
     return state[0] === from ? [[to], true] : [state, false];
   }
-  if (kind === 'register' || kind === 'cache') return [state, state[0] ?? null];
+  if (kind === 'register' || kind === 'map' || kind === 'cache') return [state, state[0] ?? null];
   if (kind === 'counter') return [state, state.reduce((sum, one) => sum + one, 0)];
   if (kind === 'set') return [state, state.toSorted((a, b) => a - b)];
   const [fence = 0, ...holds] = state;
@@ -62,6 +66,8 @@ function step(kind: Kind, state: State, { f, argument, process }: Omit<Call, 're
 const FUNCTIONS: { readonly [K in Kind]: readonly string[] } = {
   register: ['write', 'write', 'read', 'read', 'cas'],
   cache: ['write', 'read', 'delete', 'delete'],
+  map: ['write', 'write', 'read'],
+  sized: ['enqueue', 'dequeue', 'size'],
   tally: ['add'],
   counter: ['add', 'read'],
   set: ['add', 'read'],
@@ -70,8 +76,13 @@ const FUNCTIONS: { readonly [K in Kind]: readonly string[] } = {
   txn: ['txn'],
 };
 
-export function randomTruth(random: Random): Truth {
-  const kind = random.pick(['register', 'register', ...Object.keys(FUNCTIONS)] as Kind[]);
+export function randomTruth(random: Random, isLog: boolean): Truth {
+  const without = isLog ? ['lock', 'txn'] : ['map', 'sized'];
+  const kind = random.pick([
+    'register',
+    'register',
+    ...Object.keys(FUNCTIONS).filter((one) => !without.includes(one)),
+  ] as Kind[]);
   const hasKeys = kind !== 'lock' && kind !== 'txn' && random.chance(0.5);
   const clients = random.between(1, 3);
   const processes = Array.from({ length: clients }, (_, process) => process);
@@ -80,7 +91,7 @@ export function randomTruth(random: Random): Truth {
   const planned = Array.from({ length: count }, (_, at) => {
     const client = at < clients ? at : random.int(clients);
     const process = processes[client] ?? 0;
-    const isDrain = kind === 'queue' && at === count - 1 && random.chance(0.5);
+    const isDrain = !isLog && kind === 'queue' && at === count - 1 && random.chance(0.5);
     const f = isDrain ? 'drain' : at === 0 ? (FUNCTIONS[kind][0] ?? '') : random.pick(FUNCTIONS[kind]);
     const argument = kind === 'tally' ? 1 : argumentOf(f, at, random);
     const outcome = at === 0 ? 'ok' : random.pick<Call['outcome']>(['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info']);
@@ -113,7 +124,7 @@ export function randomTruth(random: Random): Truth {
 function argumentOf(f: string, at: number, random: Random): Value {
   if (f === 'cas') return [random.between(1, at), at + 1];
   if (f === 'txn') return [random.int(2), random.int(2), at === 0 || random.chance(0.6) ? at + 1 : 0];
-  return ['read', 'dequeue', 'drain', 'delete'].includes(f) ? null : at + 1;
+  return ['read', 'dequeue', 'drain', 'delete', 'size'].includes(f) ? null : at + 1;
 }
 
 /** A drain comes last, and dequeues one value after the other until it finds none. */
@@ -128,16 +139,25 @@ function withWrongAnswer(calls: readonly Call[], kind: Kind, random: Random): Ca
   const answers = calls.filter(({ f, outcome }) =>
     kind === 'lock'
       ? f === 'acquire' && outcome !== 'info'
-      : outcome === 'ok' && (kind === 'tally' || ['read', 'cas', 'dequeue', 'drain', 'txn', 'delete'].includes(f)),
+      : outcome === 'ok' &&
+        (kind === 'tally' ||
+          kind === 'map' ||
+          ['size', 'read', 'cas', 'dequeue', 'drain', 'txn', 'delete'].includes(f)),
   );
   const wrong = answers.length === 0 ? undefined : random.pick(answers);
   return calls.map((call) => {
     if (call !== wrong) return call;
     if (call.f === 'cas' || call.f === 'delete') return { ...call, result: !call.result };
     const number = random.between(kind === 'lock' || kind === 'tally' ? 1 : 0, 4);
+    // Writes that all answer nothing, their own value or 1 show no previous value.
+    if (call.f === 'write') return { ...call, result: Number(call.argument) + 1 };
     const some = [1, 2, 3, 4].filter(() => random.chance(0.3));
     if (call.f === 'drain') return { ...call, result: random.chance(0.5) ? some : some.toReversed() };
-    return { ...call, outcome: 'ok', result: kind === 'set' ? some : kind === 'counter' ? number : number || null };
+    return {
+      ...call,
+      outcome: 'ok',
+      result: kind === 'set' ? some : kind === 'counter' || call.f === 'size' ? number : number || null,
+    };
   });
 }
 

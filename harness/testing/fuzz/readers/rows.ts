@@ -9,7 +9,7 @@ export interface Forms {
   /** One of the clear choices, or less often one of the others. */
   pick<T>(clear: readonly T[], unclear?: readonly T[]): T;
   readonly times: readonly ((ms: number) => unknown)[];
-  json(value: unknown): string;
+  json(value: unknown, isEdn?: boolean): string;
 }
 
 /** A start that is cut to a tick, with an exact duration. The short history lies in one second, or in two. */

@@ -3,6 +3,7 @@
  * keys, its way to report a failure, and fields that mean something or nothing.
  */
 import type { Random } from '../../../core/random.ts';
+import { logOf } from './logs.ts';
 import type { Call, Truth, Value } from './objects.ts';
 import { rowsText } from './rows.ts';
 
@@ -10,6 +11,8 @@ export interface Written {
   readonly text: string;
   /** The file has only one meaning, so it must get a verdict. */
   readonly isClear: boolean;
+  /** What its author would answer to the questions of `--assume`. */
+  readonly meanings?: { readonly [name: string]: string };
 }
 
 /** Text that is written as it is. */
@@ -49,7 +52,7 @@ interface Line {
   readonly fields: Fields;
 }
 
-export function write(truth: Truth, random: Random): Written {
+export function write(truth: Truth, random: Random, isLog: boolean): Written {
   const hasDrain = truth.calls.some(({ f }) => f === 'drain');
   // The order of the values in a drain may mean nothing.
   let isClear = truth.isLegal || !hasDrain;
@@ -58,6 +61,10 @@ export function write(truth: Truth, random: Random): Written {
     isClear = false;
     return random.pick(unclear);
   };
+  if (isLog) {
+    const log = logOf(truth, random, { pick, times: TIMES, json: spelled });
+    return { ...log, isClear: isClear && log.isClear };
+  }
   // No model has the answers of these rows, or the columns that they need.
   const hasOtherAnswers = ['cache', 'tally', 'lock', 'txn'].includes(truth.kind);
   if (truth.kind === 'cache' || truth.kind === 'tally' || random.chance(0.3)) {
@@ -141,7 +148,9 @@ function jepsenFields({ kind, hasKeys, clients, isLegal }: Truth, format: Format
   );
   const abort = { type: 'fail', error: 'no-leader' };
   const abortedCas = pick<Fields>([abort], [{ type: 'fail' }, { type: 'fail', error: 'term-mismatch' }]);
-  const inFields = hasFields ? [{ success: false }, { status: 503 }, { Err: 'ErrWrongLeader' }, { dry_run: true }] : [];
+  const inFields = hasFields
+    ? [{ success: false }, { status: 503 }, { Err: 'ErrWrongLeader' }, { applied: false }]
+    : [];
   const failedChange = pick<Fields>(
     [abort],
     [{ value: false }, { error: 'rejected' }, ...inFields].map((fields) => ({ type: 'ok', ...fields })),
@@ -193,7 +202,7 @@ function textOf(events: readonly Fields[], format: Format, pick: Pick): string {
   return pick([true, false]) ? `${lines.join('\n')}\n` : `[${lines.join(',\n')}]\n`;
 }
 
-function spelled(value: unknown, isEdn: boolean): string {
+function spelled(value: unknown, isEdn = false): string {
   if (value instanceof Raw) return value.text;
   if (value === null) return isEdn ? 'nil' : 'null';
   if (Array.isArray(value)) return `[${value.map((one) => spelled(one, isEdn)).join(', ')}]`;

@@ -1,19 +1,22 @@
 /**
- * Reads events in JSON that tools in other languages write: Jepsen's events or the rows of a table, as an array, one
- * object per line, pretty-printed, or inside an object such as {"history": [...]}. Names and types may have the colon
- * of a keyword, the process may be called `client`, and other-fields.ts reads unknown fields. The dialects interpret the values.
+ * Reads the records of a file in JSON or EDN, and chooses their reader by the first ones. Jepsen's events go to the
+ * importer, and all other events and rows to tables/objects.ts. JSON may be an array, one object per line,
+ * pretty-printed, or inside an object such as {"history": [...]}.
  */
 
 import { excerptOf } from '../../harness/core/errors.ts';
 import { isObject, type JsonObject } from '../../harness/core/json.ts';
 import { type Decoded, malformed } from './decoded.ts';
-import { type Edn, EventFields, endOfValue, type Form, toEdn, toRawEvent, withoutColon } from './edn.ts';
-import { MapFinder } from './edn-maps.ts';
+import type { Recogniser } from './dialects/index.ts';
+import { numberProcesses } from './dialects/processes.ts';
+import { kvDialect } from './dialects/registers.ts';
+import { type Edn, EventFields, endOfValue, type Form, toEdn, toJson, toRawEvent, withoutColon } from './edn.ts';
+import { ednMaps, MapFinder } from './edn-maps.ts';
 import { EventImporter } from './importer.ts';
 import { isOwnFormat, OpReader, parseEvent, SAMPLE_SIZE } from './jsonl.ts';
 import { incompleteLine, Lines, type PieceDecoder } from './pieces.ts';
-import { COLUMNS_ADVICE, type Columns } from './tables/columns.ts';
-import { areRows, ObjectRows } from './tables/objects.ts';
+import type { Columns } from './tables/columns.ts';
+import { areRows, isJepsen, ObjectRows } from './tables/objects.ts';
 
 const EVENT = 'an event like {"process": 0, "type": "invoke", "f": "read", "value": null}';
 
@@ -21,6 +24,52 @@ interface JsonForm {
   readonly line: number;
   readonly object: JsonObject;
 }
+
+export function ednDecoder(
+  file: string,
+  model?: string,
+  _start?: string,
+  columns?: Columns,
+  recogniser?: Recogniser,
+): PieceDecoder {
+  const importer = new EventImporter(file, model, recogniser);
+  let first: [EventFields, number][] | undefined = [];
+  let rows: ObjectRows | undefined;
+  const add = (fields: EventFields, line: number): void => {
+    if (first?.push([fields, line]) === SAMPLE_SIZE) begin(first);
+    else if (rows !== undefined) rows.add({ object: recordOf(fields), line });
+    else if (first === undefined) importer.add(toRawEvent(fields, file, line), fields.others);
+  };
+  const begin = (held: readonly [EventFields, number][]): void => {
+    const sample = held.map(([fields]) => recordOf(fields));
+    if (held[0] && (columns !== undefined || !isJepsen(sample)))
+      rows = new ObjectRows(sample, held[0][1], { file, model, columns });
+    first = undefined;
+    for (const [fields, line] of held) add(fields, line);
+  };
+  const maps = ednMaps(file, add);
+  return {
+    push: (piece) => maps.push(piece),
+    end() {
+      maps.end();
+      if (first !== undefined) begin(first);
+      return (rows ?? importer).end();
+    },
+  };
+}
+
+function recordOf({ process, type, f, key, value, time, error, others = new Map() }: EventFields): JsonObject {
+  const entries = [...Object.entries({ process, type, f, key, value, time, error }), ...others];
+  return toJson(new Map(entries.filter(([, of]) => of !== undefined))) as JsonObject;
+}
+
+/** The test data of Porcupine's key-value store, which has only operations on maps. */
+export const porcupineKvDecoder = (file: string, model?: string): PieceDecoder =>
+  ednDecoder(file, model, '', undefined, (events) => ({
+    events: numberProcesses(events, file).events,
+    dialects: [kvDialect],
+    facts: {},
+  }));
 
 /** `start` is the beginning of the text, with its first line unless that is very long. */
 export function jsonEventsDecoder(
@@ -111,13 +160,8 @@ class JsonEvents {
   #readerOf(sample: readonly JsonObject[]): Reader {
     const [file, model, columns] = [this.#file, this.#model, this.#columns];
     const { line = 1 } = this.#first[0] ?? {};
-    if (sample.length > 0 && (columns !== undefined || areRows(sample)))
+    if (sample.length > 0 && (columns !== undefined || areRows(sample) || !isJepsen(sample)))
       return new ObjectRows(sample, line, { file, model, columns });
-    if (sample.length > 0 && !sample.some(hasType)) {
-      const type = sample[0]?.type;
-      const got = type === undefined ? 'an object without such a type' : `the type ${excerptOf(type)}`;
-      throw malformed(file, line, `expected ${EVENT}, got ${got}; ${COLUMNS_ADVICE}`);
-    }
     if (isOwnFormat(sample)) {
       const ops = new OpReader(file);
       return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
@@ -126,10 +170,6 @@ class JsonEvents {
     return { add: (form) => addEvent(importer, form, file), end: () => importer.end() };
   }
 }
-
-/** A table may have the name of the operation in `type`. In an event with `f`, any other type is a mistake. */
-const hasType = ({ type, f, ':type': keyword }: JsonObject): boolean =>
-  f !== undefined || /^:?(?:invoke|ok|fail|info)$/i.test(String(type ?? keyword));
 
 /** Returns the name of the field that contains the events. Undefined if the object is an event itself. */
 function eventsField({ object, line }: JsonForm, file: string): string | undefined {
@@ -140,7 +180,7 @@ function eventsField({ object, line }: JsonForm, file: string): string | undefin
       : [],
   );
   const [first, second] = lists.filter(({ fields }) =>
-    fields.some((field) => /^:?(?:process|f|op|input)$/i.test(field)),
+    fields.some((field) => /^:?(?:process|client|f|op|input)$/i.test(field)),
   );
   if (second === undefined) return (first ?? lists[0])?.name;
   throw malformed(

@@ -1,0 +1,122 @@
+/**
+ * Checks the answers in a file that no built-in model has: a delete that found a value, the count after an increment, and
+ * a size. The model first judges the history without them, because it is faster and explains more. Then a second search
+ * checks all answers.
+ */
+import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
+import { type AnyModel, modelFor } from '../../../checkers/models/index.ts';
+import { describeOperation, partitionByKey } from '../../../checkers/models/texts.ts';
+import type { Op, Operation } from '../../../histories/op.ts';
+import { operationsOf } from '../../../histories/operations.ts';
+import { withSharedValues } from '../../../histories/values.ts';
+import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
+import type { JudgedHistory } from '../../runner/judge.ts';
+import type { FileToJudge } from './judgement.ts';
+
+/** Models skip the events of the nemesis, so a size becomes one, and all events keep their indices. */
+export function withoutCounts(file: FileToJudge): FileToJudge {
+  if (!file.facts?.hasCounts) return file;
+  const history = file.history.map((op): Op => {
+    if (op.f === 'size') return { ...op, process: 'nemesis', type: 'info' };
+    const { value: _, ...input } = objectOf(op.value);
+    return op.f === 'add' ? { ...op, value: input } : op;
+  });
+  return { ...file, history, counted: withSharedValues(file.history), fitting: undefined };
+}
+
+export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge): Promise<JudgedHistory> {
+  const found = file.facts?.foundValues ?? new Set<number>();
+  if (judged.valid !== true || (found.size === 0 && file.counted === undefined)) return judged;
+  const { begins, ...plain } = modelFor(judged.model);
+  const { name } = begins?.as ?? plain;
+  const operations = operationsOf(file.counted ?? file.history);
+  const base = found.size === 0 ? plain : withFinds(plain, found);
+  const model =
+    file.counted === undefined ? base : name === 'counter' ? withCounts(base) : withSize(base, name, operations);
+  const result = await checkLinearizable(operations, model, file.judging);
+  const checked = {
+    ...judged,
+    algorithm: result.algorithm,
+    operations: result.operations,
+    elapsedMs: judged.elapsedMs + result.elapsedMs,
+  };
+  if (result.valid === true) return checked;
+  const witness = result.valid === false && { finding: result.finding, witness: result.witness as unknown as Json };
+  return { ...checked, valid: result.valid, because: result.because, ...witness };
+}
+
+const withFinds = (plain: AnyModel, found: ReadonlySet<number>): AnyModel => ({
+  ...plain,
+  step: (state, one) => (state === null && found.has(one.id) ? [] : plain.step(state, one)),
+  overwrites: (one) => one.f === 'write' && !found.has(one.id),
+  operationClass: (one) => (found.has(one.id) ? 'delete' : (plain.operationClass?.(one) ?? one.id)),
+  describe: (one) => (found.has(one.id) ? 'the delete that found a value' : plain.describe(one)),
+});
+
+const countOf = (one: Operation): Json | undefined => (one.outcome === 'ok' ? objectOf(one.output).value : undefined);
+
+const withCounts = (counter: AnyModel): AnyModel => ({
+  ...counter,
+  step: (state, one) => counter.step(state, one).filter((next) => (countOf(one) ?? next) === next),
+  operationClass: (one) => `${counter.operationClass?.(one)} ${countOf(one)}`,
+  describe: (one) =>
+    counter.describe(one) + (one.f === 'add' && countOf(one) !== undefined ? ` -> now ${countOf(one)}` : ''),
+});
+
+/** The counter that begins with the least count that an increment found. Undefined if that is 0. */
+export function counterThatMayFit(history: readonly Op[]): string | undefined {
+  const starts = new Map<string, number>();
+  for (const { f, type, value: fields } of history) {
+    const { key, value, delta } = objectOf(fields);
+    if (f !== 'add' || type !== 'ok' || value === undefined) continue;
+    const found = Number(value) - Number(delta);
+    starts.set(String(key), (Number(delta) < 0 ? Math.max : Math.min)(found, starts.get(String(key)) ?? found));
+  }
+  if (![...starts.values()].some((start) => start > 0)) return undefined;
+  return `counter:${starts.size === 1 ? [...starts.values()] : stringifyJson(Object.fromEntries(starts))}`;
+}
+
+/** A size counts the keys of a map or the elements of a set, so those are no longer judged one by one. */
+function withSize(model: AnyModel, name: string, operations: readonly Operation[]): AnyModel {
+  const isContainer = /queue|stack/.test(name);
+  const keyed = (one: Operation) => one as Parameters<typeof describeOperation>[0];
+  const partition = (one: Operation): string => (isContainer || name === 'set' ? partitionByKey(keyed(one)) : '');
+  const partOf = (one: Operation): string => model.partition?.(one) ?? '';
+  // For each object, an operation on each of its parts.
+  const objects = new Map<string, Operation[]>();
+  const places = new Map<string, number>();
+  for (const one of operations) {
+    if ((one.f === 'size' && !isContainer) || places.has(partOf(one))) continue;
+    const parts = objects.get(partition(one)) ?? [];
+    objects.set(partition(one), parts);
+    places.set(partOf(one), parts.push(one) - 1);
+  }
+  const nothing = name === 'set' ? false : name === 'kv' ? modelFor('kv').key(modelFor('kv').init()) : null;
+  const sizeOf = (part: unknown): number =>
+    isContainer
+      ? (part as { toArray(): unknown[] }).toArray().length
+      : Number((name === 'kv' ? model.key(part) : part) !== nothing);
+  return {
+    name: `${name} with size`,
+    summary: model.summary,
+    fs: [...model.fs, 'size'],
+    partition,
+    init: (of) => (objects.get(of ? partition(of) : '') ?? []).map((one) => model.init(one)),
+    step(parts: unknown[], one) {
+      if (one.f === 'size')
+        return one.outcome === 'info' || countOf(one) === parts.reduce<number>((sum, part) => sum + sizeOf(part), 0)
+          ? [parts]
+          : [];
+      const at = places.get(partOf(one)) as number;
+      return model.step(parts[at], one).map((next) => parts.with(at, next));
+    },
+    key: (parts: unknown[]) => JSON.stringify(parts.map((part) => model.key(part))),
+    operationClass: (one) =>
+      one.f === 'size' ? `size ${countOf(one)}` : `${places.get(partOf(one))} ${model.operationClass?.(one) ?? one.id}`,
+    readonly: (one) => one.f === 'size' || model.readonly?.(one) === true,
+    describe: (one) =>
+      one.f === 'size' ? describeOperation(keyed(one), '', String(countOf(one))) : model.describe(one),
+    describeState: (parts: unknown[]) =>
+      (isContainer && model.describeState?.(parts[0])) || `size ${parts.filter(sizeOf).length}`,
+  };
+}

@@ -1,0 +1,216 @@
+/** Home-made logs of events, and the usual operations of maps, counters and queues. */
+import { expect, test } from 'vitest';
+import { type DecodeOptions, decodeHistory } from '../../histories/index.ts';
+import { judgeFile } from '../actions/check/judge-history.ts';
+import { judgeHistory } from '../runner/judge.ts';
+
+const { signal } = new AbortController();
+
+function judge(text: string, assumed = {}, options: DecodeOptions = {}) {
+  return judgeFile({
+    ...decodeHistory(text, 'f', options),
+    name: 'f',
+    model: undefined,
+    nil: undefined,
+    assumed,
+    judging: { signal },
+  });
+}
+
+/** Writes 1 and 2, and then reads. */
+const logOf = (form: Form, read: number): string =>
+  [...form('put', 1, 0), ...form('put', 2, 1), ...form('get', read, 2)]
+    .map((one) => `${typeof one === 'string' ? one : JSON.stringify(one)}\n`)
+    .join('');
+type Form = (op: string, value: number, id: number) => readonly unknown[];
+const sent = (op: string, value: number) => (op === 'put' ? value : undefined);
+const got = (op: string, value: number) => (op === 'get' ? value : undefined);
+
+test.each<[string, Form, string?]>([
+  [
+    'the events of Porcupine',
+    (Op, v, Id) => [
+      { ClientId: 0, Kind: false, Value: { Op, Key: 'x', Value: sent(Op, v) ?? 0 }, Id },
+      { ClientId: 0, Kind: true, Value: { Value: got(Op, v) ?? 0 }, Id },
+    ],
+  ],
+  [
+    'requests and responses',
+    (type, v, id) => [
+      { id, ev: 'call', request: { type, key: 'x', value: sent(type, v) } },
+      { id, ev: 'ret', response: { ok: true, value: got(type, v) } },
+    ],
+  ],
+  [
+    'enums of Rust',
+    (op, v, id) => [
+      { id, kind: 'Invoke', op: { [op]: { key: 'x', value: sent(op, v) } } },
+      { id, kind: 'Return', result: got(op, v) ?? 'Ok' },
+    ],
+  ],
+  [
+    'lists of arguments',
+    (op, v, thread) => [
+      { thread, type: 'call', op, args: op === 'put' ? ['x', v] : ['x'] },
+      { thread, type: 'return', result: got(op, v) },
+    ],
+  ],
+  [
+    'short names',
+    (f, v, id) => [
+      { p: 1, type: 'invoke', f, k: 'x', v: sent(f, v), t: 2 * id },
+      { p: 1, type: 'ok', f, k: 'x', v, t: 2 * id + 1 },
+    ],
+  ],
+  [
+    'a status in the result',
+    (op, v, id) => [
+      { id: 2 * id, client: 'a', type: 'invoke', op, value: sent(op, v) },
+      { id: 2 * id + 1, client: 'a', type: 'return', result: 'ok', value: v },
+    ],
+  ],
+  [
+    'two fields for times',
+    (op, v, id) => [
+      { id, type: 'call', op, value: sent(op, v), call_ns: 2 * id + 1 },
+      { id, type: 'return', value: v, return_ns: 2 * id + 2 },
+    ],
+  ],
+  [
+    'EDN',
+    (op, v, id) => [
+      `{:id ${id} :type :call :op :${op} :key "x" :arg ${sent(op, v) ?? 'nil'}}`,
+      `{:id ${id} :type :return :ret ${got(op, v) ?? 'nil'}}`,
+    ],
+  ],
+  [
+    'the pairs of Jepsen',
+    (op, v) => [
+      { client: 0, type: 'invoke', op, value: ['x', sent(op, v)] },
+      { client: 0, type: 'ok', op, value: ['x', v] },
+    ],
+  ],
+  [
+    'a key and a result in one field',
+    (op, v) => [
+      { client: 0, type: 'call', op, a: 'x', b: sent(op, v) },
+      { client: 0, type: 'ok', a: got(op, v) },
+    ],
+    'value=b,result=a,key=a',
+  ],
+  [
+    'other names',
+    (name, v, id) => [
+      { id, client: 0, type: 'invoke', name, path: 'x', hash: sent(name, v) },
+      { id, client: 0, type: 'return', seen: got(name, v) },
+    ],
+    'op=name,value=hash,result=seen',
+  ],
+  [
+    'rows with other names',
+    (op, v, id) => [
+      { op, data: sent(op, v), result: { value: got(op, v) }, invoke_tick: 2 * id, return_tick: 2 * id + 1 },
+    ],
+    'start=invoke_tick,end=return_tick,value=data',
+  ],
+])('%s', async (_, form, flag) => {
+  if (flag !== undefined) expect(() => judge(logOf(form, 2))).toThrow(`--columns ${flag}`);
+  const options =
+    flag === undefined ? {} : { columns: Object.fromEntries(flag.split(',').map((part) => part.split('='))) };
+  for (const read of [1, 2]) {
+    const { valid, because } = await judge(logOf(form, read), {}, options);
+    expect(valid, because).toBe(read === 2);
+  }
+});
+
+const lines = (text: string): string => `${text.replaceAll(' | ', '\n')}\n`;
+const rows = (text: string): string =>
+  `op,key,value,result,start,end\n${text
+    .split(' | ')
+    .map((row, at) => `${row},${2 * at},${2 * at + 1}\n`)
+    .join('')}`;
+const jepsen = (extra: (at: number) => object): string =>
+  logOf(
+    (op, value, id) =>
+      ['invoke', 'ok'].map((type, at) => ({
+        process: 0,
+        type,
+        f: op === 'put' ? 'write' : 'read',
+        value: at ? value : sent(op, value),
+        time: 2 * id + at,
+        ...extra(2 * id + at),
+      })),
+    1,
+  );
+
+test.each<[what: string, text: string, verdict: boolean | string, assumed?: object]>([
+  ...['(empty)', 'ErrEmpty', '<none>', 'redis: nil', 'leer', '0'].map((word): [string, string, string] => [
+    word,
+    rows(`deq,,,${word} | enq,,a, | deq,,,a`),
+    'taken',
+  ]),
+  ['a word that is illegal as nothing', rows('put,x,a, | get,x,,gone'), false],
+  ['a word that was written', rows('enq,,gone, | deq,,,gone | deq,,,gone'), false],
+  [
+    'a word beside appends',
+    rows('append,x,a, | append,x,b, | get,x,,ab | del,x,, | get,x,,gone'),
+    true,
+    { taken: 'empty:gone' },
+  ],
+  ['a wrapped value', rows('put,x,1, | get,x,,Some(1)'), 'wrapped'],
+  ['a wrapped value that is stale', rows('put,x,1, | put,x,2, | get,x,,get_ok:1'), false],
+  ['a cas with a map', rows('put,x,1, | cas,x,"{""new"":2,""old"":1}",true | get,x,,2'), true],
+  ['previous values', rows('put,x,a, | put,x,b,a | remove,x,,b'), true],
+  ['puts that all found nothing', rows('put,x,a, | put,x,b, | get,x,,b'), false, { 'field.result': 'previous' }],
+  ['a name for the previous value', rows('getset,x,a, | getset,x,b,'), false],
+  ['echoes', rows('put,x,a,a | put,x,b,b | get,x,,b'), true],
+  ['counts', rows('incr,x,,0 | incr,x,,1'), 'field.result'],
+  ['previous counts', rows('incr,x,,0 | incr,x,5,1 | decr,x,,6'), true, { 'field.result': 'previous' }],
+  ['the same count twice', rows('incrementAndGet,x,,1 | incrementAndGet,x,,1'), false],
+  ['a counter that began later', rows('getAndAdd,x,1,7 | get,x,,8'), ''],
+  ['counts as values', lines('op,value,start,end | incr,1,1,2 | incr,2,3,4 | get,2,5,6'), 'field.value'],
+  ...[1, 2].flatMap((size): [string, string, boolean][] => [
+    [`a map of ${size}`, rows(`put,x,a, | put,y,a, | del,x,, | size,,,${size}`), size === 1],
+    [`texts of ${size}`, rows(`append,x,a, | put,y,a, | del,x,, | size,,,${size}`), size === 1],
+    [`a set of ${size}`, rows(`add,,a,true | add,,a,false | size,,,${size}`), size === 1],
+    [`a stack of ${size}`, rows(`push,,a, | len,,,${size}`), size === 1],
+  ]),
+  ['only a cas', rows('put,x,1, | cas,x,1->2,true'), true],
+  ['only writes', rows('put,x,1,'), ''],
+  [
+    'a call without an answer',
+    lines('client,type,op,value | 0,call,put,1 | 0,call,get, | 0,return,get,1'),
+    'unanswered',
+  ],
+  ['another event', lines('client,type,op,value | ,init,,1 | 0,call,get, | 0,return,get,1'), 'other-events'],
+  ['a field that Jepsen ignores', jepsen((at) => (at % 2 ? { tstag: at } : {})), false],
+  ['a label', jepsen(() => ({ level: 30, service: { name: 'kv' } })), false],
+  ['a field that denies an ok', jepsen((at) => (at === 3 ? { status: 500 } : {})), 'field.status'],
+])('%s', async (_, text, verdict, assumed = {}) => {
+  const { valid, dependsOn = [], because } = await judge(text, assumed);
+  expect(valid === 'unknown' ? dependsOn.join() : valid, because).toBe(verdict);
+});
+
+test.each([
+  [rows('offer,,1, | rotate,,,'), /^f:3: .*got "rotate"/],
+  [lines('client,type,op,value | 0,call,put,1 | 0,return,get,1'), /^f:3: expected an open call/],
+  [lines('n,type,op,value | 1,call,put,1 | 2,call,put,2 | 1,ok,, | 2,ok,,'), /--columns id=n$/],
+])('refuses log %#', (text, sentence) => {
+  expect(() => judge(text)).toThrow(sentence);
+});
+
+test('a call and its answer keep their lines', () => {
+  const { history, lineOf } = decodeHistory(
+    lines('id,type,op,value | 1,call,put,1 | 2,call,get, | 2,ok,,1 | 1,ok,,'),
+    'f',
+  );
+  expect(history.map(({ f, index }) => `${f} ${lineOf?.(index)}`)).toEqual(['write 2', 'read 3', 'read 4', 'write 5']);
+});
+
+test('the library passes no history that observed nothing', async () => {
+  const { history } = decodeHistory(rows('put,x,1, | get,x,,timeout'), 'f');
+  expect(await judgeHistory(history, { model: 'register' })).toMatchObject({
+    valid: 'unknown',
+    outcomes: { ok: 1, fail: 0, info: 1 },
+  });
+});

@@ -1,0 +1,93 @@
+/**
+ * Decides what a put or an increment answers: the previous value, the new one, or nothing that matters. Only a name such
+ * as `getAndAdd` says which. Otherwise that is one doubt for the column.
+ */
+import { canonical } from '../../values.ts';
+import { unreadField } from '../doubts.ts';
+import { type Cells, isEmpty, isZero } from './cells.ts';
+import type { Column } from './table.ts';
+import { answerNamed, outcomeNamed, truthOf } from './words.ts';
+
+const [PREVIOUS, NEW, IGNORED] = [
+  'it is the value before the change',
+  'it is the value after the change',
+  'it is only an echo or a status',
+];
+
+function doubtAbout({ of, table }: Cells, { name }: Column, row: number) {
+  const subject = `the field ${JSON.stringify(name)} of the ${of.op?.at(row)} on line ${table.answerLineOf(row)}`;
+  return { name: unreadField(name, 0).name, subject, isAboutAnswers: true };
+}
+
+/** Whether the changes among these rows, which are those of one verb, answer the previous value. */
+export function answersPrevious(cells: Cells, isChange: (row: number) => boolean, isWrite: boolean): boolean {
+  const { op, value, result } = cells.of;
+  if (result === undefined) return false;
+  const find = (test: (row: number) => boolean) =>
+    cells.find(
+      (row) =>
+        isChange(row) &&
+        test(row) &&
+        !answerNamed(op?.at(row)) &&
+        (cells.outcome(row) ?? 'ok') === 'ok' &&
+        (cells.of.end ?? cells.of.duration)?.at(row) !== undefined,
+    );
+  const first = find((row) => {
+    const cell = result.at(row);
+    return (
+      !isZero(cell) && !outcomeNamed(cell) && (truthOf(cell) === undefined || (cell === 1 && !isEmpty(value?.at(row))))
+    );
+  });
+  const isEcho = (row: number): boolean =>
+    canonical(cells.datum(result.at(row))) === canonical(cells.datum(value?.at(row)));
+  // SQL answers with the number of rows. A map that loses every value answers nothing, so the flag must work there, too.
+  if (
+    first === undefined ||
+    find((row) => !isEcho(row)) === undefined ||
+    find((row) => result.at(row) !== 1) === undefined
+  )
+    return isWrite && cells.guesses.requested({ ...doubtAbout(cells, result, 0), meanings: { previous: PREVIOUS } });
+  const written = new Set(value && cells.table.cellsOf(value));
+  const doubt = doubtAbout(cells, result, first);
+  const meaning = cells.guesses.choose(
+    find((row) => !isZero(result.at(row)) && written.has(result.at(row))) === undefined
+      ? { ...doubt, meanings: { ignored: IGNORED, previous: PREVIOUS }, isUnread: true }
+      : { ...doubt, meanings: { previous: PREVIOUS, ignored: IGNORED }, isStrictestFirst: true },
+  );
+  return meaning === 'previous';
+}
+
+/** Returns a function that gives the amount of an increment, and the count after it if the row shows that. */
+export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean) {
+  const { op, value, result } = cells.of;
+  const find = (test: (row: number) => boolean) => cells.find((row) => isIncrement(row) && test(row));
+  const first = find((row) => !isZero(value?.at(row)));
+  // Without a column for results, the value of a read is its answer. So may be that of an increment.
+  const meanings = {
+    amount: 'it is the amount',
+    new: NEW,
+    ...(find((row) => value?.at(row) === 0) !== undefined && { previous: PREVIOUS }),
+  };
+  const ofValue =
+    value && first !== undefined && !result && !cells.table.paired
+      ? cells.guesses.choose<string>({ ...doubtAbout(cells, value, first), meanings, isExcuse: true })
+      : 'amount';
+  const column = ofValue === 'amount' ? result : value;
+  return (row: number, sign: number, isAnswered: boolean): { readonly delta: number; readonly count?: number } => {
+    const hasAmount = ofValue === 'amount' && (first !== undefined || /add|by/i.test(String(op?.at(row))));
+    const amount = (hasAmount ? cells.datum(value?.at(row)) : null) ?? 1;
+    if (typeof amount !== 'number' || !Number.isSafeInteger(amount))
+      throw cells.expected('a whole number as the amount', amount, row);
+    const [delta, answer] = [sign * amount, cells.datum(column?.at(row))];
+    if (!isAnswered || column === undefined || typeof answer !== 'number') return { delta };
+    const meaning =
+      column === value
+        ? ofValue
+        : (answerNamed(op?.at(row)) ??
+          cells.guesses.choose({
+            ...doubtAbout(cells, column, row),
+            meanings: { new: NEW, previous: PREVIOUS, ignored: IGNORED },
+          }));
+    return meaning === 'ignored' ? { delta } : { delta, count: meaning === 'new' ? answer : answer + delta };
+  };
+}
