@@ -31,10 +31,6 @@ export type Access = { readonly reads: ReadonlySet<string>; readonly writes: Rea
 
 export const NO_ACCESS: Access = { reads: new Set(), writes: new Set() };
 
-/** Whether they could conflict if they used the same rows. */
-export const mayConflict = (a: Footprint, b: Footprint): boolean =>
-  a === 'all' || b === 'all' || contested(a, b).length > 0;
-
 export const conflict = (a: Footprint, b: Footprint): boolean =>
   a === 'all' || b === 'all' || contested(a, b).some((name) => shareRows(a, b, name));
 

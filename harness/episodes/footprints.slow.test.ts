@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Statement } from '../environments/gate/gate.ts';
 import { WorldStage } from '../testing/episodes/world-stage.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
-import { type Access, conflict, type Footprint, mayConflict } from './footprint.ts';
+import { type Access, conflict, type Footprint } from './footprint.ts';
 
 const SCHEMA = `
   create table a (id int primary key, n int);
@@ -224,9 +224,7 @@ test.skipIf(noPostgres)(noPostgres ?? 'rows are told apart only where that is sa
     const statement = (sql: string) => statementOf('postgres', [Object.assign([sql], { parameters })]);
     for (const [one, other, expected] of PAIRS) {
       const [a, b] = [await footprints.of(statement(one), []), await footprints.of(statement(other), [])];
-      expect
-        .soft([conflict(a, b), conflict(b, a), mayConflict(a, b)], `${one}; ${other}`)
-        .toEqual([expected, expected, true]);
+      expect.soft([conflict(a, b), conflict(b, a)], `${one}; ${other}`).toEqual([expected, expected]);
     }
     for (const [sql, expected] of Object.entries({
       'insert into child values (1, 1)': ' > child',

@@ -16,7 +16,8 @@ interface Step {
   readonly isOpaque: boolean;
   /** It failed, or looked for something and found nothing. */
   readonly hasMissed: boolean;
-  readonly hasFailed: boolean;
+  /** Of its error. */
+  readonly code: string | undefined;
 }
 
 const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length > 0;
@@ -29,15 +30,20 @@ export class Interleaving {
     this.#steps = steps.map(({ request, label, access, error, isEmpty = false }, at) => {
       const isOpaque = access === 'all';
       const [reads, writes] = isOpaque ? [[], []] : [[...access.reads].map(placeOf), [...access.writes].map(placeOf)];
-      const hasFailed = error !== undefined;
-      const hasMissed = hasFailed || (isEmpty && (isOpaque || reads.length > 0));
-      return { at, request, label, reads, writes, isOpaque, hasMissed, hasFailed };
+      const hasMissed = error !== undefined || (isEmpty && (isOpaque || reads.length > 0));
+      return { at, request, label, reads, writes, isOpaque, hasMissed, code: error?.code };
     });
   }
 
   /** Whether it has statements, and none of them writes. */
   get onlyReads(): boolean {
     return this.#steps.length > 0 && !this.#steps.some(mayWrite);
+  }
+
+  /** Of its first statement that failed, such as `23505 in tags`. Where PostgreSQL rolls back (class 40) depends on the order. */
+  errorOf(request: number): string | undefined {
+    const { code, writes = [] } = this.#of(request).find((step) => step.code !== undefined) ?? {};
+    return writes.length === 0 || code?.startsWith('40') ? code : `${code} in ${writes.toSorted().join(' and ')}`;
   }
 
   writes(request: number): boolean {
@@ -105,7 +111,7 @@ export class Interleaving {
   retriesOf(request: number): readonly (readonly string[])[] {
     const own = this.#of(request);
     return own.flatMap((step, at) => {
-      if (!step.hasFailed && !(step.hasMissed && mayWrite(step))) return [];
+      if (step.code === undefined && !(step.hasMissed && mayWrite(step))) return [];
       const [before, after] = [own.slice(0, at + 1), own.slice(at + 1)];
       const again = after.findIndex((one) => mayRead(one) && before.some(({ label }) => label === one.label));
       return again < 0 ? [] : [after.slice(0, again).flatMap(({ writes }) => writes)];

@@ -112,7 +112,8 @@ function identityOf({ outcome: { answers, interleaving } }: Observed, difference
   const nameOf = (request = -1): string => answers.get(request)?.name ?? '';
   const placeOf = ({ kind, request, raced, fact }: Difference): string => {
     // Who loses a deadlock depends on the order.
-    if (fact === undefined) return kind === 'error' ? raced : `answer to ${nameOf(request)}`;
+    if (kind === 'error') return [raced, interleaving.errorOf(request ?? -1) ?? []].flat().join(' after ');
+    if (fact === undefined) return `answer to ${nameOf(request)}`;
     if (fact.about !== 'changed' && fact.about !== 'delta') return fact.of;
     const [column = ''] = /^\.[^.[]*/.exec(fact.path.replace(EXACT, '').slice(fact.of.length)) ?? [];
     return `${fact.of}${column === '.length' ? '' : column}`;

@@ -47,14 +47,15 @@ export class Records {
     return new Set(serial).size === 1 && countsRetries(values, interleaving.retriesOf(request).length);
   }
 
-  /** If nobody succeeds, nobody has lost, as with two wrong passwords. */
   #isOfRefusal(id: string, fact: Fact, { raced, serial }: Values): boolean {
     const { answers, interleaving } = this.#raced;
     const losers = this.#requests.filter((request) => answers.get(request)?.outcome !== 'ok');
-    if (losers.length === answers.size) return false;
     const isAsInSomeOrder = this.#samples.some(
       (one) => one.answers.size === answers.size && one.facts.get(id)?.text === raced,
     );
+    if (losers.length > 0 && isAsInSomeOrder && this.#isChangedByRefusals(id)) return true;
+    // If nobody succeeds, nobody has lost, as with two wrong passwords.
+    if (losers.length === answers.size) return false;
     // A wrong compensation also comes after the loss, but it changes a value that a success changes, too.
     const isOwn = isOfNewRows(fact) || (serial === undefined && fact.about !== 'removed' && !isAsInSomeOrder);
     const isCount = isOfNewRows(fact) || this.#isCounted(fact.path);
@@ -63,6 +64,15 @@ export class Records {
         (isAsInSomeOrder && isCount && interleaving.writesFirst(loser, fact.of)) ||
         (isOwn && interleaving.writesAfterLoss(loser, fact.of)),
     );
+  }
+
+  /** Whether a serial order has another value here than the same order without its refused requests. */
+  #isChangedByRefusals(id: string): boolean {
+    return this.#samples.some(({ answers, facts }) => {
+      const rest = [...answers].flatMap(([request, { outcome }]) => (outcome === 'fail' ? [] : [request]));
+      const shorter = this.#samples.find((one) => `${[...one.answers.keys()]}` === `${rest}`);
+      return rest.length < answers.size && shorter !== undefined && shorter.facts.get(id)?.text !== facts.get(id)?.text;
+    });
   }
 
   /** Whether each request has added one. */

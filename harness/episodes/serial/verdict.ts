@@ -51,7 +51,11 @@ function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRa
   const first = differences.find(({ request }) => request === undefined) ?? differences[0];
   const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
   const what = (kind === 'error' && error) || (first && `${where}: ${first.raced}, not ${first.serial}`);
-  return `Race of ${group} ${EFFECTS[kind]}${what ? ` (${what})` : ''}.`;
+  // The data may look harmless, as a counter does, although a request has passed that should have been refused.
+  const status =
+    kind === 'data' && differences.find(({ request, place }) => request !== undefined && place === 'status');
+  const also = status ? `, and answers ${status.raced} in place of ${status.serial}` : '';
+  return `Race of ${group} ${EFFECTS[kind]}${what ? ` (${what})` : ''}${also}.`;
 }
 
 /** The outcome of a 500 is unknown, but here the answer itself may be the violation. */
@@ -79,7 +83,7 @@ function violationOf(race: SerialRace, history: readonly Op[]): Violation {
   const operations = requests.map((operation) => shownWithError(operation, history));
   const advice =
     kind === 'error'
-      ? 'If clients expect this answer, list it under fail.'
+      ? 'If clients expect this answer, list it under fail or unknown.'
       : 'If that is harmless, name the place under ignore, or list the answer under fail.';
   const violation = invalid('no-serial-order', headlineOf(race), {
     details: [

@@ -233,6 +233,12 @@ const FAULTY = {
     },
   }),
   'a duplicate key': backend(['error'], { mark }, { error: 'duplicate key' }),
+  'two errors with one status': backend(['error', 'error'], {
+    async mark(tools) {
+      const count = () => tools.sql('select count(*) from marks where wallet = $1', tools.id);
+      return (await count()) === (await count()) ? mark(tools) : [500];
+    },
+  }),
   'an unlisted status': backend(['error'], { mark: (tools) => mark(tools).catch(() => [400]) }),
   'a deadlock': slots(['error'], { there: move('a', 'b'), back: move('b', 'a') }, { error: 'deadlock detected' }),
   'read skew in a query that counts its visits': slots(['answer'], skewed, { around: counted }),
@@ -326,6 +332,16 @@ const CORRECT = {
           200,
         ),
     },
+  ),
+  'a lock-out that counts atomically': correct(
+    {
+      async guess({ sql, id }) {
+        await sql('select mistakes from wallets where id = $1', id);
+        await sql('update wallets set mistakes = mistakes + 1 where id = $1', id);
+        return (await sql('select mistakes from wallets where id = $1', id)) < 4 ? {} : [409];
+      },
+    },
+    { warns: 'record' },
   ),
   'a listed error': correct({ mark }, { request: { unknown: 500 } }),
   'a charge with an idempotency key': charging([], (id) => ({ key: `wallet-${id}` })),
