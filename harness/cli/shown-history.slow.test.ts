@@ -18,7 +18,7 @@ afterEach(() => vi.unstubAllEnvs());
 
 const CART = join(root, 'examples/histories/cart.csv');
 const read = (name: string): string => readFileSync(sandbox.path(name), 'utf8');
-const fixtures = ['good', 'answers'].flatMap((folder) =>
+const fixtures = ['good', 'answers', '../codecs/etcd/fixtures'].flatMap((folder) =>
   readdirSync(join(root, 'histories/fixtures', folder)).map((name) => `${folder}/${name}`),
 );
 
