@@ -2,8 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StartFailure } from '../core/errors.ts';
+import { loadTargetFile } from '../definitions/loaded.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { SideBySide } from '../search/side-by-side.ts';
@@ -102,6 +104,23 @@ test.each([
   });
   onRun = (ordinal) => invalid.includes(ordinal) && 'invalid';
   expect(await drive()).toBe(expected);
+});
+
+test('episodes that have begun are not aborted, also if they are not the first run', async () => {
+  const file = './examples/jobs/target.ts';
+  await loadTargetFile(file, process.cwd());
+  create({ target: ['raft', file], env: ['sim'] });
+  const { run } = pool;
+  let isAborted: boolean | undefined;
+  vi.spyOn(pool, 'run').mockImplementation(async (plan, signal) => {
+    if (plan.episodes === undefined) return run(plan);
+    nowMs += 180_000;
+    // The driver's timer is due earlier.
+    await sleep(250);
+    isAborted = signal?.aborted;
+    return run(plan);
+  });
+  expect([await drive(), isAborted]).toEqual([expect.stringMatching(/^ss/), false]);
 });
 
 test('a number of runs that was given ends it earlier', async () => {

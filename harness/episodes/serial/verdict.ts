@@ -63,7 +63,12 @@ export function shownWithError(operation: number, history: readonly Op[]): Findi
   const shown = shownRequest({ operation }, history);
   const end = history[operationAt(history, operation)?.completion ?? -1];
   if (end?.type !== 'info' || !('error' in end)) return shown;
-  return { ...shown, toNs: end.time, completion: end.index, text: `${shown.text} -> ${end.error}` };
+  return {
+    ...shown,
+    toNs: end.time,
+    completion: end.index,
+    text: `${shown.text} -> ${end.error?.replace(/^answered /, '')}`,
+  };
 }
 
 function violationOf(race: SerialRace, history: readonly Op[]): Violation {

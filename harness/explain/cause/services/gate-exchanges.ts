@@ -136,5 +136,5 @@ function requestsIn({ history, contactOf }: GatedRun, records: readonly ServiceR
 
 const errorOf = (end: Op): string => {
   const error = 'error' in end ? String(end.error) : '';
-  return end.type === 'fail' || /^\D{0,12}5\d\d\b/.test(error) ? error : `nothing (${error})`;
+  return end.type === 'fail' || /^\D{0,12}5\d\d\b/.test(error) ? error.replace(/^answered /, '') : `nothing (${error})`;
 };
