@@ -175,6 +175,7 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     [`a set of ${size}`, rows(`add,,a,true | add,,a,false | size,,,${size}`), size === 1],
     [`a stack of ${size}`, rows(`push,,a, | len,,,${size}`), size === 1],
   ]),
+  ['another spelling in the answer', lines('client,type,op,value | 0,call,GET, | 0,return,get,'), true],
   ['only a cas', rows('put,x,1, | cas,x,1->2,true'), true],
   ['only writes', rows('put,x,1,'), ''],
   [

@@ -228,16 +228,20 @@ export class EventLog {
         const next = { call: row };
         open.set(name, next);
         found.pairs.push(next);
-      } else if (
-        pair &&
-        repeated.every((one) => isZero(one?.at(row)) || (one?.at(pair.call) ?? one?.at(row)) === one?.at(row))
-      ) {
+      } else if (pair && repeated.every((one) => this.#repeats(one, pair.call, row))) {
         pair.answer = row;
         open.delete(name);
       } else if (sideNamed(word) ?? outcomeNamed(word) ?? verbOf(this.#of.op?.at(row))) found.stray ??= row;
       else found.other ??= row;
     }
     return found;
+  }
+
+  /** An answer may leave out what its call has, and may spell the operation in another way. */
+  #repeats(column: Column | undefined, call: number, answer: number): boolean {
+    const [asked, said] = [column?.at(call), column?.at(answer)];
+    if ((asked ?? said) === said || isZero(said)) return true;
+    return column === this.#of.op && verbOf(said) !== undefined && verbOf(said) === verbOf(asked);
   }
 
   /** The word of an answer may be its status, and its value is its result unless it repeats that of the call. */

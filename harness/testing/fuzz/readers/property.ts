@@ -32,8 +32,8 @@ export async function trial(seed: number, isLog = false): Promise<Trial> {
   // Unknown is right if nothing was observed, if only another first state or a word for nothing is legal,
   // or if a lock may be reentrant.
   const isWithheld =
-    verdict === 'refused' || (verdict === 'unknown' && !/--model|--nil|taken=|Nothing was observed/.test(said));
-  const isMissed = truth.isLegal && verdict === 'unknown' && !/reentrant|Nothing was observed/.test(said);
+    verdict === 'refused' || (verdict === 'unknown' && !/--model|--nil|taken=|Nothing was|No operation/.test(said));
+  const isMissed = truth.isLegal && verdict === 'unknown' && !/reentrant|Nothing was|No operation/.test(said);
   const isAdvised = meanings !== undefined && !said.includes('=NAME');
   if (!isOpposite && !((isClear || isAdvised) && (isWithheld || isMissed))) return { verdict };
   return {
