@@ -40,6 +40,10 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
   const violation = <Violation report={report} cause={cause} />;
   // Only the finding of the same run fits the steps. For a rule, it has the rows that were found.
   const details = hasStatements && cause.symptom === report.story.headline ? report.story.sentences.slice(0, 2) : [];
+  const others = report.verdicts.filter(
+    ({ checker, valid }) =>
+      interleaving?.episodeMs !== undefined && valid === false && checker !== report.story.checker,
+  );
   return (
     <>
       <header>
@@ -54,6 +58,11 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           {details.join(' ')}{' '}
           {cause.rule !== undefined && <span class="muted">Rule of the planted bug: {cause.rule}</span>}
         </p>
+        {others.map(({ checker, because }) => (
+          <p key={checker} class="muted">
+            Also found, as {checker}: {because}
+          </p>
+        ))}
       </header>
       <main class="cause">
         <div class="toolbar">
@@ -252,7 +261,8 @@ function Steps({ cause: { steps }, step, onStep }: AtStep & Pick<PlayerProps, 'o
 }
 
 /** The state of each node at the current step, and when it last heard from another one. */
-function Nodes({ cause: { picture, steps, smallest }, step }: AtStep) {
+function Nodes({ cause: { picture, steps, smallest, interleaving }, step }: AtStep) {
+  const knowsContacts = smallest !== undefined && interleaving?.episodeMs === undefined;
   const timeNs = msToNs(steps[step - 1]?.timeMs ?? 0);
   return (
     <ul class="nodes" aria-label={`Nodes at step ${step}`}>
@@ -264,7 +274,7 @@ function Nodes({ cause: { picture, steps, smallest }, step }: AtStep) {
           <li key={node} class={isOutdated ? 'outdated' : ''}>
             <strong>{node}</strong> {state === undefined ? 'not started' : stateText(state)}
             {isOutdated && <em> (outdated: there is a newer one)</em>}
-            {picture.nodes.length > 1 && smallest !== undefined && <p class="muted">{contactText(contact, timeNs)}</p>}
+            {picture.nodes.length > 1 && knowsContacts && <p class="muted">{contactText(contact, timeNs)}</p>}
           </li>
         );
       })}

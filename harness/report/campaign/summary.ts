@@ -76,13 +76,18 @@ export function untestedRows(
     .filter((one) => one.runs === 0)
     .map(({ target, name }) => `${name} (${target})`);
   const each = (label: string, texts: readonly string[]): readonly Row[] => texts.map((text) => [label, text]);
+  // A run goes on after a race.
+  const hasRace = totals.failures.some(({ race }) => race !== undefined);
   const lost = failedReplays.filter(({ run }) => run === null);
   return present([
     ...each('Warning', Object.values(totals.warnings ?? {})),
     ['Not reached', list(unreached)],
     ['No effect', list(toothless)],
     ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(notTried)}${why}`] : []), ...notReached].join('; ')],
-    ['Not tried', runs > 0 && totals.outcomes.invalid === runs && 'a whole run, because each one ended at a violation'],
+    [
+      'Not tried',
+      runs > 0 && totals.outcomes.invalid === runs && !hasRace && 'a whole run, because each one ended at a violation',
+    ],
     ['Upgrade', changedMeaningsNote(changedMeanings)],
     ...each('Missing', [...missing, ...lost.map(({ because }) => `the run of a failed replay: ${because}`)]),
     ...each(
