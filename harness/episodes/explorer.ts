@@ -134,7 +134,7 @@ class Explorer {
       groupsLeft: left.length,
       ...(left.length > 0 && { namesLeft: left.slice(0, MAX_NAMES_LEFT) }),
       ...(this.#neverRefused.length > 0 && { neverRefused: this.#neverRefused }),
-      ...(this.#stage.isReal && this.#stage.isOver() && { isOutOfTime: true }),
+      ...(this.#stage.isLate() && { isOutOfTime: true }),
       obstacles: [...this.#stage.gate.obstacles],
       ...(serial && { serial: serial.finish() }),
     };

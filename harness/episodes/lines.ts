@@ -60,7 +60,7 @@ export class Lines {
   }
 
   get isOver(): boolean {
-    return this.referee.hasFound || this.#stage.isOver();
+    return this.referee.hasFound || this.#stage.isOver() || this.#stage.isLate();
   }
 
   /** Sends its one request alone. Undefined if its objects could not be made. `outcomes` gets what it has done. */

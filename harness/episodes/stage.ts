@@ -49,6 +49,8 @@ export interface Stage {
   record(f: string, value: Json): void;
   /** The run was interrupted, or cannot go on. */
   isOver(): boolean;
+  /** The time limit of real processes has passed. An episode that has begun is still judged. */
+  isLate(): boolean;
 }
 
 export const serviceOf = ({ services }: Stage, node: NodeId): NamedService | undefined =>

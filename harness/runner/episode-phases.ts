@@ -82,7 +82,8 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
     killAndRestart: (node) => killAndRestart(context, node),
     findsViolation: companion.findsViolation.bind(companion),
     record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),
-    isOver: () => context.isInterrupted() || context.hasFailed() || isLate(),
+    isOver: () => context.isInterrupted() || context.hasFailed(),
+    isLate,
   };
 }
 

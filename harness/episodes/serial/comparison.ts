@@ -82,7 +82,10 @@ export class Comparison {
 
   /** Compares the races that have not been. */
   async catchUp(): Promise<void> {
-    for (const observed of this.#waiting.splice(0)) await this.#attempt(observed.group, () => this.#judge(observed));
+    for (const observed of this.#waiting.splice(0)) {
+      await this.#attempt(observed.group, () => this.#judge(observed));
+      if (this.#stage.isLate()) return;
+    }
   }
 
   /** For a new cluster, in which the first race also fills caches and creates shared rows: it plays each race once more. */
@@ -136,7 +139,7 @@ export class Comparison {
       ...(warnings.length > 0 && { warnings }),
       ...(this.#compared === 0 && { doubt }),
       ...(this.#undecided && {
-        doubt: `the run ended while it repeated a suspicious episode of ${this.#undecided.name}: raise --time-limit`,
+        doubt: `the run ended while it repeated a suspicious episode of ${this.#undecided.name}: run it again`,
       }),
     };
     const [{ referee }, worst] = [this.#host, races[0]?.episode];

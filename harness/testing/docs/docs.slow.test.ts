@@ -23,7 +23,10 @@ describe('examples in TypeScript', () => {
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
-  testGeneratedParts([['docs/node-services.md', ['select id from payments', 'api.mjs:13']], ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']]]);
+  testGeneratedParts([
+    ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
+    ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
+  ]);
 });
 
 testGeneratedParts([
