@@ -46,8 +46,10 @@ export class Interleaving {
     return writes.length === 0 || code?.startsWith('40') ? code : `${code} in ${writes.toSorted().join(' and ')}`;
   }
 
-  writes(request: number): boolean {
-    return this.#of(request).some((step) => mayWrite(step) && !step.hasMissed);
+  writes(request: number, place?: string): boolean {
+    return this.#of(request).some(
+      (step) => (place === undefined ? mayWrite(step) : step.writes.includes(place)) && !step.hasMissed,
+    );
   }
 
   /** Whether a statement of a rival came between two of its own. */
@@ -99,11 +101,14 @@ export class Interleaving {
   /** Whether it wrote this place after the last statement that can have told it that it has lost. */
   writesAfterLoss(request: number, place: string): boolean {
     const own = this.#of(request);
-    const loss = own.findLast(({ hasMissed }) => hasMissed) ?? own.findLast((step) => !mayWrite(step) && mayRead(step));
+    const rival = this.#steps.find((step) => step.request !== request && mayWrite(step));
+    const miss = own.findLast(({ hasMissed, code, at }) => hasMissed && (code !== undefined || at > (rival?.at ?? at)));
+    const loss = miss ?? own.findLast((step) => !mayWrite(step) && mayRead(step));
     const after = own.filter(({ at }) => at > (loss?.at ?? -1));
     const write = after.findLast(({ writes }) => writes.includes(place));
     // Otherwise it has gone on with its work, and learnt of its loss only later.
-    const looksOn = (step: Step): boolean => !mayWrite(step) && this.#isContested(step) && !step.reads.includes(place);
+    const looksOn = (step: Step): boolean =>
+      !(miss && mayWrite(step)) && this.#isContested(step) && !step.reads.includes(place);
     return write !== undefined && !after.some((step) => step.at > write.at && looksOn(step));
   }
 

@@ -128,7 +128,7 @@ export class SerialModel {
 
   /** The order with the most harmless differences. Undefined if none has run that could give it. */
   nearest(raced: Outcome): Nearest | undefined {
-    const records = new Records(raced, this.#samples);
+    const records = new Records(raced, this.#samples, (id, fact) => this.compares(id, fact));
     const errors = this.#errorsOf(raced);
     // Requests without an answer may still be at work.
     const isOver = [...raced.answers.values()].every(({ status }) => status !== undefined);
@@ -157,7 +157,7 @@ export class SerialModel {
   }
 
   /**
-   * A refused request has not happened. But requests that are all refused without a race, too, have done their usual work:
+   * A refused request has not happened. But one that is refused without a race, too, may have done its usual work:
    * each wrong password must count.
    */
   #candidatesFor(raced: Outcome): readonly Sample[] {
@@ -168,12 +168,20 @@ export class SerialModel {
           outcome !== 'fail' || isIgnored || answers.get(request)?.outcome !== 'ok',
       );
     const all = this.#samples.filter((sample) => orders.has(`${sample.order}`) && keepsRefusals(sample));
-    const isAlike = ({ answers }: Sample): boolean =>
-      [...raced.answers].every(
-        ([request, { outcome, status }]) =>
-          outcome === 'fail' && answers.get(request)?.status === status && answers.get(request)?.outcome === outcome,
-      );
-    return all.some(isAlike) ? all.filter(({ order }) => order.length === raced.answers.size) : all;
+    const alike = all.find(({ answers }) =>
+      [...raced.answers].every(([request, answer]) => {
+        const serial = answers.get(request);
+        return serial !== undefined && statusText(serial) === statusText(answer);
+      }),
+    );
+    const refused = [...raced.answers].flatMap(([request, { outcome }]) => (outcome === 'fail' ? [request] : []));
+    const isLost = ([id, fact]: [string, Fact]): boolean =>
+      fact.about === 'delta' &&
+      this.compares(id, fact) &&
+      fact.text !== (alike?.facts.get(id)?.text ?? fact.text) &&
+      refused.some((request) => raced.interleaving.writes(request, fact.of));
+    const haveWorked = alike !== undefined && (refused.length === raced.answers.size || [...raced.facts].some(isLost));
+    return haveWorked ? all.filter(({ order }) => order.length === raced.answers.size) : all;
   }
 
   #errorsOf({ answers }: Outcome): readonly Difference[] {

@@ -94,10 +94,7 @@ export class Player {
     const { requests, order } = raced;
     const durationMs = nsToMs(clock.now() - beganNs);
     const observation = await this.#observe(prepared, new Map(requests.entries()));
-    // If all wait in vain, they wait for each other. A single one may have waited for the gate.
-    const unanswered = [...observation.sent.values()].filter(({ status }) => status === undefined);
-    const isDeadlock = unanswered.filter(({ outcome }) => outcome === 'unknown').length === requests.length;
-    if (unanswered[0] && !isDeadlock) throw new Incomparable(`${unanswered[0].name} got no answer`);
+    this.#refuseSlowRace(requests.map((index) => this.#sentAt(index)));
     const steps = raced.steps.map((step, at) => ({ ...step, label: order[at]?.statement ?? '' }));
     const errors = [...new Set(steps.flatMap(({ error }) => error?.message ?? []))];
     const episode = { before: prepared.before, requests, order, ...(group.fromStart && { fromStart: true as const }) };
@@ -164,6 +161,15 @@ export class Player {
   async idle(ms: number): Promise<Outcome> {
     await this.#waiter.sleep(ms);
     return this.outcomes.of({ all: [], sent: new Map(), changes: await this.#look() });
+  }
+
+  /** A request hangs if no rival was at work long before its timeout. Otherwise it may have waited for the gate. */
+  #refuseSlowRace(all: readonly SentRequest[]): void {
+    const lastMs = Math.max(0, ...all.map(({ answeredMs = 0 }) => answeredMs));
+    const hangs = ({ outcome, sentMs }: SentRequest): boolean =>
+      outcome === 'unknown' && lastMs - sentMs < this.#stage.timeoutMs / 2;
+    const unclear = all.find((sent) => sent.status === undefined && !hangs(sent));
+    if (unclear !== undefined) throw new Incomparable(`${unclear.name} got no answer`);
   }
 
   async #prepare(group: Group): Promise<Prepared> {

@@ -10,9 +10,8 @@ interface Identity {
   /** The names of its requests, and of those among them that were interrupted. */
   readonly names: readonly string[];
   readonly victims: readonly string[];
-  /** Where the differences of its kind are, and where all of them are. */
+  /** Where the differences of its kind are, and its errors. */
   readonly places: readonly string[];
-  readonly allPlaces: readonly string[];
 }
 
 const MAX_DIFFERENCES = 20;
@@ -88,15 +87,14 @@ function isRelated(known: Identity, found: Identity): boolean {
   );
 }
 
-/** Wrong answers follow from damaged data. Damage at a further place, and an error, are races of their own. */
+/** An accepted race must not hide another one, so a violation of two requests is only covered by its own kind and places. */
 function isCovered(found: Identity, related: readonly Identity[]): boolean {
   const worse = related.filter((known) => byKind(known, found) <= 0);
-  const isDerived = found.kind !== 'data' && found.kind !== 'error';
-  const explains = ({ kind, size }: Identity): boolean =>
-    (isDerived || size < found.size) && (kind === 'data' || kind === found.kind);
-  if (worse.some(explains)) return true;
+  const follows = ({ size, places }: Identity): boolean =>
+    size < found.size && (found.kind === 'answer' || places.some((place) => found.places.includes(place)));
+  if (worse.some(follows) || (!isViolation(found) && worse.some(isViolation))) return true;
   return includesAll(
-    worse.flatMap(({ allPlaces }) => allPlaces),
+    worse.flatMap(({ places }) => places),
     found.places,
   );
 }
@@ -109,11 +107,11 @@ const telling = (differences: readonly Difference[]): readonly Difference[] =>
 function identityOf({ outcome: { answers, interleaving } }: Observed, differences: readonly Difference[]): Identity {
   const kind = kindOf(differences);
   if (kind === undefined) throw new RangeError('a race has no difference');
-  const nameOf = (request = -1): string => answers.get(request)?.name ?? '';
-  const placeOf = ({ kind, request, raced, fact }: Difference): string => {
-    // Who loses a deadlock depends on the order.
+  const nameOf = (request: number): string => answers.get(request)?.name ?? '';
+  const placeOf = ({ kind, request, place, raced, fact }: Difference): string => {
+    // Which of the requests shows it depends on the order.
     if (kind === 'error') return [raced, interleaving.errorOf(request ?? -1) ?? []].flat().join(' after ');
-    if (fact === undefined) return `answer to ${nameOf(request)}`;
+    if (fact === undefined) return place === 'status' ? 'status' : 'body';
     if (fact.about !== 'changed' && fact.about !== 'delta') return fact.of;
     const [column = ''] = /^\.[^.[]*/.exec(fact.path.replace(EXACT, '').slice(fact.of.length)) ?? [];
     return `${fact.of}${column === '.length' ? '' : column}`;
@@ -124,7 +122,6 @@ function identityOf({ outcome: { answers, interleaving } }: Observed, difference
     size: requests.length,
     names: distinct(requests.map(nameOf)),
     victims: distinct(requests.filter((request) => interleaving.isInterrupted(request)).map(nameOf)),
-    places: distinct(differences.filter((one) => one.kind === kind).map(placeOf)),
-    allPlaces: distinct(differences.filter((one) => isViolation(one) === isViolation({ kind })).map(placeOf)),
+    places: distinct(differences.filter((one) => one.kind === kind || one.kind === 'error').map(placeOf)),
   };
 }

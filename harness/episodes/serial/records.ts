@@ -17,9 +17,11 @@ export class Records {
   readonly #raced: Outcome;
   /** All serial runs of the group. */
   readonly #samples: readonly Outcome[];
+  readonly #compares: (id: string, fact: Fact) => boolean;
   readonly #requests: readonly number[];
 
-  constructor(raced: Outcome, samples: readonly Outcome[]) {
+  constructor(raced: Outcome, samples: readonly Outcome[], compares: (id: string, fact: Fact) => boolean) {
+    this.#compares = compares;
     this.#raced = raced;
     this.#samples = samples;
     this.#requests = [...raced.answers.keys()];
@@ -32,6 +34,8 @@ export class Records {
 
   /** Two misses of a cache in place of a miss and a hit: one counter has gained what another one lacks. */
   areCacheCounters(deltas: readonly Values[]): boolean {
+    // Counts of hits never fall, as a stock does that is sold twice.
+    if (deltas.some(({ raced, serial }) => [raced, serial].flatMap(numbersIn).some((one) => one < 0))) return false;
     const gains = deltas.map(({ raced, serial }) => sum(numbersIn(raced)) - sum(numbersIn(serial)));
     return (
       this.#haveMissedTogether && sum(gains) === 0 && gains.every((gain) => Math.abs(gain) < this.#requests.length)
@@ -57,7 +61,9 @@ export class Records {
     // If nobody succeeds, nobody has lost, as with two wrong passwords.
     if (losers.length === answers.size) return false;
     // A wrong compensation also comes after the loss, but it changes a value that a success changes, too.
-    const isOwn = isOfNewRows(fact) || (serial === undefined && fact.about !== 'removed' && !isAsInSomeOrder);
+    const isOwn = isOfNewRows(fact)
+      ? isAsInSomeOrder || this.#hasRowUnlikeSuccess(fact.of)
+      : serial === undefined && fact.about !== 'removed' && !isAsInSomeOrder;
     const isCount = isOfNewRows(fact) || this.#isCounted(fact.path);
     return losers.some(
       (loser) =>
@@ -75,6 +81,18 @@ export class Records {
     });
   }
 
+  /** A declined payment has a value that no successful request writes. A second payout has none. */
+  #hasRowUnlikeSuccess(place: string): boolean {
+    const successes = this.#samples.filter(({ answers }) =>
+      [...answers.values()].every(({ outcome }) => outcome === 'ok'),
+    );
+    return [...this.#raced.facts].some(([id, fact]) => {
+      if (fact.of !== place || fact.about !== 'new' || !this.#compares(id, fact)) return false;
+      const usual = successes.flatMap(({ facts }) => facts.get(id)?.text.split(', ') ?? []);
+      return fact.text.split(', ').some((value) => !usual.includes(value));
+    });
+  }
+
   /** Whether each request has added one. */
   #isCounted(path: string): boolean {
     const deltas = numbersIn(this.#raced.facts.get(`change of ${path}`)?.text);
@@ -85,7 +103,8 @@ export class Records {
     const { interleaving } = this.#raced;
     const retries = this.#requests.flatMap((request) => interleaving.retriesOf(request));
     if (fact.about === 'new' && countsRetries(values, retries.length)) return true;
-    if (retries.flat().includes(fact.of)) return isOfNewRows(fact) || values.serial === undefined;
+    if (isOfNewRows(fact) && !this.#hasRowUnlikeSuccess(fact.of)) return false;
+    if (retries.flat().includes(fact.of) && (isOfNewRows(fact) || values.serial === undefined)) return true;
     const deltas = numbersIn(this.#raced.facts.get(`change of ${fact.path}`)?.text);
     const isCount = isOfNewRows(fact) || sum(deltas) === this.#requests.length + retries.length;
     return (

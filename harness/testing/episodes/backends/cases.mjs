@@ -232,11 +232,45 @@ const FAULTY = {
       while (!(await optimistic(sql, id, () => addPayment(sql, id))));
     },
   }),
+  'a payout after a failed debit': backend(['data'], {
+    async pay({ sql, id }) {
+      if ((await balanceOf(sql, id)) < 60) return [409];
+      const isPaid = await debit(sql, id);
+      await addPayment(sql, id);
+      return isPaid ? {} : [409];
+    },
+  }),
+  'a payout at the start of each attempt': backend(['data'], {
+    async pay({ sql, id }) {
+      do await addPayment(sql, id);
+      while (!(await optimistic(sql, id)));
+    },
+  }),
+  'a second sale behind a stored answer': backend(['data'], {
+    async buy({ sql, id }) {
+      if (!(await sql('select state from marks where wallet = $1', id)) && (await balanceOf(sql, id)) > 0) {
+        await sql('update wallets set balance = balance - 1, version = version + 1 where id = $1', id);
+        await sql("insert into marks values ($1, 'sold') on conflict do nothing", id);
+      }
+      return { state: 'sold' };
+    },
+  }),
+  'a second claim beside a lost update': backend(['data', 'answer'], {
+    async claim({ sql, id }) {
+      await deposit({ sql, id });
+      if (await sql('select version from wallets where id = $1', id)) return [409];
+      await sql('update wallets set version = 1 where id = $1', id);
+    },
+  }),
+  'a request that hangs': backend(['error'], {
+    mark: (tools) => mark(tools).catch(() => new Promise(() => undefined)),
+  }),
   'a duplicate key': backend(['error'], { mark }, { error: 'duplicate key' }),
   'two errors with one status': backend(['error', 'error'], {
     async mark(tools) {
       const count = () => tools.sql('select count(*) from marks where wallet = $1', tools.id);
-      return (await count()) === (await count()) ? mark(tools) : [500];
+      const before = await count();
+      return before === (await count()) ? mark(tools) : [500];
     },
   }),
   'an unlisted status': backend(['error'], { mark: (tools) => mark(tools).catch(() => [400]) }),
