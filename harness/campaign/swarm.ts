@@ -135,7 +135,9 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     // What does not apply to episodes keeps its default, and so stays out of the replay line.
     const { rate, keyCount, opsPerKey } = DEFAULTS;
     const unused = { rate, keyCount, opsPerKey, failoverSeconds: undefined, readBack: undefined, failFast: false };
-    const faults = mayDraw(entry, variant, KILL) ? KILL : DEFAULTS.nemesis;
+    // Without rules, episodes make no kills, and a nemesis without an effect would make the run unknown.
+    const hasRules = !workloadOf(target, workload).serial?.decides;
+    const faults = hasRules && mayDraw(entry, variant, KILL) ? KILL : DEFAULTS.nemesis;
     return planOf({ ...drawn, ...unused, nemesis: faults, episodes: way.episodes });
   }
   return planOf(withRoomForScenario(drawn, { entry, target, variant }));

@@ -120,6 +120,11 @@ describe.skipIf(reason).for([
     expect(bugs.map(({ cause }) => marksIn(cause))).toEqual(['update', 'insert'].map(marksWith));
   });
 
+  test('a campaign on the repaired target is valid', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
+    writeTarget('deposit tag');
+    expect((await night(`${target} ${runs} --seed 1`)).told).toEqual([0]);
+  });
+
   test('a valid run says how many groups it has tried', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
     writeTarget('deposit tag');
     expect((await harness(run)).stdout).toMatch(/^VALID .*; \d+ of \d+ groups of requests tried/m);
