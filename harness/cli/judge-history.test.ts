@@ -111,8 +111,8 @@ const registers: readonly (readonly [what: string, lines: string, valid: Judgeme
   [
     'a text and a number',
     '0 invoke write 83 | 0 ok write 83 | 0 invoke read | 0 ok read "83"',
-    false,
-    'differ in type alone, a text and a number',
+    'unknown',
+    '--assume wrapped=inner',
   ],
 ];
 

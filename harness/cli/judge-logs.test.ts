@@ -10,7 +10,7 @@ function judge(text: string, assumed = {}, options: DecodeOptions = {}) {
   return judgeFile({
     ...decodeHistory(text, 'f', options),
     name: 'f',
-    model: undefined,
+    model: options.model,
     nil: undefined,
     assumed,
     judging: { signal },
@@ -77,6 +77,15 @@ test.each<[string, Form, string?]>([
     ],
   ],
   [
+    'answers with the number of their request',
+    (op, v, req) => [
+      { req, event: 'call', op, value: sent(op, v) },
+      { req, event: 'answer', result: got(op, v) },
+    ],
+  ],
+  ['two times in a list', (op, value, id) => [{ op, value, realTime: [2 * id, 2 * id + 1] }]],
+  ['two times in an object', (op, value, id) => [{ op, value, time: { end: 2 * id + 1, begin: 2 * id } }]],
+  [
     'EDN',
     (op, v, id) => [
       `{:id ${id} :type :call :op :${op} :key "x" :arg ${sent(op, v) ?? 'nil'}}`,
@@ -114,7 +123,7 @@ test.each<[string, Form, string?]>([
     'start=invoke_tick,end=return_tick,value=data',
   ],
 ])('%s', async (_, form, flag) => {
-  if (flag !== undefined) expect(() => judge(logOf(form, 2))).toThrow(`--columns ${flag}`);
+  if (flag !== undefined) expect(() => judge(logOf(form, 2))).toThrow(`--columns ${flag.replace(/,result=.*/, '')}`);
   const options =
     flag === undefined ? {} : { columns: Object.fromEntries(flag.split(',').map((part) => part.split('='))) };
   for (const read of [1, 2]) {
@@ -129,6 +138,11 @@ const rows = (text: string): string =>
     .split(' | ')
     .map((row, at) => `${row},${2 * at},${2 * at + 1}\n`)
     .join('')}`;
+/** Each operation is `name,argument,answer`. */
+const events = (text: string): string =>
+  `client,event,op,value\n${lines(text).replace(/(.*),(.*),(.*)/g, '1,call,$1,$2\n1,return,$1,$3')}`;
+const objects = (...all: object[]): string =>
+  JSON.stringify(all.map((one, at) => ({ ...one, start: 2 * at, end: 2 * at + 1 })));
 const jepsen = (extra: (at: number) => object): string =>
   logOf(
     (op, value, id) =>
@@ -187,6 +201,53 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ['a field that Jepsen ignores', jepsen((at) => (at % 2 ? { tstag: at } : {})), false],
   ['a label', jepsen(() => ({ level: 30, service: { name: 'kv' } })), false],
   ['a field that denies an ok', jepsen((at) => (at === 3 ? { status: 500 } : {})), 'field.status'],
+  [
+    'an ok that timed out',
+    jepsen((at) => (at === 3 ? { timed_out: true } : {})),
+    true,
+    { 'field.timed_out': 'unknown' },
+  ],
+  ['an ok with an object as its error', jepsen((at) => (at === 3 ? { err: { code: 503 } } : {})), 'field.err'],
+  [
+    'a failure that may have happened',
+    jepsen((at) => (at === 3 ? { type: 'fail', indeterminate: true } : at === 5 ? { value: 2 } : {})),
+    'field.indeterminate',
+  ],
+  [
+    'a late read that found nothing',
+    jepsen(() => ({ time: undefined })).repeat(20) +
+      jepsen((at) => ({ time: undefined, ...(at === 5 && { found: false }) })),
+    'field.found',
+  ],
+  ['a write with a condition', jepsen((at) => (at === 2 ? { expected: 7 } : {})), 'field.expected'],
+  ['one key in two tables', jepsen((at) => ({ key: 'k', table: at === 2 || at === 3 ? 'b' : 'a' })), 'field.table'],
+  ['an unusual word with the flag for usual ones', rows('enq,,a, | deq,,,a | deq,,,ghost'), false, { taken: 'empty' }],
+  ['0 from a queue that says -1', rows('deq,,,-1 | enq,,5, | deq,,,5 | deq,,,0'), false, { taken: 'empty' }],
+  ['counts that equal their amounts', events('addAndGet,1,1 | addAndGet,1,1 | get,,2'), false],
+  ['counts or echoes', events('incr,1,1 | incr,1,1 | get,,2'), 'field.value'],
+  ['a previous value that equals the new one', events('set,1,1 | getset,1,1 | get,,1'), true],
+  ['an answer that equals its element', events('add,0,1 | contains,0,0'), false],
+  ['a timeout among echoes', events('put,1,1 | put,2,timeout | get,,1'), true],
+  ['a read with a value only in its call', events('put,2,2 | get,2,'), 'field.value'],
+  [
+    'named counts as values',
+    lines('op,value,start,end | getAndIncrement,0,1,2 | getAndIncrement,0,3,4 | get,2,5,6'),
+    false,
+  ],
+  ['many counts', rows(Array.from({ length: 10 }, (_, at) => `incr,x,,${at + 1}`).join(' | ')), true],
+  [
+    'counts as texts',
+    objects({ op: 'incr', result: '1' }, { op: 'incr', result: '1' }),
+    false,
+    { 'field.result': 'new' },
+  ],
+  [
+    'a column for previous values',
+    rows('put,x,a, | put,x,b, | get,x,,b').replace('result', 'previous'),
+    'field.previous',
+  ],
+  ['0 as the previous value', rows('put,x,0, | put,x,5,0 | put,x,6,0 | get,x,,6'), 'field.result'],
+  ['a text that is read as a number', objects({ op: 'put', value: '8' }, { op: 'get', value: 8 }), 'wrapped'],
 ])('%s', async (_, text, verdict, assumed = {}) => {
   const { valid, dependsOn = [], because } = await judge(text, assumed);
   expect(valid === 'unknown' ? dependsOn.join() : valid, because).toBe(verdict);
@@ -196,8 +257,42 @@ test.each([
   [rows('offer,,1, | rotate,,,'), /^f:3: .*got "rotate"/],
   [lines('client,type,op,value | 0,call,put,1 | 0,return,get,1'), /^f:3: expected an open call/],
   [lines('n,type,op,value | 1,call,put,1 | 2,call,put,2 | 1,ok,, | 2,ok,,'), /--columns id=n$/],
+  [rows('append,,ab, | length,,,2'), /^f:3: expected a key/],
+  [rows('put,x,null, | size,,,1'), /^f:2: expected a value that is not empty/],
+  [rows('decr,,-1, | get,,,-1'), /^f:2: expected an amount from 0/],
+  [lines('1 Call Write 1 | 1 Return Write'), /--columns client,event,op,value$/],
+  [lines('call a get x | ret a get x 1'), /--columns event,client,op,key,value$/],
+  [lines('a,put,x,1,5,6'), /if it has no header/],
 ])('refuses log %#', (text, sentence) => {
   expect(() => judge(text)).toThrow(sentence);
+});
+
+test.each([
+  rows('get,x,,2 | put,x,2,'),
+  rows('deq,,,2 | enq,,2,'),
+  rows('get,x,,b | append,x,b,'),
+  rows('contains,,2,true | add,,3,true'),
+  rows('get,x,,2 | incr,x,,'),
+  lines('0 :invoke :release nil | 0 :ok :release nil | 0 :invoke :acquire nil | 0 :ok :acquire nil'),
+])('names a flag for each of two initial states %#', async (text) => {
+  const { because = '' } = await judge(text);
+  const judged = [...because.matchAll(/use --model '?([^'.]+)/g)].map(([, model = '']) => judge(text, {}, { model }));
+  expect(
+    (await Promise.all(judged)).map(({ valid }) => valid),
+    because,
+  ).toEqual([true, false]);
+});
+
+test.each([
+  [rows('incr,x,,1 | incr,x,,1'), 'is undecided if it is only an echo'],
+  [events('put,1,1 | put,2,2 | get,,1'), 'had been written before'],
+])('says only what is true %#', async (text, sentence) => {
+  expect((await judge(text)).because).toContain(sentence);
+});
+
+test('warns about an initial state that it does not read', () => {
+  const { warnings } = decodeHistory(`{"initial":0,"ops":${objects({ op: 'get', value: 0 })}}`, 'f');
+  expect(warnings).toEqual([expect.stringContaining('ignored "initial"')]);
 });
 
 test('a call and its answer keep their lines', () => {

@@ -1,5 +1,5 @@
 /** With a heap that is too small, `check` and `test` answer unknown in one sentence, where Node.js would abort. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
@@ -40,6 +40,8 @@ test('the check of one small file, which begins in the main thread, is unknown b
   writeFileSync(sandbox.path('history.gz'), gzipSync('0 :invoke :write 1\n0 :ok :write 1\n'.repeat(1_000_000)));
   const stdout = `UNKNOWN  The check ran out of memory: check a shorter history, or ${ADVICE}`;
   expect(await harness('check history.gz')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
+  expect(await harness('check history.gz --junit out.xml')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
+  expect(readFileSync(sandbox.path('out.xml'), 'utf8')).toContain('<error message="The check ran out of memory');
 });
 
 test('check goes on with the next file', ONLY_IN_FULL_RUN, async () => {

@@ -6,10 +6,13 @@
 import {
   accessSync,
   appendFileSync,
+  closeSync,
   constants,
   existsSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
+  readSync,
   realpathSync,
   renameSync,
   rmSync,
@@ -124,6 +127,16 @@ function makeDirectory(path: string, requested = path): void {
   }
   makeDirectory(dirname(path), requested);
   withStoreError('create', path, () => mkdirSync(path));
+}
+
+/** Refuses to replace a file that is no XML. In `--junit logs/*.csv`, the shell makes a history the value of the flag. */
+export function assertReplacesOnlyXml(path: string, flag: string): void {
+  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return;
+  const [file, start] = [attempt(path, flag, () => openSync(path, 'r')), Buffer.alloc(1_024)];
+  const text = start.toString('utf8', 0, readSync(file, start));
+  closeSync(file);
+  if (text !== '' && !/^\s*<(?:\?xml|testsuite)/.test(text))
+    throw new UserError(`cannot write ${path}: it exists and is no XML; name another file, as in ${flag} results.xml`);
 }
 
 /** Refuses an output that would replace the history from which it is made. */

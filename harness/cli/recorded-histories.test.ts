@@ -160,8 +160,8 @@ const cases: readonly Case[] = [
   {
     what: 'a read of text after a write of a number',
     text: jsonLines('0 invoke write 83 | 0 ok write 83 | 1 invoke read | 1 ok read "83"'),
-    code: 1,
-    says: 'differ in type alone',
+    code: 2,
+    says: 'wrapped=inner',
   },
   {
     what: 'a read of a vector',

@@ -5,6 +5,8 @@ import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { modelFor } from '../../checkers/index.ts';
+import { decodeHistory } from '../../histories/index.ts';
 import type { Story } from '../explain/story.ts';
 import { type Model, type Op, visualize } from '../index.ts';
 import { hasChromium, launchChromium, openReport } from '../testing/browser.ts';
@@ -97,8 +99,10 @@ test('nothing is written beside the history, or over it', async () => {
     expect((await sandbox.run(`${command} ${folder}`)).code).toBe(0);
   expect([...readdirSync(sandbox.path()), ...readdirSync(folder)]).toEqual(['jepsen', 'tmp', 'history.edn']);
   const file = join(folder, 'history.edn');
-  for (const line of [`export ${folder} --out`, `report ${file} --out`, `check ${file} --junit`])
+  for (const line of [`export ${folder} --out`, `report ${file} --out`])
     expectRefusal(await sandbox.run(`${line} ${file}`), 'it is the history that is read');
+  for (const checked of [file, folder, CART])
+    expectRefusal(await sandbox.run(`check --junit ${file} ${checked}`), 'it exists and is no XML');
   expectRefusal(await sandbox.run(`export ${file} --format csv`), 'use --input-format csv');
   expectRefusal(await sandbox.run(`export ${file} --node n1`), 'has no events of nodes');
 });
@@ -112,6 +116,24 @@ test('check --junit has a suite for each file, also for a refused one', async ()
   expect(read('all.xml')).toMatch(/<testsuites tests="2" failures="1" errors="1".*\(line 6\).*broken\.edn/s);
   expect((await harness(['check', CART, '--junit', 'one.xml'])).exitCode).toBe(1);
   expect(read('one.xml')).toContain('<failure message="Stale read');
+  expect((await harness(['check', 'broken.edn', '--junit', 'one.xml'])).exitCode).toBe(254);
+  expect(read('one.xml')).toMatch(/failures="0" errors="1".*broken\.edn:1/s);
+});
+
+test('exports no EDN that would lose a violation', async () => {
+  sandbox.write('counts.csv', 'op,result,start,end\nincrementAndGet,1,1,2\nincrementAndGet,1,3,4\n');
+  expectRefusal(await sandbox.run(`export ${sandbox.path('counts.csv')} --format edn`), 'EDN would lose');
+});
+
+test('an advised flag stays on one line', async () => {
+  const value = 'a long value '.repeat(9).trim();
+  sandbox.write('long.csv', `op,value,start,end\nget,${value},1,2\nput,b,3,4\n`);
+  expect((await sandbox.run(`check ${sandbox.path('long.csv')}`)).out).toContain(`'cas-register:"${value}"'`);
+});
+
+test('visualize passes no history that observed nothing', async () => {
+  const { history } = decodeHistory('op,value,start,end\nput,1,1,2\n', 'f');
+  expect((await visualize(history, modelFor('register'))).valid).toBe('unknown');
 });
 
 test('reads standard input, and offers no command that needs it again', async () => {

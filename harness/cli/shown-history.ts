@@ -15,7 +15,7 @@ import type { Flags, Session } from './command.ts';
 import type { Values } from './config.ts';
 import { type HistorySource, namesRun } from './history-source.ts';
 import { HISTORY_FLAGS, historyJudge } from './judged-source.ts';
-import { assertOtherFile, storeOf } from './output-file.ts';
+import { assertOtherFile, assertReplacesOnlyXml, storeOf } from './output-file.ts';
 
 /** `harness export` needs `--format` for what it writes. */
 export const INPUT_FORMAT = 'input-format';
@@ -97,8 +97,7 @@ function fileOf({ reference, source, judgement }: Judged, values: Values, format
 /** Call this before the checks: it refuses a file that could not be written after them. */
 export async function junitOfCheck(references: readonly string[], values: Values, session: Session) {
   const outputs = await CiOutputs.prepare(values, session);
-  const path = resolve(session.io.cwd, values.text('junit') ?? '');
-  for (const reference of references) assertOtherFile(path, reference, '--junit');
+  assertReplacesOnlyXml(resolve(session.io.cwd, values.text('junit') ?? ''), '--junit');
   return {
     suiteOf: (judged: Judged) => suiteOfFile(fileOf(judged, values, 'format')),
     /** Takes one result for each reference, and returns the exit code of the command. */

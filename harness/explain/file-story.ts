@@ -34,6 +34,8 @@ export interface JudgedFile {
   readonly warnings: readonly string[];
   /** Set if the file has several readings with different verdicts, and `history` is only the first one. */
   readonly isAmbiguous?: boolean;
+  /** Set if the verdict also rests on answers that no built-in model has, such as a size. */
+  readonly hasOtherAnswers?: boolean;
   /** A built-in model that gives this verdict by itself, so that the page may use it. */
   readonly model: string | undefined;
   /** The texts that a user's model has for the operations, by the index of the invocation. */

@@ -14,10 +14,16 @@ import { number } from '../core/wording.ts';
 const LONGEST_PARAGRAPH = 4_000;
 const LONGEST_CELL = 800;
 
+/** The value of such a flag stays on one line, so that it can be copied. */
+const ADVISED_VALUE = /(?<=--(?:model|assume|columns) )(?:'[^'\n]*'|\S+)/g;
+const NO_BREAK = '\u00a0';
+
 /** Wraps a text and indents every line. */
 export function paragraph(text: string, width: number, indent = 0): string {
   const shown = shortened(text, LONGEST_PARAGRAPH);
-  const lines = wrapAnsi(shown, Math.max(20, width - indent), { hard: true, trim: true }).split('\n');
+  const joined = shown.replace(ADVISED_VALUE, (value) => value.replaceAll(' ', NO_BREAK));
+  const wrapped = wrapAnsi(joined, Math.max(20, width - indent), { hard: shown.search(ADVISED_VALUE) < 0, trim: true });
+  const lines = (joined === shown ? wrapped : wrapped.replaceAll(NO_BREAK, ' ')).split('\n');
   return lines.map((line) => (line === '' ? '' : ' '.repeat(indent) + line)).join('\n');
 }
 

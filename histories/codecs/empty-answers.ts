@@ -19,8 +19,9 @@ export const isWordForEmpty = (value: unknown): boolean =>
 export function withEmptyAnswers(read: Decoded, guesses: Guesses): Decoded {
   const unwritten = unwrittenAnswers(read.history);
   const decoded = unwrapped(read, unwritten, guesses);
-  const words = [...unwritten.keys()];
-  const usual = words.filter((one) => one === 0 || isWordForEmpty(one));
+  const words = [...unwritten.keys()].filter((one) => typeof one !== 'number' || one <= 0);
+  // Go reads a deleted register as 0.
+  const usual = words.filter((one) => isWordForEmpty(one) || (one === 0 && unwritten.get(0)?.f === 'read'));
   const word = usual[0] ?? words[0];
   const first = unwritten.get(word);
   if (first === undefined) return decoded;
@@ -38,8 +39,8 @@ export function withEmptyAnswers(read: Decoded, guesses: Guesses): Decoded {
     isExcuse: true,
     isAboutAnswers: true,
   });
-  if (meaning === 'value') return decoded;
-  const meant = new Set(meaning === 'empty' ? [word, ...usual] : words.filter((one) => meaningOf(one) === meaning));
+  const meant = meaning === 'empty' ? usual : words.filter((one) => meaningOf(one) === meaning);
+  if (meant.length === 0) return decoded;
   const nothing = decoded.history.some(({ f }) => f === 'get' || f === 'put' || f === 'append') ? '' : null;
   const history = replaced(decoded.history, new Map(Array.from(meant, (one) => [one, nothing])));
   return { ...decoded, history, facts: { ...decoded.facts, isNilSeen: true } };
@@ -52,7 +53,7 @@ const replaced = (history: readonly Op[], answers: ReadonlyMap<unknown, Json | u
     return { ...op, value: { ...fields, [name]: answers.get(fields[name]) } };
   });
 
-/** `Some(5)` and `get_ok:5` may be the 5 that was written. Removes such answers from `unwritten`. */
+/** `"5"`, `Some(5)` and `get_ok:5` may be the 5 that was written. Removes such answers from `unwritten`. */
 function unwrapped(decoded: Decoded, unwritten: Map<Json | undefined, Op>, guesses: Guesses): Decoded {
   if (unwritten.size === 0) return decoded;
   const sent = decoded.history.flatMap(
@@ -62,7 +63,7 @@ function unwrapped(decoded: Decoded, unwritten: Map<Json | undefined, Op>, guess
     sent.filter((one) => typeof one === 'string' || typeof one === 'number').map((one) => [String(one), one]),
   );
   const innerOf = (word: unknown) =>
-    written.get(/^(?:[a-z_]+[:(=] ?)+"?([^")]+)"?\)*$/i.exec(String(word))?.[1] ?? '\0');
+    written.get(String(word)) ?? written.get(/^(?:[a-z_]+[:(=] ?)+"?([^")]+)"?\)*$/i.exec(String(word))?.[1] ?? '\0');
   const words = [...unwritten.keys()].filter((word) => innerOf(word) !== undefined);
   const first = unwritten.get(words[0]);
   if (first === undefined) return decoded;
@@ -70,7 +71,7 @@ function unwrapped(decoded: Decoded, unwritten: Map<Json | undefined, Op>, guess
   const meaning = guesses.choose({
     name: 'wrapped',
     subject: `the answer ${excerptOf(words[0])} on line ${decoded.lineOf?.(first.index)}`,
-    meanings: { whole: 'all of it is the value', inner: `it stands for ${excerptOf(innerOf(words[0]))}` },
+    meanings: { whole: 'it is another value', inner: `it stands for ${excerptOf(innerOf(words[0]))}` },
     isExcuse: true,
     isAboutAnswers: true,
   });
@@ -81,11 +82,13 @@ function unwrapped(decoded: Decoded, unwritten: Map<Json | undefined, Op>, guess
 /** Each word that was found and never sent, with its first event. */
 function unwrittenAnswers(history: readonly Op[]): Map<Json | undefined, Op> {
   const answers = new Map<Json | undefined, Op>();
+  let hasTexts = false;
   for (const op of history) {
-    if (op.type !== 'ok') continue;
     const { value, from, applied } = objectOf(op.value);
+    hasTexts ||= op.type === 'invoke' && typeof value === 'string';
+    if (op.type !== 'ok') continue;
     const seen = applied === true ? from : READS.has(op.f) ? value : undefined;
-    const isWord = typeof seen === 'string' || seen === false || (typeof seen === 'number' && seen <= 0);
+    const isWord = typeof seen === 'string' || seen === false || (typeof seen === 'number' && (seen <= 0 || hasTexts));
     if (isWord && !answers.has(seen) && !(op.f === 'get' && seen === '')) answers.set(seen, op);
   }
   const appended = new Set<string>();
@@ -101,7 +104,9 @@ function unwrittenAnswers(history: readonly Op[]): Map<Json | undefined, Op> {
   const lengths = [...new Set(Array.from(appended, (text) => text.length))];
   // In an object that is never emptied, such a number is its start state.
   for (const word of answers.keys())
-    if (typeof word === 'string' ? lengths.some((length) => appended.has(word.slice(-length))) : !isEmptied)
+    if (
+      typeof word === 'string' ? lengths.some((length) => appended.has(word.slice(-length))) : !isEmptied && !hasTexts
+    )
       answers.delete(word);
   return answers;
 }

@@ -12,7 +12,8 @@ import { isOwnFormat, jsonlDecoder } from './jsonl.ts';
 import { HeldText, LineEnds, type PieceDecoder } from './pieces.ts';
 import { decodePolySi, looksLikePolySi } from './polysi.ts';
 import { ednDecoder, jsonEventsDecoder, porcupineKvDecoder } from './records.ts';
-import { COLUMNS_ADVICE, type Columns } from './tables/columns.ts';
+import { columnsAdvice } from './tables/advice.ts';
+import type { Columns } from './tables/columns.ts';
 import { CsvDecoder, looksLikeTable } from './tables/csv.ts';
 import { decodeIntervals, looksLikeIntervals } from './tables/intervals.ts';
 
@@ -155,7 +156,7 @@ export class HistoryDecoder {
     throw malformed(
       this.#file,
       text.slice(0, first).split('\n').length,
-      `expected ${expected}, got ${got}; ${COLUMNS_ADVICE}`,
+      `expected ${expected}, got ${got}; ${columnsAdvice(text.slice(first, first + START_LENGTH))}`,
     );
   }
 

@@ -1,7 +1,8 @@
 /**
  * The fields of Jepsen's events beyond its own. Jepsen ignores them, and so does this reader, unless a field may be the
- * time or the key that the events lack, or contradicts an `ok`. Their names are those of the columns of tables.
+ * time or the key that the events lack, or contradicts their outcome. Their names are those of the columns of tables.
  */
+import { shellWord } from '../../harness/core/wording.ts';
 import { malformed } from './decoded.ts';
 import { type Guesses, kindOfField, unreadField } from './doubts.ts';
 import type { Edn, RawEvent } from './edn.ts';
@@ -10,10 +11,11 @@ import { jointKey, type PossibleKey } from './possible-keys.ts';
 import { SharedIds } from './shared-ids.ts';
 import { positionsOf } from './tables/columns.ts';
 import type { Cell } from './tables/table.ts';
-import { isObservation, outcomeNamed, outcomeOfCode } from './tables/words.ts';
+import { isObservation, outcomeNamed, outcomeOfCode, truthOf, verbOf } from './tables/words.ts';
 import { dateText, parseTime, zoneGuard } from './times.ts';
 
 const MOST_FIELDS = 1_000;
+const DENIED = { failed: 'such operations did not happen', unknown: 'such operations may have happened' };
 
 interface Field {
   readonly name: string;
@@ -23,7 +25,7 @@ interface Field {
   /** Its scalars, by the position of the event among those of clients. */
   readonly values: Edn[];
   readonly ofCalls: Edn[];
-  /** The positions and lines of the `ok` events that it contradicts. */
+  /** The positions and lines of the events that it contradicts. */
   readonly denials: Map<number, number>;
   readonly shared: SharedIds | undefined;
 }
@@ -34,12 +36,24 @@ interface Meanings {
   readonly complete?: (event: RawEvent) => RawEvent;
 }
 
+function contradicts({ type, f, value }: RawEvent, role: string, cell: Cell): boolean {
+  if (role === 'from') return verbOf(f) === 'write' && cell !== 0;
+  if (type === 'fail' && role === 'status') return outcomeNamed(cell) === 'info';
+  if (role === 'unknown') return (type === 'ok' || type === 'fail') && truthOf(cell) === true;
+  if (type !== 'ok' || (role === 'result' && cell === value)) return false;
+  if (role === 'found') return cell === false && isObservation(f) && value != null && typeof value !== 'object';
+  if (typeof cell === 'object') return role === 'error';
+  const isSuccess = cell === (role !== 'error') || (outcomeNamed(cell) ?? outcomeOfCode(cell)) === 'ok';
+  return /status|error|applied|result/.test(role) && !isSuccess;
+}
+
 export class OtherFields {
   readonly #file: string;
   readonly #fields = new Map<string, Field>();
   #events = 0;
   #calls = 0;
   #hasTimes = false;
+  #hasKeys = false;
 
   constructor(file: string) {
     this.#file = file;
@@ -49,6 +63,7 @@ export class OtherFields {
     const { process, type, f, time, error } = event;
     if (process === 'nemesis') return;
     this.#hasTimes ||= time !== undefined;
+    this.#hasKeys ||= event.key !== undefined;
     if (others !== undefined) for (const [name, value] of others) this.#add(event, name, value);
     // Clients give such a reason for a read that found nothing.
     if (type === 'ok' && error !== undefined && !(isObservation(f) && /not.?found|no.?node|not.?exist/i.test(error)))
@@ -57,18 +72,15 @@ export class OtherFields {
     if (type === 'invoke') this.#calls++;
   }
 
-  #add({ process, type, line, value: own }: RawEvent, name: string, value: Edn): void {
+  #add(event: RawEvent, name: string, value: Edn): void {
+    const { process, type, line } = event;
     if (value === null || value === '') return;
     const { role, kind, values, ofCalls, denials, shared } = this.#fields.get(name) ?? this.#newField(name, line);
     if (type === 'invoke') shared?.add(value, process, line);
+    if (role !== undefined && contradicts(event, role, value as Cell)) denials.set(this.#events, line);
     if ((kind === 'harmless' && this.#hasTimes) || (typeof value === 'object' && !(value instanceof Date))) return;
     values[this.#events] = value;
     if (type === 'invoke') ofCalls.push(value);
-    if (type !== 'ok' || !/status|error|applied|result/.test(role ?? '') || (role === 'result' && value === own))
-      return;
-    const isSuccess =
-      value === (role !== 'error') || (outcomeNamed(value as Cell) ?? outcomeOfCode(value as Cell)) === 'ok';
-    if (!isSuccess) denials.set(this.#events, line);
   }
 
   #newField(name: string, line: number): Field {
@@ -90,7 +102,12 @@ export class OtherFields {
     const fields = [...this.#fields.values()].filter(
       (one) => this.#mayBeKey(one) && new Set(one.values.flat()).size === new Set(one.ofCalls).size,
     );
-    return fields.map(({ name, line, ofCalls }) => ({ name, line, values: () => ofCalls }));
+    return fields.map(({ name, line, kind, ofCalls }) => ({
+      name,
+      line,
+      values: () => ofCalls,
+      isSecond: this.#hasKeys && !kind,
+    }));
   }
 
   /** `keyNames` are the possible keys that are taken as the key. */
@@ -109,10 +126,15 @@ export class OtherFields {
       shared?.report(guesses);
       if (keyNames.includes(name)) return 'key';
       const [line] = denials.values();
+      if (line !== undefined && (role === 'from' || role === 'found')) {
+        const advice = `To judge that field, use --columns ${shellWord(`${role}=${name}`)}.`;
+        return guesses.choose({ ...unreadField(name, line), advice });
+      }
       if (line !== undefined)
         return guesses.choose({
-          ...unreadField<'failed'>(name, line, { failed: 'such operations did not happen' }),
+          ...unreadField<keyof typeof DENIED>(name, line, DENIED),
           isUnread: role === 'result',
+          isAboutAnswers: true,
         });
       if (role === 'time' || (kind !== undefined && kind !== 'run')) return 'ignored';
       const doubt = unreadField<'key' | 'time'>(name, field.line, {
@@ -122,8 +144,8 @@ export class OtherFields {
       return guesses.choose({ ...doubt, isUnread: false, ignoredField: name });
     });
     const meant = (meaning: string): readonly Field[] => fields.filter((_, at) => meanings[at] === meaning);
-    const [[time = likely], keys, failures] = [meant('time'), meant('key'), meant('failed')];
-    if (time === undefined && keys.length + failures.length === 0) return {};
+    const [[time = likely], keys, failures, open] = [meant('time'), meant('key'), meant('failed'), meant('unknown')];
+    if (time === undefined && keys.length + failures.length + open.length === 0) return {};
     const guardZone = zoneGuard(this.#file);
     let at = -1;
     const complete = (event: RawEvent): RawEvent => {
@@ -137,6 +159,7 @@ export class OtherFields {
         ...(instant !== undefined && { time: instant }),
         ...(parts.length > 0 && !parts.includes(undefined) && { key: jointKey([...parts, event.key]) }),
         ...(failures.some(({ denials }) => denials.has(at)) && { type: 'fail', error: event.error ?? 'failed' }),
+        ...(open.some(({ denials }) => denials.has(at)) && { type: 'info' }),
       };
     };
     return { complete, clock: time && otherClock(time.name, meanings.includes('time')) };

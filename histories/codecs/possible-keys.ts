@@ -13,6 +13,8 @@ import { isNameOf } from './tables/columns.ts';
 export interface PossibleKey {
   readonly name: string;
   readonly line: number;
+  /** The events have a key, and this may be its table. */
+  readonly isSecond?: boolean;
   /** One for each operation. */
   values(): readonly unknown[];
 }
@@ -26,19 +28,19 @@ export function withPossibleKeys(
   guesses: Guesses,
   read: Read,
 ): Decoded {
-  if (fields.length === 0 || plain.history.some(hasKey)) return plain;
-  const keys = fields.filter(canBeKey).flatMap(({ name, line }) => {
+  const open = fields.length > 0 && plain.history.some(hasKey) ? fields.filter((one) => one.isSecond) : fields;
+  const keys = open.filter(canBeKey).flatMap(({ name, line, isSecond = false }) => {
     const quoted = JSON.stringify(name);
     const keyed = unlessRefused(() => read(guesses.copy(), [name]));
-    const doubt = unreadField<'key'>(name, line, { key: `${quoted} is the key` });
+    const doubt = unreadField<'key'>(name, line, { key: `${quoted} is ${isSecond ? 'a part of ' : ''}the key` });
     // Under the name of a key, such a read is rather an answer from the wrong object.
     const isNamedAsKey =
       kindOfField(name) === undefined && wordsOf(name).some((word) => word === 'id' || isNameOf('key', word));
-    const isShared = !isNamedAsKey && keyed !== undefined && sharesValues(keyed.history);
+    const isShared = (isSecond || !isNamedAsKey) && keyed !== undefined && sharesValues(keyed.history);
     const meaning = guesses.choose({
       ...doubt,
       subject: `the field ${quoted} on line ${line}`,
-      isUnread: keyed === undefined,
+      isUnread: keyed === undefined && !isSecond,
       evidence: isShared ? `The field ${quoted} is no key, because its values share one object.` : undefined,
     });
     return meaning === 'key' ? [name] : [];

@@ -83,7 +83,7 @@ export function jsonEventsDecoder(
   const end = (warnings: readonly string[]): Decoded => {
     maps.end();
     const read = events.end();
-    return { ...read, warnings: [...warnings, ...read.warnings] };
+    return { ...read, warnings: [...warnings, ...events.warnings, ...read.warnings] };
   };
   const hasLines = start.includes('\n') && isJson(start.slice(0, start.indexOf('\n')));
   if (!hasLines) return { push: (piece) => maps.push(piece), end: () => end([]) };
@@ -112,6 +112,7 @@ interface Reader {
 
 /** Keeps the first objects until they show whose events they are. */
 class JsonEvents {
+  readonly warnings: string[] = [];
   readonly #file: string;
   readonly #model: string | undefined;
   readonly #columns: Columns | undefined;
@@ -140,6 +141,8 @@ class JsonEvents {
     const [only] = this.#first;
     const list = only && eventsField(only, this.#file);
     if (only === undefined || list === undefined) return;
+    for (const name of Object.keys(only.object).filter((one) => /^init/i.test(one)))
+      this.warnings.push(`${this.#file}: ignored ${excerptOf(name)}; name an initial state with --model NAME:STATE`);
     const { text } = only;
     const at = text.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
     const from = text.indexOf('[', at + JSON.stringify(list).length);

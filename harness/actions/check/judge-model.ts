@@ -111,12 +111,19 @@ function undecidedByState(judged: JudgedHistory, fits: string): JudgedHistory & 
   const state = fits.slice(fits.indexOf(':') + 1);
   const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
   const flag = shellWord(fits);
+  const [how, empty] = defaultStateOf(judged.model);
   const undecided = withoutVerdict(
     judged,
     `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
-      `It is not linearizable if it began as ${judged.model} does by default.`,
+      `It is not linearizable if it began ${how}; use --model ${shellWord(`${judged.model}:${empty}`)}.`,
   );
   return { ...undecided, legalAs: fits };
+}
+
+/** In words, and as it follows the name of the model. `{}` gives no key another state. */
+function defaultStateOf(model: string): readonly [how: string, state: string] {
+  if (model.endsWith('register')) return ['unset', 'null'];
+  return model === 'counter' ? ['at 0', '0'] : [model.endsWith('mutex') ? 'free' : 'empty', '{}'];
 }
 
 /** Notes for other models with the same operations whose verdict differs. */

@@ -3,7 +3,6 @@
  * that was not understood. Judges each reading that the doubts of the reader allow (histories/codecs/doubts.ts). If
  * they disagree, the verdict is unknown, and names the flag that decides.
  */
-import type { Validity } from '../../../checkers/checker.ts';
 import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import { withOutcomes } from '../../../checkers/observed.ts';
 import { accountDoubts } from '../../../histories/bank-reads.ts';
@@ -33,7 +32,7 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const given = { ...file.assumed, ...(file.nil && { nil: file.nil }) };
   const chosen = readingOf(file, given);
   const agreed = await judgeAll(file, chosen, judge);
-  const counted = withOutcomes(agreed, chosen.history, Boolean(chosen.facts?.foundValues?.size));
+  const counted = countedIn(chosen, agreed);
   const judged =
     counted.valid === agreed.valid
       ? counted
@@ -49,6 +48,9 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const fields = printable(`other fields mean nothing, as in Jepsen: ${excerptOf(ignored.join(', '))}`);
   return { ...judged, assumed: judged.assumed === undefined ? fields : `${judged.assumed}; ${fields}` };
 }
+
+const countedIn = ({ history, facts }: NonNullable<Judgement['reading']>, judged: Judgement) =>
+  withOutcomes(judged, history, Boolean(facts?.foundValues?.size));
 
 async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): Promise<Judgement> {
   const read = async (assumed: Assumptions, isShown: IsShown = () => true): Promise<Reading> => {
@@ -80,7 +82,7 @@ async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): P
   for (const doubt of first.open.filter(({ evidence }) => evidence !== undefined)) {
     const meaning = Object.keys(doubt.meanings).at(-1) ?? '';
     const other = await readOther({ ...first.assumed, [doubt.name]: meaning }, () => false);
-    if (other?.judged.valid === true) notes.push(`${doubt.evidence} ${sentence(true, doubt, meaning)}`);
+    if (other?.judged.valid === true) notes.push(`${doubt.evidence} ${sentence(other.judged, doubt, meaning)}`);
   }
   return notes.length === 0 ? judged : { ...judged, notes };
 }
@@ -97,7 +99,7 @@ async function beforeStartState(
       if (other === undefined || (other.judged.valid !== true && !doubt.isAboutAnswers)) continue;
       const sentences = [
         `The verdict depends on ${doubt.subject}.`,
-        sentence(other.judged.valid, doubt, meaning),
+        sentence(other.judged, doubt, meaning),
         ...otherFlags(doubt, [meaning]),
         judged.because,
       ];
@@ -169,9 +171,9 @@ function withCommonLevels(one: Judgement, { isolation: other }: Judgement): Judg
 function withDisagreement(first: Judgement, other: Judgement, doubt: Doubt, meaning: string): Judgement {
   const sentences = [
     `The verdict depends on ${doubt.subject}.`,
-    sentence(first.valid, doubt, defaultOf(doubt)),
-    sentence(other.valid, doubt, meaning),
-    ...(doubt.isAboutAnswers ? otherFlags(doubt, [defaultOf(doubt), meaning]) : []),
+    sentence(first, doubt, defaultOf(doubt)),
+    sentence(other, doubt, meaning),
+    ...otherFlags(doubt, [defaultOf(doubt), meaning]),
     ...(other.valid === 'unknown' ? [other.because] : []),
   ];
   return undecided(first, sentences.join(' '), [doubt]);
@@ -188,20 +190,24 @@ function withUnread(judged: Judgement, doubts: readonly Doubt[]): Judgement {
     `The verdict may depend on ${shown.map(({ subject }) => subject).join(', and on ')}${more}.`,
     ...new Set(shown.flatMap(({ advice }) => advice ?? [])),
     only !== undefined && doubts.length === 1
-      ? sentence(judged.valid, only, defaultOf(only))
-      : `Without them, the history is ${wordOf(judged.valid)} (--assume ${all}).`,
+      ? sentence(judged, only, defaultOf(only))
+      : `Without them, the history is ${wordOf(judged)} (--assume ${all}).`,
     ...shown.flatMap((doubt) => otherFlags(doubt, [defaultOf(doubt)])),
   ];
   return undecided(judged, sentences.join(' '), doubts);
 }
 
-const wordOf = (valid: Validity): string => (valid === 'unknown' ? 'undecided' : valid ? 'valid' : 'invalid');
+/** The verdict that the user gets with the flag of this reading. */
+function wordOf(judged: Judgement): string {
+  const { valid } = judged.reading ? countedIn(judged.reading, judged) : judged;
+  return valid === 'unknown' ? 'undecided' : valid ? 'valid' : 'invalid';
+}
 
 const flagOf = ({ name }: Doubt, meaning: string): string =>
   name === 'nil' ? `--nil ${meaning}` : `--assume ${shellWord(`${name}=${meaning}`)}`;
 
-const sentence = (valid: Validity, doubt: Doubt, meaning: string): string =>
-  `The history is ${wordOf(valid)} if ${doubt.meanings[meaning]} (${flagOf(doubt, meaning)}).`;
+const sentence = (judged: Judgement, doubt: Doubt, meaning: string): string =>
+  `The history is ${wordOf(judged)} if ${doubt.meanings[meaning]} (${flagOf(doubt, meaning)}).`;
 
 /** Keeps nothing that holds for only one reading. */
 function undecided(judged: Judgement, because: string, doubts: readonly Doubt[]): Judgement {

@@ -18,7 +18,8 @@ export function judgedFileOf(
     ...(isolation === undefined ? [] : levelRows(isolation)),
     ...(assumed === undefined ? [] : [['Assumed', assumed]]),
   ];
-  const isModelEnough = valid !== 'unknown' && !judgement.hasOtherStart && !facts.foundValues?.size;
+  const hasOtherAnswers = Boolean(facts.hasCounts || facts.foundValues?.size);
+  const isModelEnough = valid !== 'unknown' && !judgement.hasOtherStart && !hasOtherAnswers;
   const verdicts = verdictsOf(judgement);
   const by =
     model === null ? (isolation?.level ?? verdicts.map(({ checker }) => checker).join(', ')) : `model ${model}`;
@@ -42,6 +43,7 @@ export function judgedFileOf(
     ],
     warnings: [],
     isAmbiguous: judgement.dependsOn !== undefined,
+    hasOtherAnswers,
     model: isModelEnough ? (model ?? undefined) : undefined,
     elapsedMs: judgement.elapsedMs,
     next: [],

@@ -41,8 +41,12 @@ export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge)
     elapsedMs: judged.elapsedMs + result.elapsedMs,
   };
   if (result.valid === true) return checked;
-  const witness = result.valid === false && { finding: result.finding, witness: result.witness as unknown as Json };
-  return { ...checked, valid: result.valid, because: result.because, ...witness };
+  if (result.valid === 'unknown') return { ...checked, valid: result.valid, because: result.because };
+  const { because, finding, witness } = result;
+  // A size also counts operations that the witness leaves out.
+  const isSize = operations.some(({ id, f }) => id === witness.blocked && f === 'size');
+  const facts = { ...finding.facts, ...(isSize && { minimal: false }) };
+  return { ...checked, valid: false, because, finding: { ...finding, facts }, witness: witness as unknown as Json };
 }
 
 const withFinds = (plain: AnyModel, found: ReadonlySet<number>): AnyModel => ({

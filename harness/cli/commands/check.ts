@@ -1,9 +1,11 @@
 import { checkReport } from '../../actions/check/judge-history.ts';
 import type { Judgement } from '../../actions/check/judgement.ts';
+import { UserError } from '../../core/errors.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { type Checked, checkMany } from '../check-many.ts';
 import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
+import { EXIT } from '../io.ts';
 import { HISTORY_FLAGS, historyJudge } from '../judged-source.ts';
 
 export const check: Command = {
@@ -50,7 +52,18 @@ export const check: Command = {
       const { exitCode, outcomes } = await checkMany(positionals, checkOne, session);
       return (await junit?.write(outcomes, exitCode)) ?? exitCode;
     }
-    const checked = await checkOne(positional);
+    // As a step, a check that runs out of memory comes back here in a new thread, which can write the file.
+    const { steps } = session.io;
+    if (junit && steps?.whyLost !== undefined) {
+      session.print(`UNKNOWN  ${steps.whyLost}`);
+      session.printJson({ valid: 'unknown', because: steps.whyLost });
+      return junit.write([{ why: steps.whyLost }], EXIT.unknown);
+    }
+    if (junit) steps?.begin();
+    const checked = await checkOne(positional).catch(async (error: unknown) => {
+      await junit?.write([{ why: error instanceof UserError ? error.message : undefined }], EXIT.badArguments);
+      throw error;
+    });
     session.print(checkReport(checked.judgement, session));
     session.printJson(checked.json);
     const exitCode = exitCodeOf(checked.valid);

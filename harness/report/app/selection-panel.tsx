@@ -28,7 +28,7 @@ export function SelectionPanel() {
   return (
     <aside class="selection" aria-label="Selected operation" aria-live="polite">
       {at === undefined || list === undefined ? (
-        <p class="empty">Select an operation to see which states of the object were possible when it returned.</p>
+        <p class="empty">Select an operation to see its details.</p>
       ) : (
         <Selected list={list} at={at} key={at} />
       )}

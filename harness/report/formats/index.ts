@@ -36,6 +36,10 @@ export const formats = {
         throw new UserError(
           `${run.name} can be read in more than one way: add the flag that harness check names for it`,
         );
+      if (run.hasOtherAnswers)
+        throw new UserError(
+          `${run.name} has counts, sizes or answers of deletes, which Jepsen's EDN would lose: share the file itself`,
+        );
       return encodeEdn(run.history);
     },
   },

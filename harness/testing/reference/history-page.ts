@@ -12,7 +12,7 @@ const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
   ],
   edn: [
     "Jepsen's history.edn: `{:process 0, :type :invoke, :f :write, :value 1}`, one after another or in a vector. `test.jepsen` and `results.edn` are refused, and the message names the file to use.",
-    'It supports every model but `set`, whose additions and removals have answers. For `kv`, `:key` stands beside the value.',
+    'It supports every model except `set`. That model needs to know whether an add or a remove changed the set, which Jepsen does not record. For `kv`, `:key` stands beside the value.',
   ],
   'jepsen-log': [
     'history.txt, jepsen.log or the console output of Jepsen: `0  :invoke  :write  1`, after any prefix. It supports the models of `edn`, except `kv`.',
@@ -40,7 +40,7 @@ const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
 };
 
 const EVENTS = [
-  'A process may have a name, except in `jsonl` and logs. Explanations use these names in their sentences. If no event has a process, a completion belongs to the open invocation of the same function.',
+  'A process may have a name in place of a number. Only the formats `jsonl` (the one that the harness writes) and `jepsen-log` need numbers. Explanations use these names in their sentences. If no event has a process, a completion belongs to the open invocation of the same function.',
   'A time is a number, digits in a string, or a date such as `2026-03-01T10:00:00.5Z`. All dates of a file must have a zone, or none. The field is `time`, or has a name like `time_ns`, `timestamp` or `t`. Without times, or with -1, the order of the lines counts.',
   'The unit of times changes only the durations in explanations. It comes from the name of the field, or from the size of times since 1970. Otherwise whole numbers are nanoseconds, and fractions are seconds.',
   'A file is sorted by time if it lists one whole operation after the other, for example by client, or if its completions do not follow their invocations.',
@@ -58,7 +58,7 @@ const COLUMNS: { readonly [role in Role]: string } = {
   op: '`read` or `get`; `write`, `put` or `set`; `cas`, `delete`, `append`, `enqueue`, `dequeue`, `push`, `pop`, `add`, `remove`, `contains`, `incr`, `decr`, `size`.',
   start:
     'A number, also with a decimal comma, or a date: ISO, `27.12.2026 10:00:00,5`, `27/Dec/2026:10:00:00`. Times that cannot be ordered with certainty are refused: `01/03/2026`, `1.77236E+12`, or `1.200` beside `999`.',
-  end: 'As `start`. Without an end, the outcome is unknown. Operations that share an instant overlap.',
+  end: 'As `start`. In JSON, one field such as `time` or `interval` may have both, as in `[1, 2]`. Without an end, the outcome is unknown. Operations that share an instant overlap.',
   duration: 'In place of `end`. It needs a unit in its name, and so does a `start` that is no date.',
   client: 'Who sent the operation. Optional.',
   key: 'Which of several independent objects it uses. Optional.',
@@ -121,7 +121,7 @@ const AMBIGUOUS: readonly Row[] = [
   [
     'taken',
     'an answer that nobody wrote: any text, or, if values are also removed, `false` or a number up to 0',
-    '`value`; `empty:WORD`: that word means nothing was there (write `_` for a comma or `=`); `empty`: so do usual words such as `empty` and -1, or else the first such answer',
+    '`value`; `empty:WORD`: that word means nothing was there (write `_` for a comma or `=`); `empty`: so do usual words such as `empty` and -1, and 0 from a register with deletes',
   ],
   [
     'field.NAME',
@@ -130,10 +130,10 @@ const AMBIGUOUS: readonly Row[] = [
   ],
   [
     'field.NAME',
-    "in Jepsen's events, a field that may be the missing key, or one such as `success` or `error` that contradicts an `ok`",
-    '`ignored`, `key`, `failed`',
+    "in Jepsen's events, a field that may be the key or a part of it, or one such as `success` or `timed_out` that contradicts the outcome",
+    '`ignored`, `key`, `failed`, `unknown`',
   ],
-  ['wrapped', 'an answer such as `Some(5)` or `ok:5`, where 5 was written', '`whole`, `inner`'],
+  ['wrapped', 'an answer such as `"5"`, `Some(5)` or `ok:5`, where 5 was written', '`whole`, `inner`'],
   ['drain-order', 'a drain of several values, while no other operation begins or ends', '`any`, `dequeued`'],
   [
     'values',

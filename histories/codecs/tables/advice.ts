@@ -1,14 +1,14 @@
 /**
- * Proposes the `--columns` for a table that lacks a role. The proposal is complete, so that one flag is enough. It rests
- * on parts of names and on contents, so it is only shown, and never applied.
+ * Proposes the `--columns` for a table that lacks a role or a header. The proposal is a guess, so it is only shown, and
+ * never applied.
  */
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { printable, shellWord } from '../../../harness/core/wording.ts';
 import { malformed } from '../decoded.ts';
 import { wordsOf } from '../doubts.ts';
 import { isHarmlessColumn, isNameOf, kindOfColumn, type Role } from './columns.ts';
-import type { Cell, Column, Roles, Table } from './table.ts';
-import { isObservation, verbOf } from './words.ts';
+import type { Column, Roles, Table } from './table.ts';
+import { isObservation, sideNamed, verbOf } from './words.ts';
 
 const SAMPLE_ROWS = 1_000;
 
@@ -26,12 +26,26 @@ export function requireColumns(table: Table, paired = table): Roles {
   throw malformed(file, line, `expected a column for ${missing.join(', ')}, ${got}; name it with ${flag}${ofLog}`);
 }
 
+/** For a text in no known format. A line such as `1 call write 5` shows its columns, unless it has more cells. */
+export function columnsAdvice(text: string): string {
+  const rows = text.split('\n', 100).map((line) => line.trim().split(/[\s,;|]+/));
+  const roles = (rows[0] ?? []).map((cell) => (sideNamed(cell) === 'call' ? 'event' : verbOf(cell) ? 'op' : 'client'));
+  if (!roles.includes('op'))
+    return 'if it has a row for each operation, name its columns, as in --columns op=NAME,value=NAME,start=NAME,end=NAME';
+  const hasKeys = rows.some((row) => row.length === 5) && rows.every((row) => !row.some(isObservation) || row[3]);
+  const ofLog = [...roles.slice(0, 3), ...(hasKeys ? ['key'] : []), 'value'];
+  if (new Set(roles.slice(0, 3)).size === 3 && rows.every((row) => row.length <= ofLog.length))
+    return `if these are its columns, use --columns ${ofLog}`;
+  const usual = roles.includes('event') ? 'time, event' : 'start, end';
+  return `if it has no header, list its columns in their order with --columns NAME,NAME,... (client, op, key, value, result, ${usual})`;
+}
+
 /** `needed` are the roles that the flag must have. Empty if there is nothing to propose. */
 export function columnsFlag(table: Table, known: Roles, needed: { [R in Role]?: Column | undefined }): string {
   const found = { ...needed };
   const of = (role: Role): Column | undefined => found[role] ?? known[role];
   const offer = (role: Role, fits: (column: Column) => boolean): void => {
-    const taken = [...Object.values(known), ...Object.values(table.paired ? { ...found, result: undefined } : found)];
+    const taken = [...Object.values(known), ...Object.values(found)];
     const free = table.columns.filter(
       (one) => !taken.includes(one) && !isHarmlessColumn(one.name) && !kindOfColumn(one.name),
     );
@@ -51,38 +65,11 @@ export function columnsFlag(table: Table, known: Roles, needed: { [R in Role]?: 
     offer(role, ({ name }) => wordsOf(name).some((word) => isNameOf(role, word)));
   const writes = rows.filter((row) => /write|put/.test(verbOf(of('op')?.at(row)) ?? ''));
   const reads = rows.filter((row) => isObservation(of('op')?.at(row)));
-  const { sideOf } = table.paired ?? {};
-  const answerIn = (column: Column | undefined, row: number): Cell => {
-    if (!column || !sideOf || !table.columns.includes(column)) return column?.at(row);
-    const answer = sideOf(column, row, 'answer');
-    return answer === sideOf(column, row, 'call') ? undefined : answer;
-  };
-  const readsBack = (value: Column | undefined, result: Column | undefined): readonly number[] => {
-    const written = new Set(writes.map((row) => value?.at(row)).filter(Boolean));
-    return reads.filter((row) => written.has(answerIn(result, row)));
-  };
   const isSent = (column: Column): boolean =>
     writes.some((row) => column.at(row)) && writes.every((row) => column.at(row) !== undefined);
-  if (reads.length > 0 || 'value' in needed)
-    offer(
-      'value',
-      (column) => isSent(column) && reads.every((row) => !(sideOf ? sideOf(column, row, 'call') : column.at(row))),
-    );
-  if (of('result') ?? of('key')) offer('value', (column) => readsBack(column, of('result') ?? column).length > 0);
-  offer(
-    'result',
-    (column) => readsBack(of('value'), column).length > 0 && writes.every((row) => !answerIn(column, row)),
-  );
+  if (reads.length > 0 || 'value' in needed) offer('value', (one) => isSent(one) && !reads.some((row) => one.at(row)));
   // The elements of a set are often called keys.
   if ('value' in needed && rows.some((row) => verbOf(of('op')?.at(row)) === 'contains')) found.value ??= known.key;
-  // A value is read under the key under which it was written.
-  offer('key', (column) => {
-    const [value, result = value] = [of('value'), of('result')];
-    const written = new Set(writes.map((row) => `${column.at(row)} ${value?.at(row)}`));
-    const seen = readsBack(value, result);
-    const isKept = seen.length > 0 && seen.every((row) => written.has(`${column.at(row)} ${answerIn(result, row)}`));
-    return of('client') !== undefined && isSent(column) && isKept;
-  });
   // The doubt about a single column offers the key itself.
   if (Object.keys(found).every((role) => role === 'key')) return '';
   const names = {

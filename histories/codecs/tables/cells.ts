@@ -112,7 +112,7 @@ export class Cells {
         name || `column ${this.table.columns.indexOf(column) + 1}`,
         this.table.lineOf(row),
         {
-          ...(!isVersion && { key: key === undefined ? 'it is the key' : 'it is a part of the key' }),
+          ...(!isVersion && { key: `${excerptOf(name)} is ${key ? 'a part of ' : ''}the key` }),
           ...(isVersion && { condition: 'a write succeeds only at that version, and increases it by 1' }),
         },
       ),
@@ -248,8 +248,12 @@ export class Cells {
       name: `status.${String(cell)
         .trim()
         .replaceAll(/[\s,=]+/g, '_')}`,
-      subject: `the ${column.name} ${excerptOf(cell)} on line ${this.table.lineOf(row)}, which is not understood`,
-      meanings: { unknown: 'such an operation may have happened', ok: 'it succeeded', fail: 'it did not happen' },
+      subject: `the ${column.name} ${excerptOf(cell)} on line ${this.table.answerLineOf(row)}, which is not understood`,
+      meanings: {
+        unknown: 'such an operation may have happened',
+        ok: `${excerptOf(cell)} means success`,
+        fail: `${excerptOf(cell)} means that nothing happened`,
+      },
       isUnread: true,
     });
     return meaning === 'unknown' ? 'info' : meaning;

@@ -5,7 +5,7 @@
 import { canonical } from '../../values.ts';
 import { unreadField } from '../doubts.ts';
 import { type Cells, isEmpty, isZero } from './cells.ts';
-import type { Column } from './table.ts';
+import { type Cell, type Column, cellOf } from './table.ts';
 import { answerNamed, outcomeNamed, truthOf } from './words.ts';
 
 const [PREVIOUS, NEW, IGNORED] = [
@@ -13,6 +13,12 @@ const [PREVIOUS, NEW, IGNORED] = [
   'it is the value after the change',
   'it is only an echo or a status',
 ];
+
+/** Fewer previous counts may be legal as new ones because of one wrong answer. */
+const MANY_COUNTS = 10;
+
+/** Redis answers a count as text. */
+export const countIn = (cell: Cell): Cell => (typeof cell === 'string' ? (cellOf(cell) ?? null) : cell);
 
 function doubtAbout({ of, table }: Cells, { name }: Column, row: number) {
   const subject = `the field ${JSON.stringify(name)} of the ${of.op?.at(row)} on line ${table.answerLineOf(row)}`;
@@ -32,10 +38,17 @@ export function answersPrevious(cells: Cells, isChange: (row: number) => boolean
         (cells.outcome(row) ?? 'ok') === 'ok' &&
         (cells.of.end ?? cells.of.duration)?.at(row) !== undefined,
     );
+  // Go answers 0 in all rows. If only some do, it may be the 0 that was written.
+  const hasZero = [(row: number) => value?.at(row) === 0, (row: number) => result.at(row) !== 0].every(
+    (test) => find(test) !== undefined,
+  );
+  const isValue = (cell: Cell): boolean => (cell === 0 ? hasZero : !isZero(cell) && !outcomeNamed(cell));
+  const isNamed = isWrite && /^previous$/i.test(result.name);
   const first = find((row) => {
     const cell = result.at(row);
     return (
-      !isZero(cell) && !outcomeNamed(cell) && (truthOf(cell) === undefined || (cell === 1 && !isEmpty(value?.at(row))))
+      isNamed ||
+      (isValue(cell) && (truthOf(cell) === undefined || (typeof cell === 'number' && !isEmpty(value?.at(row)))))
     );
   });
   const isEcho = (row: number): boolean =>
@@ -50,7 +63,7 @@ export function answersPrevious(cells: Cells, isChange: (row: number) => boolean
   const written = new Set(value && cells.table.cellsOf(value));
   const doubt = doubtAbout(cells, result, first);
   const meaning = cells.guesses.choose(
-    find((row) => !isZero(result.at(row)) && written.has(result.at(row))) === undefined
+    find((row) => isNamed || (isValue(result.at(row)) && written.has(result.at(row)))) === undefined
       ? { ...doubt, meanings: { ignored: IGNORED, previous: PREVIOUS }, isUnread: true }
       : { ...doubt, meanings: { previous: PREVIOUS, ignored: IGNORED }, isStrictestFirst: true },
   );
@@ -61,24 +74,32 @@ export function answersPrevious(cells: Cells, isChange: (row: number) => boolean
 export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean) {
   const { op, value, result } = cells.of;
   const find = (test: (row: number) => boolean) => cells.find((row) => isIncrement(row) && test(row));
-  const first = find((row) => !isZero(value?.at(row)));
+  const hasOneColumn = !result && !cells.table.paired;
+  // `incrementAndGet` takes no amount.
+  const namedValue = (row: number) =>
+    hasOneColumn && /crement/i.test(String(op?.at(row))) ? answerNamed(op?.at(row)) : undefined;
+  const first = find((row) => !isZero(value?.at(row)) && !namedValue(row));
   // Without a column for results, the value of a read is its answer. So may be that of an increment.
   const meanings = {
     amount: 'it is the amount',
     new: NEW,
     ...(find((row) => value?.at(row) === 0) !== undefined && { previous: PREVIOUS }),
   };
-  const ofValue =
-    value && first !== undefined && !result && !cells.table.paired
+  const ofValues =
+    value && first !== undefined && hasOneColumn
       ? cells.guesses.choose<string>({ ...doubtAbout(cells, value, first), meanings, isExcuse: true })
       : 'amount';
-  const column = ofValue === 'amount' ? result : value;
+  let counts = 0;
+  const isExcuse = find((row) => !isZero(result?.at(row)) && ++counts === MANY_COUNTS) !== undefined;
   return (row: number, sign: number, isAnswered: boolean): { readonly delta: number; readonly count?: number } => {
+    const ofValue = namedValue(row) ?? ofValues;
+    const column = ofValue === 'amount' ? result : value;
     const hasAmount = ofValue === 'amount' && (first !== undefined || /add|by/i.test(String(op?.at(row))));
     const amount = (hasAmount ? cells.datum(value?.at(row)) : null) ?? 1;
     if (typeof amount !== 'number' || !Number.isSafeInteger(amount))
       throw cells.expected('a whole number as the amount', amount, row);
-    const [delta, answer] = [sign * amount, cells.datum(column?.at(row))];
+    if (sign < 0 && amount < 0) throw cells.expected('an amount from 0 (write a signed change as incr)', amount, row);
+    const [delta, answer] = [sign * amount, countIn(cells.datum(column?.at(row)))];
     if (!isAnswered || column === undefined || typeof answer !== 'number') return { delta };
     const meaning =
       column === value
@@ -87,6 +108,7 @@ export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean
           cells.guesses.choose({
             ...doubtAbout(cells, column, row),
             meanings: { new: NEW, previous: PREVIOUS, ignored: IGNORED },
+            isExcuse,
           }));
     return meaning === 'ignored' ? { delta } : { delta, count: meaning === 'new' ? answer : answer + delta };
   };

@@ -9,7 +9,7 @@ import { unitOfField } from '../times.ts';
 export const COLUMN_NAMES = {
   event: 'event eventtype eventkind ev phase type kind',
   time: 'time t clock when date',
-  id: 'opid operationid callid requestid reqid rpcid correlationid id uid',
+  id: 'opid operationid callid requestid reqid rpcid correlationid id uid rid req',
   start:
     'start started begin began call called invoke invoked invocation inv sent send issued request t0 tstart tbegin tcall tinvoke',
   end: 'end ended finish finished complete completed completion stop return returned ret response resp received recv t1 tend treturn',
@@ -43,9 +43,6 @@ export type Positions = { readonly [R in Role]?: number };
  * the names of all columns of a file without a header.
  */
 export type Columns = { readonly [R in Role]?: string } | readonly string[];
-
-export const COLUMNS_ADVICE =
-  'if it has a row for each operation, name its columns, as in --columns op=NAME,value=NAME,start=NAME,end=NAME';
 
 export const isHeader = (columns: Columns | undefined): columns is readonly string[] => Array.isArray(columns);
 

@@ -12,7 +12,7 @@ import { columnsFlag } from './advice.ts';
 import { isEmpty, isZero } from './cells.ts';
 import { type Columns, hasTimes, isAnswerRole, isHeader, isNameOf, positionsOf } from './columns.ts';
 import { type Cell, Column, type Roles, Table } from './table.ts';
-import { isObservation, outcomeNamed, sideNamed, verbOf } from './words.ts';
+import { answerNamed, isObservation, outcomeNamed, sideNamed, verbOf } from './words.ts';
 
 /** The name of the column that tells calls from answers. Undefined if the first records are whole operations. */
 export function eventColumn(
@@ -135,7 +135,6 @@ export class EventLog {
       },
       answerLines: column('', (_, answer) => log.lineOf(answer)),
       lacksTimes: times === undefined,
-      sideOf: ({ name }, row, side) => log.columns.find((one) => one.name === name)?.at(pairs[row]?.[side] ?? -1),
     };
     table.dateLine = times && log.dateLine;
     table.lostRow = log.lostRow && pairs.findIndex(({ answer }) => answer === log.lostRow);
@@ -246,7 +245,7 @@ export class EventLog {
 
   /** The word of an answer may be its status, and its value is its result unless it repeats that of the call. */
   #answers(pairs: readonly Pair[], column: Derive): Roles {
-    const { op, value, result, status, error } = this.#of;
+    const { op, value, result, status, error, found, applied } = this.#of;
     const event = this.#event;
     const isSame = (one: Cell, other: Cell): boolean => one === other || canonical(one) === canonical(other);
     const words = new Set(pairs.flatMap(({ answer }) => (answer === undefined ? [] : [event.at(answer)])));
@@ -255,19 +254,6 @@ export class EventLog {
       (words.size === 1 && !outcomeNamed(word) && !sideNamed(event.at(pairs[0]?.call ?? 0)));
     const wordOf = (answer: number): Cell => (isNeutral(event.at(answer)) ? undefined : event.at(answer));
     const isFailure = (answer: number): boolean => outcomeNamed(wordOf(answer) ?? 'ok') !== 'ok';
-    const answering = new Set(
-      pairs
-        .filter(
-          ({ call, answer }) =>
-            answer !== undefined && !isFailure(answer) && !isSame(value?.at(call), value?.at(answer)),
-        )
-        .map(({ call }) => op?.at(call)),
-    );
-    const answerOf = (call: number, answer: number): Cell => {
-      const f = op?.at(call);
-      const mayEqual = isObservation(f) || (answering.has(f) && verbOf(f) !== 'cas');
-      return mayEqual || !isSame(value?.at(call), value?.at(answer)) ? value?.at(answer) : undefined;
-    };
     // `result` is a name for the status, too.
     const isStatus =
       status === undefined &&
@@ -276,6 +262,21 @@ export class EventLog {
           (isEmpty(result?.at(answer)) || outcomeNamed(result?.at(answer))) && !outcomeNamed(value?.at(call)),
       );
     const [said, returned] = isStatus ? [result, undefined] : [status, result];
+    const isValue = (cell: Cell): boolean => !outcomeNamed(cell) && !/^(?:true|false)$/i.test(String(cell));
+    const differs = ({ call, answer = call }: Pair): boolean =>
+      !isFailure(answer) &&
+      !isSame(value?.at(call), value?.at(answer)) &&
+      (isValue(value?.at(answer)) || !isValue(value?.at(call)));
+    const answering = new Set(pairs.filter(differs).map(({ call }) => op?.at(call)));
+    // Without a column of its own, the answer that a name promises is the value, even if it equals the argument.
+    if (!(returned ?? found ?? applied) && (!result || pairs.some(({ answer = -1 }) => result.at(answer))))
+      for (const f of new Set(pairs.map(({ call }) => op?.at(call))))
+        if (answerNamed(f) || /contains|incr|decr/.test(verbOf(f) ?? '')) answering.add(f);
+    const answerOf = (call: number, answer: number): Cell => {
+      const f = op?.at(call);
+      const mayEqual = isObservation(f) || (answering.has(f) && verbOf(f) !== 'cas');
+      return mayEqual || !isSame(value?.at(call), value?.at(answer)) ? value?.at(answer) : undefined;
+    };
     const resultOf = (call: number, answer: number): Cell => {
       const [own, other] = [returned?.at(answer), answerOf(call, answer)];
       if (

@@ -141,7 +141,7 @@ function translated(cells: Cells, timeline: Timeline, translation: Translation):
   const append = (op: Op, row: number): void => {
     if (op.index === lines.length) lines = Int32Array.from({ length: 2 * op.index }, (_, at) => lines[at] ?? 0);
     lines[op.index] = op.type === 'invoke' ? lineOf(row) : answerLineOf(row);
-    reader.append(op, op.index + 1);
+    reader.append(cells.table.paired?.lacksTimes ? { ...op, time: op.index } : op, op.index + 1);
   };
   const foundValues = new Set<number>();
   timeline.play<Operation>({

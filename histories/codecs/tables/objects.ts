@@ -48,12 +48,24 @@ function cellFinder(sample: readonly JsonObject[], event?: string): EachCell {
   const hasLists =
     reads.length > 0 && !sample.some((one) => names.some((name) => name !== 'args' && Array.isArray(one[name])));
   const hasKeys = reads.some(({ args }) => String(args) !== '');
+  const interval = names.find(
+    (name) =>
+      !event &&
+      /time|interval|span/i.test(name) &&
+      Object.keys(positionsOf([name])).length === 0 &&
+      sample.every((one) => !('start' in one) && timesIn(one[name])),
+  );
+  // Beside it, `invocation` and `response` name the two events, and are no result.
+  const labels = interval && !lacks('start') ? names.filter((name) => hasRole(name, 'start', 'end')) : [];
   return (object, onCell) => {
     for (const name in object) {
       const cell = object[name];
       const isReturned = name === shared && object[event ?? ''] && sideNamed(object[event ?? '']) !== 'call';
       const side = isReturned ? 'output' : (sides.get(name) ?? (/^(?:in|out)put$/i.test(name) && name));
-      if (hasLists && name === 'args' && Array.isArray(cell)) {
+      if (name === interval)
+        for (const [at, time] of (timesIn(cell) ?? [cell]).entries()) onCell(at ? 'end' : 'start', time);
+      else if (labels.includes(name)) onCell(`${name}.name`, cell);
+      else if (hasLists && name === 'args' && Array.isArray(cell)) {
         const values = cell.slice(Number(hasKeys));
         if (hasKeys) onCell('input.key', cell[0]);
         onCell(name, values.length > 1 ? values : values[0]);
@@ -61,6 +73,13 @@ function cellFinder(sample: readonly JsonObject[], event?: string): EachCell {
       else onCell(side === 'input' && hasRole(name, 'op') ? 'input.op' : side || name, cell);
     }
   };
+}
+
+/** The two times of `[1, 2]` or `{"start": 1, "end": 2}`. */
+function timesIn(cell: Cell): readonly Cell[] | undefined {
+  if (!isObject(cell)) return Array.isArray(cell) && cell.length === 2 ? cell : undefined;
+  const { start, end } = positionsOf(Object.keys(cell));
+  return start === undefined || end === undefined ? undefined : [start, end].map((at) => Object.values(cell)[at]);
 }
 
 function eachInner(fields: JsonObject, side: string, onCell: OnCell): void {

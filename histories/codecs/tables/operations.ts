@@ -9,7 +9,7 @@ import { whole } from '../../shape.ts';
 import { isWordForEmpty } from '../empty-answers.ts';
 import { RepeatedValues } from '../repeated-values.ts';
 import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
-import { answersPrevious, incrementsOf } from './changes.ts';
+import { answersPrevious, countIn, incrementsOf } from './changes.ts';
 import { positionsOf } from './columns.ts';
 import { type Cell, type Column, cellOf } from './table.ts';
 import { answerNamed, type Kind, type Outcome, outcomeNamed, truthOf, type Verb } from './words.ts';
@@ -57,7 +57,7 @@ export class Operations implements Translation {
     const isPorcupine = /^input\./i.test(op?.name ?? '');
     const hasResults = cells.find((row) => this.#isRead(row) && this.#isValue(result?.at(row))) !== undefined;
     const hasValues = cells.find((row) => this.#isRead(row) && !isEmpty(value?.at(row))) !== undefined;
-    this.#read = isPorcupine || hasResults ? result : hasValues ? value : (result ?? value);
+    this.#read = isPorcupine || hasResults || cells.table.paired ? result : hasValues ? value : (result ?? value);
     this.#isMap = verbs.has('append') || cells.table.model === 'kv';
     this.#isEmptyTextNil =
       kind === 'register' &&
@@ -237,6 +237,7 @@ export class Operations implements Translation {
   #key(row: number): Json | undefined {
     const key = this.#cells.key(row);
     if (this.#kind === 'register' && this.#verbOf(row) === 'size') {
+      if (!this.#cells.of.key) throw this.#cells.missing('key', 'a key, because a size counts the keys of a map', row);
       if (isZero(key)) return undefined;
       throw this.#cells.expected('no key, because a size counts the keys of the map', key, row);
     }
@@ -281,6 +282,8 @@ export class Operations implements Translation {
     if (argument === undefined) throw cells.missing('value', `the value of the ${cells.of.op?.at(row)}`, row);
     if ((datum === null && verb !== 'write') || (cell === undefined && cells.table.isText && !this.#isMap))
       throw cells.expected(`the value of the ${cells.of.op?.at(row)}`, cell, row);
+    if (this.hasCounts && datum === this.#datum(null, row))
+      throw cells.expected('a value that is not empty, because a size may count its key or not', cell, row);
     if (this.#kind !== 'set') return this.#entry(row, datum);
     const key = this.#key(row);
     return key === undefined ? { element: datum } : { key, element: datum };
@@ -369,7 +372,7 @@ export class Operations implements Translation {
     // Go leaves out a zero, and so a key may be found without a value.
     if (isFound === true && cell === undefined) cells.unread(found, row);
     if (f === 'size' || this.#kind === 'counter') {
-      const count = isAbsent ? 0 : cells.datum(cell);
+      const count = isAbsent ? 0 : countIn(cells.datum(cell));
       if (count === null && f === 'read') {
         const isSeen =
           cells.guesses.choose(nilDoubt(`the read of nil on line ${cells.table.answerLineOf(row)}`)) === 'seen';

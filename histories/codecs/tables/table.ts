@@ -61,8 +61,6 @@ interface Paired {
   readonly roles: Roles;
   readonly answerLines: Column;
   readonly lacksTimes: boolean;
-  /** The cell that one of the two events of a row has. */
-  sideOf(column: Column, row: number, side: 'call' | 'answer'): Cell;
 }
 
 interface Setup {
@@ -201,7 +199,8 @@ export class Table {
       )
         return undefined;
       const expected = `${this.columns[position]?.name} to be a number, or a date like 2026-03-01T10:00:00.123Z`;
-      throw malformed(this.file, line, `expected ${expected}, got ${excerptOf(cell)}`);
+      const advice = this.length > 1 ? '' : `; name another column with --columns ${this.#times.get(position)}=NAME`;
+      throw malformed(this.file, line, `expected ${expected}, got ${excerptOf(cell)}${advice}`);
     }
     if (text.includes(':')) {
       if (text.startsWith('0001')) return undefined;

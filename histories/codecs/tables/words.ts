@@ -68,7 +68,7 @@ export const answerNamed = (cell: Cell): 'previous' | 'new' | undefined =>
 export const sideNamed = lookUpIn({
   call: 'invoke invoked invocation inv call called callevent start started begin request req send',
   answer:
-    'return returned returnevent ret response respond resp res reply result end finish finished complete completed completion done receive recv',
+    'answer answered return returned returnevent ret response respond responded resp res reply replied result end finish finished complete completed completion done receive recv',
 });
 
 /** The first that one of the operations matches. */

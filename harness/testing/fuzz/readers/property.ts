@@ -43,31 +43,33 @@ export async function trial(seed: number, isLog = false): Promise<Trial> {
 }
 
 type Names = { readonly [name: string]: string };
-type Flags = { readonly columns?: Names; readonly assumed?: Names };
+type Flags = { readonly columns?: Names; readonly assumed?: Names; readonly model?: string };
 type Answer = { readonly verdict: Trial['verdict']; readonly said: string };
 
 const MOST_FLAGS = 6;
 
-/** Copies each complete `--columns` unread, and of the values of `--assume` that a message offers, the true ones. */
+/** Copies each complete `--columns` unread, and of the values of `--assume` and `--model` that a message offers, the true ones. */
 async function advised(text: string, first: Answer, meanings: Names): Promise<Answer> {
   let [answer, flags]: [Answer, Flags] = [first, {}];
   for (let step = 0; step < MOST_FLAGS && (answer.verdict === 'unknown' || answer.verdict === 'refused'); step++) {
     const said = answer.said.replaceAll('--nil ', 'nil=');
     const columns = /(?<!client, use )--columns '?([\w.,=]*\w)/.exec(said)?.[1];
     const offered = Object.entries(meanings).filter((pair) => said.includes(pair.join('=')));
+    const model = /not linearizable if it began [\w ]+; use --model '?([^'.]+)/.exec(said)?.[1];
     if (columns !== undefined && !columns.includes('=NAME'))
       flags = { ...flags, columns: Object.fromEntries(columns.split(',').map((part) => part.split('='))) };
     else if (offered.length > 0) flags = { ...flags, assumed: { ...flags.assumed, ...Object.fromEntries(offered) } };
+    else if (model !== undefined) flags = { ...flags, model };
     else break;
     answer = await judge(text, flags);
   }
   return { ...answer, said: `${answer.said} ${JSON.stringify(flags)}` };
 }
 
-async function judge(text: string, { columns, assumed = {} }: Flags): Promise<Answer> {
+async function judge(text: string, { columns, model, assumed = {} }: Flags): Promise<Answer> {
   try {
     const decoded = decodeHistory(text, 'history', columns && { columns });
-    const file = { ...decoded, name: 'history', model: undefined, fitting: decoded.model, nil: undefined };
+    const file = { ...decoded, name: 'history', model, fitting: decoded.model, nil: undefined };
     const { valid, because = '' } = await judgeFile({ ...file, assumed, judging: { signal } });
     return { verdict: valid === 'unknown' ? valid : valid ? 'valid' : 'invalid', said: because };
   } catch (error) {
