@@ -174,7 +174,7 @@ function withDisagreement(first: Judgement, other: Judgement, doubt: Doubt, mean
     sentence(first, doubt, defaultOf(doubt)),
     sentence(other, doubt, meaning),
     ...otherFlags(doubt, [defaultOf(doubt), meaning]),
-    ...(other.valid === 'unknown' ? [other.because] : []),
+    ...(other.valid === 'unknown' ? [`With ${flagOf(doubt, meaning)}:`, other.because] : []),
   ];
   return undecided(first, sentences.join(' '), [doubt]);
 }

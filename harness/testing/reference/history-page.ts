@@ -58,7 +58,7 @@ const COLUMNS: { readonly [role in Role]: string } = {
   op: '`read` or `get`; `write`, `put` or `set`; `cas`, `delete`, `append`, `enqueue`, `dequeue`, `push`, `pop`, `add`, `remove`, `contains`, `incr`, `decr`, `size`.',
   start:
     'A number, also with a decimal comma, or a date: ISO, `27.12.2026 10:00:00,5`, `27/Dec/2026:10:00:00`. Times that cannot be ordered with certainty are refused: `01/03/2026`, `1.77236E+12`, or `1.200` beside `999`.',
-  end: 'As `start`. In JSON, one field such as `time` or `interval` may have both, as in `[1, 2]`. Without an end, the outcome is unknown. Operations that share an instant overlap.',
+  end: 'As `start`. In JSON, one field such as `times` or `interval` may have both, as in `[1, 2]`. Without an end, the outcome is unknown. Operations that share an instant overlap.',
   duration: 'In place of `end`. It needs a unit in its name, and so does a `start` that is no date.',
   client: 'Who sent the operation. Optional.',
   key: 'Which of several independent objects it uses. Optional.',

@@ -71,7 +71,7 @@ export function columnsFlag(table: Table, known: Roles, needed: { [R in Role]?: 
   // The elements of a set are often called keys.
   if ('value' in needed && rows.some((row) => verbOf(of('op')?.at(row)) === 'contains')) found.value ??= known.key;
   // The doubt about a single column offers the key itself.
-  if (Object.keys(found).every((role) => role === 'key')) return '';
+  if (!('key' in needed) && Object.keys(found).every((role) => role === 'key')) return '';
   const names = {
     ...table.named,
     ...Object.fromEntries(Object.entries(found).map(([role, one]) => [role, one?.name ?? 'NAME'])),

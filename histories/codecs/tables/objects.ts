@@ -6,6 +6,7 @@ import { isObject, type Json, type JsonObject, objectOf } from '../../../harness
 import { type Decoded, malformed } from '../decoded.ts';
 import { wordsOf } from '../doubts.ts';
 import { withoutColon } from '../edn.ts';
+import { parseTime } from '../times.ts';
 import { type Columns, hasTimes, isHeader, isNameOf, positionsOf, type Role } from './columns.ts';
 import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
@@ -48,13 +49,13 @@ function cellFinder(sample: readonly JsonObject[], event?: string): EachCell {
   const hasLists =
     reads.length > 0 && !sample.some((one) => names.some((name) => name !== 'args' && Array.isArray(one[name])));
   const hasKeys = reads.some(({ args }) => String(args) !== '');
-  const interval = names.find(
-    (name) =>
-      !event &&
-      /time|interval|span/i.test(name) &&
-      Object.keys(positionsOf([name])).length === 0 &&
-      sample.every((one) => !('start' in one) && timesIn(one[name])),
-  );
+  const start = names[positionsOf(names).start ?? -1] ?? '';
+  const hasStart = event !== undefined || sample.some((one) => parseTime(one[start]) !== undefined);
+  // A list under a plain `time` may be seconds and nanoseconds.
+  const isInterval = (name: string): boolean =>
+    (/interval|span|times$|real.?time/i.test(name) || (/^tim/i.test(name) && has(name, () => true))) &&
+    sample.every((one) => timesIn(one[name]));
+  const interval = hasStart ? undefined : names.find(isInterval);
   // Beside it, `invocation` and `response` name the two events, and are no result.
   const labels = interval && !lacks('start') ? names.filter((name) => hasRole(name, 'start', 'end')) : [];
   return (object, onCell) => {
