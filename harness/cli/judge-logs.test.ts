@@ -264,6 +264,7 @@ test.each([
   [lines('1 Call Write 1 | 1 Return Write'), /--columns client,event,op,value$/],
   [lines('call a get x | ret a get x 1'), /--columns event,client,op,key,value$/],
   [lines('a,put,x,1,5,6'), /if it has no header/],
+  [events('add,1,1 | add,1,1 | contains,1,1'), /expected true or false/],
 ])('refuses log %#', (text, sentence) => {
   expect(() => judge(text)).toThrow(sentence);
 });

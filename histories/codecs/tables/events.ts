@@ -271,7 +271,8 @@ export class EventLog {
     // Without a column of its own, the answer that a name promises is the value, even if it equals the argument.
     if (!(returned ?? found ?? applied) && (!result || pairs.some(({ answer = -1 }) => result.at(answer))))
       for (const f of new Set(pairs.map(({ call }) => op?.at(call))))
-        if (answerNamed(f) || /contains|incr|decr/.test(verbOf(f) ?? '')) answering.add(f);
+        if (answerNamed(f) || /incr|decr/.test(verbOf(f) ?? '') || (verbOf(f) === 'contains' && answering.size > 0))
+          answering.add(f);
     const answerOf = (call: number, answer: number): Cell => {
       const f = op?.at(call);
       const mayEqual = isObservation(f) || (answering.has(f) && verbOf(f) !== 'cas');
