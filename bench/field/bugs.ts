@@ -29,7 +29,16 @@ const release = z.strictObject({
 const target = z.string().regex(/^\w[\w.-]*$/);
 
 /** The tables of examples/field/README.md. */
-export const TABLES = ['replicated', 'lockstep', 'backends'] as const;
+export const TABLES = ['replicated', 'lockstep', 'backends', 'races'] as const;
+
+/** Texts that a finding must all contain. */
+const quote = z.union([
+  z
+    .string()
+    .min(1)
+    .transform((text) => [text]),
+  z.array(z.string().min(1)).min(1),
+]);
 
 const bug = z.strictObject({
   name,
@@ -46,8 +55,10 @@ const bug = z.strictObject({
   fromPromise: z.boolean(),
   /** Checkers or kinds of finding. A failure shows this bug if it has one of them. */
   findings: z.array(z.string().min(1)).min(1),
-  /** A text that the finding must contain, because all panics are of one kind. */
-  quote: z.string().min(1).exactOptional(),
+  /** Tells the bug from others of its kind: all panics are of one kind, and so are all races. */
+  quote: quote.exactOptional(),
+  /** Other races, which the source of the repaired version confirms. They are counted, but are no false alarm. */
+  accepted: z.array(z.strictObject({ quote, reason: z.string().min(1) })).exactOptional(),
   workload: name.optional(),
   affected: release,
   /** Left out if no release repairs the bug. */

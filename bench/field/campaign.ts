@@ -22,11 +22,13 @@ export interface Search {
   readonly finding?: Seen;
   /** A finding of another kind that came before it. */
   readonly earlier?: Seen;
+  /** The headline of each distinct race that the row accepts. */
+  readonly accepted?: readonly string[];
   /** Why the campaign failed, or why none of its runs had a verdict. */
   readonly problem?: string;
 }
 
-export interface Seen extends Pick<Cause, 'checker' | 'shape'> {
+export interface Seen extends Omit<Cause, 'because'> {
   /** Whether it is of the published kind. */
   readonly published: boolean;
   readonly headline?: string;
@@ -38,7 +40,7 @@ export interface Place extends Installed {
   readonly store: string;
 }
 
-type Kinds = Pick<Bug, 'findings' | 'quote'>;
+type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted'>;
 
 interface SearchOptions {
   readonly bug: Kinds;
@@ -88,20 +90,42 @@ export async function search(
   return { ...found, problem: `exit code ${exitCode}: ${stderr.trim().split('\n', 1)[0] || found.problem || ''}` };
 }
 
-const isPublished = ({ findings, quote }: Kinds, finding: Cause | null | undefined): boolean =>
-  findings.some((kind) => kind === finding?.checker || kind === finding?.shape) &&
-  (quote === undefined || finding?.because.includes(quote) === true);
+const contains = ({ because }: Cause, quote: readonly string[]): boolean =>
+  quote.every((text) => because.includes(text));
+
+const isPublished = ({ findings, quote = [] }: Kinds, cause: Cause): boolean =>
+  findings.some((kind) => kind === cause.checker || kind === cause.shape) && contains(cause, quote);
+
+const isAccepted = (bug: Kinds, cause: Cause): boolean =>
+  cause.race !== undefined &&
+  !isPublished(bug, cause) &&
+  (bug.accepted ?? []).some(({ quote }) => contains(cause, quote));
+
+const headlineOf = ({ because }: Cause): string => because.split('\n', 1)[0] ?? '';
 
 function seen(cause: Cause, bug: Kinds): Seen {
-  const [headline = ''] = cause.because.split('\n', 1);
-  return { checker: cause.checker, shape: cause.shape, published: isPublished(bug, cause), headline };
+  const { checker, shape, race } = cause;
+  return { checker, shape, ...(race && { race }), published: isPublished(bug, cause), headline: headlineOf(cause) };
 }
 
-export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' | 'atMs'>[], bug: Kinds): Search {
-  const first = records.findIndex(({ outcome, cause }) => outcome === 'invalid' && isPublished(bug, cause));
-  const earliest = records.find(({ outcome }) => outcome === 'invalid')?.cause;
-  const finding = records[first]?.cause ?? earliest;
+type Run = Pick<RunRecord, 'outcome' | 'cause' | 'atMs'> & {
+  readonly circumstances?: { readonly others?: readonly Cause[] };
+};
+
+/** One run lists each of its races. Without a race, the other failures mostly follow from the first one. */
+function failuresOf({ outcome, cause, circumstances }: Run): Cause[] {
+  if (outcome !== 'invalid' || cause === null) return [];
+  const all = [cause, ...(circumstances?.others ?? [])];
+  return all.some(({ race }) => race !== undefined) ? all : [cause];
+}
+
+export function searchOf(records: readonly Run[], bug: Kinds): Search {
+  const first = records.findIndex((run) => failuresOf(run).some((one) => isPublished(bug, one)));
   const counted = first < 0 ? records : records.slice(0, first + 1);
+  const failures = counted.flatMap(failuresOf);
+  const earliest = failures.find((one) => !isAccepted(bug, one));
+  const finding = failures.find((one) => isPublished(bug, one)) ?? earliest;
+  const accepted = new Map(failures.filter((one) => isAccepted(bug, one)).map((one) => [one.race, headlineOf(one)]));
   const judged = counted.filter(({ outcome }) => outcome === 'valid' || outcome === 'invalid').length;
   const last = counted.at(-1);
   return {
@@ -110,6 +134,7 @@ export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' |
     judged,
     ...(finding && { finding: seen(finding, bug) }),
     ...(earliest && earliest !== finding && { earlier: seen(earliest, bug) }),
+    ...(accepted.size > 0 && { accepted: [...accepted.values()] }),
     ...(judged === 0 && { problem: last?.cause?.because.split('\n', 1)[0] ?? 'no run had a verdict' }),
   };
 }
@@ -118,11 +143,13 @@ export function searchOf(records: readonly Pick<RunRecord, 'outcome' | 'cause' |
  * Whether the campaign tells the steps that led to a finding. An interrupted campaign neither shrinks nor explains, but
  * merging it does both, as the end of a campaign does.
  */
-export async function explain({ checker, shape }: Seen, place: Place): Promise<Explained> {
+export async function explain({ checker, shape, race }: Seen, place: Place): Promise<Explained> {
   const { stdout, timedOut } = await harness(['campaign', 'merge', folderIn(place)], place, GRACE_MS);
   if (timedOut) return 'timed out';
   const { findings = [] } = JSON.parse(stdout || '{}') as { readonly findings?: readonly Finding[] };
-  const finding = findings.find(({ failing }) => failing.checker === checker && failing.shape === shape);
+  const finding = findings.find(
+    ({ failing }) => failing.checker === checker && failing.shape === shape && failing.race === race,
+  );
   if (finding === undefined) return 'failed';
   return finding.cause === undefined ? 'no' : 'yes';
 }

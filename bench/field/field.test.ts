@@ -118,3 +118,28 @@ test('the table counts only the published kind, and shows every row', () => {
     '- h, affected: It is other.',
   ]);
 });
+
+describe('the races of one run', () => {
+  const race = (because: string) => ({ checker: 'serial', shape: 'no-serial-order', because, race: because });
+  const [published, known, other] = [race('pay and pay: 500'), race('pay and drop: 500'), race('list and list: 500')];
+  const crash = { checker: 'nodes', shape: 'node-failed', because: 'pay has crashed' };
+  const row = { findings: ['serial'], quote: ['pay and pay', '500'], accepted: [{ quote: 'pay', reason: 'No lock.' }] };
+
+  test.each([
+    [[known, other, published], [known], /\| yes \|.*\| no \(2 of 2 runs judged, 1 s\), 1 accepted \|/],
+    [[published], [known, race('pay and pay: 200')], /\| yes \|.*\| no .*, 2 accepted \|/],
+    [[published], [known, published], /\| in both \|.*\| YES, serial: no-serial-order, 1 accepted \|/],
+    [[known, other], [known, other], /\| another kind \|.*\| YES, serial/],
+    [[known], [known, crash], /\| no \(2 of 2 runs judged\) \|.*\| YES, nodes/],
+  ])('are told apart, and accepted alone: case %#', (affected, repaired, expected) => {
+    const conditions = { day: 'Monday', harness: '0.4.0', options: '', machine: '' };
+    const tables = bugsOf(bug('a', row)).map((one) => {
+      const searched = ([cause, ...others]: readonly (typeof crash)[]) => {
+        const run = { outcome: 'invalid', cause: cause ?? null, circumstances: { others }, atMs: 1_000 } as const;
+        return { ...searchOf([run, run], one), conditions };
+      };
+      return tableOf([one], { a: { affected: searched(affected), repaired: searched(repaired) } });
+    });
+    expect(tables.join()).toMatch(expected);
+  });
+});

@@ -62,9 +62,10 @@ function rowOf(bug: Bug, result: Result | undefined): string[] {
 
 function alarmIn(repaired: Measured | undefined): string {
   if (repaired === undefined) return 'not measured';
-  return repaired.finding
-    ? `YES, ${kindOf(repaired.finding)}`
-    : noFindingIn(repaired, repaired.seconds === undefined ? '' : `, ${repaired.seconds.toFixed(0)} s`);
+  const { finding, seconds, accepted } = repaired;
+  const time = seconds === undefined ? '' : `, ${seconds.toFixed(0)} s`;
+  const alarm = finding ? `YES, ${kindOf(finding)}` : noFindingIn(repaired, time);
+  return accepted === undefined ? alarm : `${alarm}, ${accepted.length} accepted`;
 }
 
 /** The checker of a rule has the kind in its name. */

@@ -1,0 +1,1 @@
+create table profiles (name text primary key, theme text not null);
