@@ -59,7 +59,7 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
     await referee.afterRound();
     if (referee.hasFound || stage.isOver()) break;
   }
-  await serial?.catchUpWarm();
+  await serial?.catchUpWarm(episodes[0]?.order ?? []);
   serial?.finish();
   return referee.hasFound;
 }

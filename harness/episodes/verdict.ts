@@ -40,7 +40,9 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
     ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
     ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun${names}`]),
-    ...(neverRefused.length === 0 ? [] : [`no limit within ${MAX_REPEATS} repetitions of ${joinNames(neverRefused)}`]),
+    ...(neverRefused.length === 0
+      ? []
+      : [`never refused in ${MAX_REPEATS} repetitions, so not raced at a limit: ${joinNames(neverRefused)}`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
     ...(tried.hasBrokenRule ? ['the broken rule has ended the episodes'] : []),

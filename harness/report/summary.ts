@@ -173,6 +173,13 @@ function shareText({ valid, tested }: TestResult): string {
   return `; ${number(begun.length)} of ${all} of requests tried, ${number(complete.length)} completely`;
 }
 
+/** Beside rules, a race is only a warning, which stands far below the headline. */
+function warningsText({ valid, tested, episodeRun }: TestResult): string {
+  const { races = [], warnings = [] } = (tested?.episodes ?? episodeRun?.episodes)?.serial ?? {};
+  const all = races.length + warnings.length;
+  return valid === true && all > 0 ? `; ${count(all, 'warnings')} about races` : '';
+}
+
 /** A planted bug shows only in some runs. */
 function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefined {
   if (valid !== true || plan.bug === null || plan.reproduction !== undefined) return undefined;
@@ -196,7 +203,7 @@ function headline(result: TestResult, canvas: Canvas): string {
       ? `, stopped at the first violation, ${when}`
       : '';
   return lines(
-    paragraph(`${verdict}${shareText(result)}${early}`, canvas.width),
+    paragraph(`${verdict}${shareText(result)}${warningsText(result)}${early}`, canvas.width),
     paragraph(planText(plan), canvas.width),
   );
 }

@@ -2,7 +2,7 @@
  * Compares races with the same requests one after the other, on fresh objects. It runs a serial order only when a race
  * needs it. Before it calls a difference a race, it repeats the race and all serial orders, also slowly.
  */
-import { type ComparedEpisodes, type LeftOut, SERIAL_EVENT } from '../../../histories/episodes.ts';
+import { type ComparedEpisodes, type EpisodeStep, type LeftOut, SERIAL_EVENT } from '../../../histories/episodes.ts';
 import { stringifyJson } from '../../core/json.ts';
 import type { SerialCheck } from '../../workloads/workload.ts';
 import type { Group } from '../groups.ts';
@@ -88,11 +88,11 @@ export class Comparison {
     }
   }
 
-  /** For a new cluster, in which the first race also fills caches and creates shared rows: it plays each race once more. */
-  async catchUpWarm(): Promise<void> {
+  /** For a new cluster, in which the first race also fills caches and creates shared rows: it plays the stored order once more. */
+  async catchUpWarm(order: readonly EpisodeStep[]): Promise<void> {
     for (const cold of this.#waiting.splice(0)) {
       const judge = () =>
-        this.#attempt(cold.group, async () => this.#judge(await this.#player.follow(cold.group, cold.episode.order)));
+        this.#attempt(cold.group, async () => this.#judge(await this.#player.follow(cold.group, order)));
       await judge();
       // It may have used up a value, such as a seat. That can be the first of the next ones, too.
       if (this.#player.groups.rotateValues(cold.group)) await judge().then(judge);
@@ -233,7 +233,9 @@ export class Comparison {
   async #runOrdersFor({ group, outcome }: Observed): Promise<void> {
     const { model } = this.#knownOf(group);
     const fits = (): boolean => model.nearest(outcome)?.differences.length === 0;
-    for (const order of ordersFor(outcome)) {
+    // A request that was refused shows only without its rival what its success writes.
+    const losers = [...outcome.answers].flatMap(([request, answer]) => (answer.outcome === 'ok' ? [] : [[request]]));
+    for (const order of [...ordersFor(outcome), ...losers]) {
       while (model.runsOf(order) < RUNS && !fits()) await this.#runSerially(group, order);
     }
   }

@@ -40,6 +40,7 @@ export const kindOf = (differences: readonly Difference[]): RaceKind | undefined
   KINDS.find((kind) => differences.some((one) => one.kind === kind));
 
 const NONE = 'none';
+export const NO_ANSWER = 'no answer';
 
 /** A request that has not succeeded may be left out. Those that are likely to fit come first. */
 export function ordersFor({ answers }: Outcome): readonly Order[] {
@@ -63,7 +64,7 @@ export const statusesOf = ({ answers }: Outcome): string =>
 const idOf = ({ name }: Answer, path: string): string => `${path} of the answer to ${name}`;
 
 const statusText = ({ status, outcome }: Answer): string =>
-  `${status ?? 'no answer'}${outcome === 'fail' ? ' (refused)' : ''}`;
+  `${status ?? NO_ANSWER}${outcome === 'fail' ? ' (refused)' : ''}`;
 
 /** Whether a time has changed at all depends on the resolution of its clock. The value without `EXACT` tells if it is missing. */
 const isEqualAt = (path: string, a: string | undefined, b: string | undefined): boolean =>
@@ -263,13 +264,13 @@ export class SerialModel {
       if (fact.about === 'duplicate' && values.raced === undefined) return [];
       // When an entry expires is a matter of chance.
       const known = fact.expires ? others.flatMap(({ facts }) => facts.get(id)?.text ?? []) : undefined;
-      if (known && (values.raced === undefined || known.length === 0 || known.includes(values.raced))) return [];
-      return [{ id, fact, ...values }];
+      if (known && (values.raced === undefined || known.includes(values.raced))) return [];
+      return [{ id, fact, mayBeRenewed: known?.length === 0, ...values }];
     });
     const deltas = differing.filter(({ fact }) => fact.about === 'delta');
     const counters = records.areCacheCounters(deltas) ? deltas.map(({ fact }) => fact.path) : [];
-    return differing.map(({ id, fact, ...values }) => ({
-      kind: counters.includes(fact.path) || records.hasFact(id, fact, values) ? 'record' : 'data',
+    return differing.map(({ id, fact, mayBeRenewed, ...values }) => ({
+      kind: mayBeRenewed || counters.includes(fact.path) || records.hasFact(id, fact, values) ? 'record' : 'data',
       id,
       fact,
       place: id,

@@ -99,10 +99,13 @@ function isCovered(found: Identity, related: readonly Identity[]): boolean {
   );
 }
 
+/** A count or a change says more than the values of new rows, which often only mirror the answers. */
+const isDetail = ({ fact }: Difference): boolean => fact?.about === 'new' || fact?.about === 'duplicate';
+
 const telling = (differences: readonly Difference[]): readonly Difference[] =>
   differences
     .filter(({ fact }) => !differences.some(({ id }) => id !== undefined && id === fact?.followsFrom))
-    .sort(byKind);
+    .sort((a, b) => byKind(a, b) || Number(isDetail(a)) - Number(isDetail(b)));
 
 function identityOf({ outcome: { answers, interleaving } }: Observed, differences: readonly Difference[]): Identity {
   const kind = kindOf(differences);

@@ -54,8 +54,10 @@ export class Records {
   #isOfRefusal(id: string, fact: Fact, { raced, serial }: Values): boolean {
     const { answers, interleaving } = this.#raced;
     const losers = this.#requests.filter((request) => answers.get(request)?.outcome !== 'ok');
+    const hasSameWinners = (one: Outcome): boolean =>
+      this.#requests.every((request) => losers.includes(request) || one.answers.get(request)?.outcome === 'ok');
     const isAsInSomeOrder = this.#samples.some(
-      (one) => one.answers.size === answers.size && one.facts.get(id)?.text === raced,
+      (one) => one.answers.size === answers.size && hasSameWinners(one) && one.facts.get(id)?.text === raced,
     );
     if (losers.length > 0 && isAsInSomeOrder && this.#isChangedByRefusals(id)) return true;
     // If nobody succeeds, nobody has lost, as with two wrong passwords.

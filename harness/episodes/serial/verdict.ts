@@ -9,6 +9,7 @@ import type { Op } from '../../../histories/op.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { count, joinNames, printable } from '../../core/wording.ts';
 import { shownRequest } from '../../workloads/api/verdicts.ts';
+import { NO_ANSWER } from './model.ts';
 
 export const SERIAL = 'serial';
 
@@ -46,11 +47,14 @@ const EFFECTS: { readonly [kind in RaceKind]: string } = {
   record: 'differs from the serial orders only in a record of how the requests went',
 };
 
+const listed = (values: string): string => (values.includes(', ') ? `[${values}]` : values);
+
 function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRace): string {
   if (kind === undefined) return `Race of ${group}: no order of them, one after the other, gives this result.`;
   const first = differences.find(({ request }) => request === undefined) ?? differences[0];
   const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
-  const what = (kind === 'error' && error) || (first && `${where}: ${first.raced}, not ${first.serial}`);
+  const what =
+    (kind === 'error' && error) || (first && `${where}: ${listed(first.raced)}, not ${listed(first.serial)}`);
   // The data may look harmless, as a counter does, although a request has passed that should have been refused.
   const status =
     kind === 'data' && differences.find(({ request, place }) => request !== undefined && place === 'status');
@@ -86,10 +90,11 @@ function violationOf(race: SerialRace, history: readonly Op[]): Violation {
   const order = nearest.length === 0 ? 'no request at all' : nearest.map((place) => labels[place]).join(', then ');
   const hidden = sentences.length - SHOWN_DIFFERENCES;
   const operations = requests.map((operation) => shownWithError(operation, history));
-  const advice =
-    kind === 'error'
+  const advice = differences.some(({ raced }) => raced === NO_ANSWER)
+    ? 'If the request only waits long, raise --op-timeout.'
+    : kind === 'error'
       ? 'If clients expect this answer, list it under fail or unknown.'
-      : 'If that is harmless, name the place under ignore, or list the answer under fail.';
+      : 'If that is harmless, accept the race, or name the place under ignore.';
   const violation = invalid('no-serial-order', headlineOf(race), {
     details: [
       `The nearest serial order is ${order}.`,
@@ -140,7 +145,7 @@ function resultLines(result: ComparedEpisodes): readonly string[] {
   const places = listOf(['the answers', ...compared]);
   return [
     races.length + warnings.length === 0
-      ? `${count(episodes, 'races')} gave what a serial order gives, in ${places}`
+      ? `${count(episodes, 'episodes')} gave what a serial order gives, in ${places}`
       : `${count(episodes, 'episodes')} compared with serial orders, in ${places}`,
     ...warned,
     'without rules, nothing judges kills, or a mistake that a request also makes alone',

@@ -201,7 +201,7 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
           ? 'The service itself fails: check its log, its variables and its tables.'
           : guess !== undefined
             ? `${guess}: write the right one in its place.`
-            : 'Correct its path, headers and body, or its answers under ok.';
+            : 'Correct its path, headers and body, or its answers under ok. If it is meant to be refused, as a wrong password is, list that answer under ok.';
       const because =
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`

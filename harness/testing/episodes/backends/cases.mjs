@@ -265,6 +265,28 @@ const FAULTY = {
   'a request that hangs': backend(['error'], {
     mark: (tools) => mark(tools).catch(() => new Promise(() => undefined)),
   }),
+  'a refund although the order was shipped': backend(['data'], {
+    ship: async ({ sql, id }) => ((await debit(sql, id)) ? {} : [409]),
+    async cancel({ sql, id }) {
+      if ((await balanceOf(sql, id)) < 60) return [409];
+      const isCancelled = await debit(sql, id);
+      await sql("insert into marks values ($1, 'refunded') on conflict do nothing", id);
+      return isCancelled ? {} : [409];
+    },
+  }),
+  'a stale entry of a cache': backend(
+    ['data'],
+    {
+      async view({ sql, redis, id }) {
+        const known = await redis('get', `spent:${id}`);
+        const balance = Number(known ?? (await balanceOf(sql, id)));
+        if (known === null) await redis('set', `spent:${id}`, balance, 'ex', 600);
+        return { balance };
+      },
+      top: (tools) => top(tools).then(async () => void (await tools.redis('del', `spent:${tools.id}`))),
+    },
+    { hasRedis, group: 'view and top' },
+  ),
   'a duplicate key': backend(['error'], { mark }, { error: 'duplicate key' }),
   'two errors with one status': backend(['error', 'error'], {
     async mark(tools) {
