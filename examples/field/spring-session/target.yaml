@@ -3,7 +3,7 @@ settings: { upsert: ["off", "on"] }
 services:
   db: postgres
   migrate: { command: java Server, once: true }
-  api: { command: "java Server {{host}} {{port}}", replicas: 2, port: 8080, dependsOn: [migrate] }
+  api: { command: "java Server {{host}} {{port}}", replicas: 2, port: 8080, dependsOn: [migrate], restart: on-failure }
 environment:
   CLASSPATH: "{{folder}}/lib:{{folder}}/lib/*"
   JDK_JAVA_OPTIONS: -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dsun.net.httpserver.nodelay=true
