@@ -166,6 +166,8 @@ async function runPart(
 /** A dump names owners and grantees, and does not create them. The server says which one it lacks. */
 async function restore(db: Client, part: SchemaPart): Promise<void> {
   if (part.creates !== undefined && (await hasDatabase(db, part.creates))) return;
+  // Otherwise a later verdict would quote the missing role from the log of the server.
+  await db.query('set log_min_messages = fatal');
   try {
     await send(db, part);
   } catch (error) {
