@@ -144,6 +144,8 @@ const ofRegister: Guess = (part) => {
     (operation) => changes(operation) || (operation.f === 'cas' && applied(operation)),
   );
   const values = observing.filter((operation) => !isTried(seenBy(operation), operation.return)).map(seenBy);
+  // A refused cas from null shows only that some value was there.
+  if (observing.some((one) => !applied(one) && outputOf(one).from === null)) values.push('some value');
   return distinct(values).filter((value) => value !== null && value !== '');
 };
 

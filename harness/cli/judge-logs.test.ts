@@ -223,7 +223,41 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ['one key in two tables', jepsen((at) => ({ key: 'k', table: at === 2 || at === 3 ? 'b' : 'a' })), 'field.table'],
   ['an unusual word with the flag for usual ones', rows('enq,,a, | deq,,,a | deq,,,ghost'), false, { taken: 'empty' }],
   ['0 from a queue that says -1', rows('deq,,,-1 | enq,,5, | deq,,,5 | deq,,,0'), false, { taken: 'empty' }],
-  ['counts that equal their amounts', events('addAndGet,1,1 | addAndGet,1,1 | get,,2'), false],
+  ['counts that equal their amounts', events('addAndGet,1,1 | addAndGet,1,1 | get,,2'), 'field.value'],
+  ['echoed amounts', events('getAndAdd,5,5 | get,,5'), true, { 'field.value': 'ignored' }],
+  ['negative counts', lines('op,value,start,end | decr,-1,1,2 | decr,-2,3,4'), true, { 'field.value': 'new' }],
+  ['a header', `{"model":"register"}\n${jepsen(() => ({}))}`, false],
+  ['a header with a state', `{"init":1}\n${jepsen(() => ({}))}`, 'field.init'],
+  ['a write that expects 0', jepsen((at) => (at === 2 ? { expected: 0 } : {})), 'field.expected'],
+  ['a write that expects null', jepsen((at) => (at === 2 ? { expected: null } : {})), 'field.expected'],
+  ['a struct with all fields', jepsen(() => ({ expected: 0 })), false],
+  ['a default table', jepsen((at) => ({ key: 'k', ...(at === 2 && { table: 'b' }) })), 'field.table'],
+  [
+    'pairs in two tables',
+    jepsen((at) => ({ value: ['k', [1, 1, 2, 2, null, 1][at]], table: 'aabbaa'[at] })),
+    'field.table',
+  ],
+  [
+    'a pair that was not found',
+    jepsen((at) => ({ value: ['k', at === 4 ? null : 1], ...(at === 5 && { found: 0 }) })),
+    'field.found',
+  ],
+  [
+    'a failure with the code of a timeout',
+    jepsen((at) => (at === 3 ? { type: 'fail', err: 504 } : at === 5 ? { value: 2 } : {})),
+    'field.err',
+  ],
+  [
+    'a status beside an interval',
+    logOf(
+      (op, value, at) => [
+        { op, value, invocation: 'i', response: at === 1 ? 'timeout' : 'ok', interval: [2 * at, 2 * at + 1] },
+      ],
+      1,
+    ),
+    true,
+    { 'field.invocation.name': 'ignored' },
+  ],
   ['counts or echoes', events('incr,1,1 | incr,1,1 | get,,2'), 'field.value'],
   ['a previous value that equals the new one', events('set,1,1 | getset,1,1 | get,,1'), true],
   ['an answer that equals its element', events('add,0,1 | contains,0,0'), false],
@@ -263,6 +297,7 @@ test.each([
   [rows('decr,,-1, | get,,,-1'), /^f:2: expected an amount from 0/],
   [lines('1 Call Write 1 | 1 Return Write'), /--columns client,event,op,value$/],
   [lines('call a get x | ret a get x 1'), /--columns event,client,op,key,value$/],
+  [lines('1 call put x 1 | 1 return put | 2 call get x | 2 return get 1'), /if it has no header/],
   [lines('a,put,x,1,5,6'), /if it has no header/],
   [events('add,1,1 | add,1,1 | contains,1,1'), /expected true or false/],
 ])('refuses log %#', (text, sentence) => {
@@ -287,14 +322,29 @@ test.each([
 
 test.each([
   [rows('incr,x,,1 | incr,x,,1'), 'is undecided if it is only an echo'],
+  [rows('put,x,1, | get,x,,Some(1) | del,x,, | get,x,,gone'), 'With --assume wrapped=inner: '],
+  [jepsen((at) => (at === 2 ? { expected: null } : {})), 'as a cas'],
   [events('put,1,1 | put,2,2 | get,,1'), 'had been written before'],
 ])('says only what is true %#', async (text, sentence) => {
   expect((await judge(text)).because).toContain(sentence);
 });
 
-test('warns about an initial state that it does not read', () => {
-  const { warnings } = decodeHistory(`{"initial":0,"ops":${objects({ op: 'get', value: 0 })}}`, 'f');
-  expect(warnings).toEqual([expect.stringContaining('ignored "initial"')]);
+test.each([
+  [`{"initial":5,"ops":${objects({ op: 'get', value: null })}}`, 'cas-register:5'],
+  [rows('get,x,,0 | put,x,a, | get,x,,a'), 'cas-register:null'],
+])('a named initial state decides %#', async (text, model) => {
+  expect((await judge(text)).valid).toBe('unknown');
+  expect((await judge(text, {}, { model })).valid).toBe(false);
+});
+
+test('the advised state of a used store has all its keys', async () => {
+  const text = lines(
+    '0 :invoke :read [1 nil] | 0 :ok :read [1 "a"] | 0 :invoke :cas [2 [nil "b"]] | 0 :fail :cas [2 [nil "b"]] | 0 :invoke :read [3 nil] | 0 :ok :read [3 "c"]',
+  );
+  const assumed = { 'failed-cas': 'compared' };
+  const model = 'cas-register:{"1":"a","2":"some value","3":"c"}';
+  expect((await judge(text, assumed)).because).toContain(model);
+  expect((await judge(text, assumed, { model })).valid).toBe(true);
 });
 
 test('a call and its answer keep their lines', () => {

@@ -23,6 +23,8 @@ export interface Doubt<Meaning extends string = string> {
   readonly mayHideViolations?: boolean;
   /** It is about what answers mean, so a message names all its meanings, also in place of another start state. */
   readonly isAboutAnswers?: boolean;
+  /** A model with an initial state settles it. */
+  readonly isAboutStart?: boolean;
   /** The field that Jepsen would ignore. The other meanings apply only on request. */
   readonly ignoredField?: string;
   /** For a part that is unread: a sentence about a meaning that another flag gives to it. */

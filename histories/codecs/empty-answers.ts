@@ -91,13 +91,14 @@ function unwrittenAnswers(history: readonly Op[]): Map<Json | undefined, Op> {
     const isWord = typeof seen === 'string' || seen === false || (typeof seen === 'number' && (seen <= 0 || hasTexts));
     if (isWord && !answers.has(seen) && !(op.f === 'get' && seen === '')) answers.set(seen, op);
   }
-  const appended = new Set<string>();
+  const [appended, asTexts] = [new Set<string>(), new Set<unknown>()];
   let isEmptied = false;
   for (const { type, f, value: fields } of history) {
     if (answers.size === 0) break;
     if (type !== 'invoke') continue;
     const { value, to = value } = objectOf(fields);
     answers.delete(to);
+    if (typeof to === 'string' && to !== '') asTexts.add(to === 'false' ? false : Number(to));
     if (f === 'append') appended.add(String(to));
     isEmptied ||= to === null || (f !== 'read' && READS.has(f));
   }
@@ -105,7 +106,9 @@ function unwrittenAnswers(history: readonly Op[]): Map<Json | undefined, Op> {
   // In an object that is never emptied, such a number is its start state.
   for (const word of answers.keys())
     if (
-      typeof word === 'string' ? lengths.some((length) => appended.has(word.slice(-length))) : !isEmptied && !hasTexts
+      typeof word === 'string'
+        ? lengths.some((length) => appended.has(word.slice(-length)))
+        : !isEmptied && !asTexts.has(word)
     )
       answers.delete(word);
   return answers;

@@ -9,7 +9,7 @@ import type { Edn, RawEvent } from './edn.ts';
 import { isClock, type OtherClock, otherClock } from './event-order.ts';
 import { jointKey, type PossibleKey } from './possible-keys.ts';
 import { SharedIds } from './shared-ids.ts';
-import { positionsOf } from './tables/columns.ts';
+import { isNameOf, positionsOf } from './tables/columns.ts';
 import type { Cell } from './tables/table.ts';
 import { isObservation, outcomeNamed, outcomeOfCode, truthOf, verbOf } from './tables/words.ts';
 import { dateText, parseTime, zoneGuard } from './times.ts';
@@ -28,6 +28,8 @@ interface Field {
   /** The positions and lines of the events that it contradicts. */
   readonly denials: Map<number, number>;
   readonly shared: SharedIds | undefined;
+  /** The first write that expects 0 or null. It is 0 if reads do so too, as in a struct with all fields. */
+  blankLine?: number;
 }
 
 interface Meanings {
@@ -38,10 +40,11 @@ interface Meanings {
 
 function contradicts({ type, f, value }: RawEvent, role: string, cell: Cell): boolean {
   if (role === 'from') return verbOf(f) === 'write' && cell !== 0;
-  if (type === 'fail' && role === 'status') return outcomeNamed(cell) === 'info';
+  if (type === 'fail' && /status|error/.test(role)) return (outcomeNamed(cell) ?? outcomeOfCode(cell)) === 'info';
   if (role === 'unknown') return (type === 'ok' || type === 'fail') && truthOf(cell) === true;
   if (type !== 'ok' || (role === 'result' && cell === value)) return false;
-  if (role === 'found') return cell === false && isObservation(f) && value != null && typeof value !== 'object';
+  const read = Array.isArray(value) ? value.at(-1) : value;
+  if (role === 'found') return truthOf(cell) === false && isObservation(f) && read != null && typeof read !== 'object';
   if (typeof cell === 'object') return role === 'error';
   const isSuccess = cell === (role !== 'error') || (outcomeNamed(cell) ?? outcomeOfCode(cell)) === 'ok';
   return /status|error|applied|result/.test(role) && !isSuccess;
@@ -54,16 +57,18 @@ export class OtherFields {
   #calls = 0;
   #hasTimes = false;
   #hasKeys = false;
+  #hasPairs = false;
 
   constructor(file: string) {
     this.#file = file;
   }
 
   add(event: RawEvent, others: ReadonlyMap<string, Edn> | undefined): void {
-    const { process, type, f, time, error } = event;
+    const { process, type, f, value, time, error } = event;
     if (process === 'nemesis') return;
     this.#hasTimes ||= time !== undefined;
     this.#hasKeys ||= event.key !== undefined;
+    this.#hasPairs ||= type === 'invoke' && f === 'read' && Array.isArray(value) && value[1] === null;
     if (others !== undefined) for (const [name, value] of others) this.#add(event, name, value);
     // Clients give such a reason for a read that found nothing.
     if (type === 'ok' && error !== undefined && !(isObservation(f) && /not.?found|no.?node|not.?exist/i.test(error)))
@@ -73,9 +78,13 @@ export class OtherFields {
   }
 
   #add(event: RawEvent, name: string, value: Edn): void {
-    const { process, type, line } = event;
-    if (value === null || value === '') return;
-    const { role, kind, values, ofCalls, denials, shared } = this.#fields.get(name) ?? this.#newField(name, line);
+    const { process, type, f, line } = event;
+    if ((value === null && !isNameOf('from', name)) || value === '') return;
+    const field = this.#fields.get(name) ?? this.#newField(name, line);
+    const { role, kind, values, ofCalls, denials, shared } = field;
+    if (role === 'from' && !value && isObservation(f)) field.blankLine = 0;
+    if (role === 'from' && !value && verbOf(f) === 'write') field.blankLine ??= line;
+    if (value === null) return;
     if (type === 'invoke') shared?.add(value, process, line);
     if (role !== undefined && contradicts(event, role, value as Cell)) denials.set(this.#events, line);
     if ((kind === 'harmless' && this.#hasTimes) || (typeof value === 'object' && !(value instanceof Date))) return;
@@ -94,7 +103,9 @@ export class OtherFields {
   }
 
   #mayBeKey({ role, kind, ofCalls, shared, denials }: Field): boolean {
-    return ofCalls.length === this.#calls && kind !== 'harmless' && role !== 'time' && !shared && denials.size === 0;
+    // Calls may leave out the default table of their key.
+    const least = (this.#hasKeys || this.#hasPairs) && !kind && !role ? 1 : this.#calls;
+    return ofCalls.length >= least && kind !== 'harmless' && role !== 'time' && !shared && denials.size === 0;
   }
 
   /** A field that differs between a call and its completion is no key. */
@@ -105,8 +116,8 @@ export class OtherFields {
     return fields.map(({ name, line, kind, ofCalls }) => ({
       name,
       line,
-      values: () => ofCalls,
-      isSecond: this.#hasKeys && !kind,
+      values: () => (ofCalls.length < this.#calls ? [...ofCalls, ''] : ofCalls),
+      isSecond: (this.#hasKeys || this.#hasPairs) && !kind,
     }));
   }
 
@@ -125,9 +136,13 @@ export class OtherFields {
       const { name, role, kind, denials, shared } = field;
       shared?.report(guesses);
       if (keyNames.includes(name)) return 'key';
-      const [line] = denials.values();
+      const [line = field.blankLine || undefined] = denials.values();
       if (line !== undefined && (role === 'from' || role === 'found')) {
-        const advice = `To judge that field, use --columns ${shellWord(`${role}=${name}`)}.`;
+        // Tables take a blank condition for none, and do not look into pairs.
+        const advice =
+          denials.size === 0 || this.#hasPairs
+            ? 'To judge that field, write such an operation as a cas, or as a read of null.'
+            : `To judge that field, use --columns ${shellWord(`${role}=${name}`)}.`;
         return guesses.choose({ ...unreadField(name, line), advice });
       }
       if (line !== undefined)
@@ -147,17 +162,23 @@ export class OtherFields {
     const [[time = likely], keys, failures, open] = [meant('time'), meant('key'), meant('failed'), meant('unknown')];
     if (time === undefined && keys.length + failures.length + open.length === 0) return {};
     const guardZone = zoneGuard(this.#file);
+    const calls = new Map<unknown, number>();
     let at = -1;
     const complete = (event: RawEvent): RawEvent => {
       if (event.process === 'nemesis') return event;
       at++;
       const [instant, date] = [parseTime(time?.values[at]), dateText(time?.values[at])];
       if (date !== undefined) guardZone(date, event.line);
-      const parts = keys.map(({ values }) => values[at]);
+      if (event.type === 'invoke') calls.set(event.process, at);
+      const parts = keys.map(({ values }) => values[at] ?? values[calls.get(event.process) ?? at] ?? '');
+      const pair = Array.isArray(event.value) && {
+        value: [jointKey([...parts, event.value[0]]), ...event.value.slice(1)],
+      };
+      const lacksKey = this.#hasKeys && event.key === undefined && event.type !== 'invoke';
       return {
         ...event,
         ...(instant !== undefined && { time: instant }),
-        ...(parts.length > 0 && !parts.includes(undefined) && { key: jointKey([...parts, event.key]) }),
+        ...(parts.length > 0 && !lacksKey && (this.#hasPairs ? pair : { key: jointKey([...parts, event.key]) })),
         ...(failures.some(({ denials }) => denials.has(at)) && { type: 'fail', error: event.error ?? 'failed' }),
         ...(open.some(({ denials }) => denials.has(at)) && { type: 'info' }),
       };

@@ -10,12 +10,13 @@ import { type Decoded, malformed } from './decoded.ts';
 import type { Recogniser } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
 import { kvDialect } from './dialects/registers.ts';
+import { type Doubt, unreadField } from './doubts.ts';
 import { type Edn, EventFields, endOfValue, type Form, toEdn, toJson, toRawEvent, withoutColon } from './edn.ts';
 import { ednMaps, MapFinder } from './edn-maps.ts';
 import { EventImporter } from './importer.ts';
 import { isOwnFormat, OpReader, parseEvent, SAMPLE_SIZE } from './jsonl.ts';
 import { incompleteLine, Lines, type PieceDecoder } from './pieces.ts';
-import type { Columns } from './tables/columns.ts';
+import { type Columns, positionsOf } from './tables/columns.ts';
 import { areRows, isJepsen, ObjectRows } from './tables/objects.ts';
 
 const EVENT = 'an event like {"process": 0, "type": "invoke", "f": "read", "value": null}';
@@ -118,6 +119,7 @@ class JsonEvents {
   readonly #columns: Columns | undefined;
   #first: (JsonForm & Form)[] = [];
   #reader: Reader | undefined;
+  readonly #doubts: Doubt[] = [];
 
   constructor(file: string, model: string | undefined, columns: Columns | undefined) {
     this.#columns = columns;
@@ -133,7 +135,15 @@ class JsonEvents {
 
   end(): Decoded {
     if (this.#reader === undefined && this.#first.length === 1) this.#unwrap();
-    return (this.#reader ?? this.#begin()).end();
+    const read = (this.#reader ?? this.#begin()).end();
+    return this.#doubts.length === 0 ? read : withDoubts(read, this.#doubts);
+  }
+
+  #doubtInitialState({ object, line }: JsonForm): void {
+    const advice = 'If it is the initial state, name it with --model NAME:STATE.';
+    for (const name in object)
+      if (/^init/i.test(name) && object[name] !== null)
+        this.#doubts.push({ ...unreadField(name, line), advice, isAboutStart: true });
   }
 
   /** Replaces an object such as {"history": [...]} by the events in it. */
@@ -141,8 +151,7 @@ class JsonEvents {
     const [only] = this.#first;
     const list = only && eventsField(only, this.#file);
     if (only === undefined || list === undefined) return;
-    for (const name of Object.keys(only.object).filter((one) => /^init/i.test(one)))
-      this.warnings.push(`${this.#file}: ignored ${excerptOf(name)}; name an initial state with --model NAME:STATE`);
+    this.#doubtInitialState(only);
     const { text } = only;
     const at = text.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
     const from = text.indexOf('[', at + JSON.stringify(list).length);
@@ -154,6 +163,15 @@ class JsonEvents {
   }
 
   #begin(): Reader {
+    const [head, ...rest] = this.#first;
+    const names = Object.keys(head?.object ?? {});
+    const isApart =
+      names.length > 0 && rest.length > 0 && !rest.some(({ object }) => names.some((one) => one in object));
+    if (head && isApart && Object.keys(positionsOf(names)).length === 0) {
+      this.warnings.push(`${this.#file}:${head.line}: ignored the header ${excerptOf(head.object)}`);
+      this.#doubtInitialState(head);
+      this.#first = rest;
+    }
     const reader = this.#readerOf(this.#first.map(({ object }) => object));
     for (const form of this.#first.splice(0)) reader.add(form);
     this.#reader = reader;
@@ -173,6 +191,12 @@ class JsonEvents {
     return { add: (form) => addEvent(importer, form, file), end: () => importer.end() };
   }
 }
+
+const withDoubts = (read: Decoded, doubts: readonly Doubt[]): Decoded => ({
+  ...read,
+  doubts: [...doubts, ...(read.doubts ?? [])],
+  reread: (assumed) => withDoubts(read.reread?.(assumed) ?? read, doubts),
+});
 
 /** Returns the name of the field that contains the events. Undefined if the object is an event itself. */
 function eventsField({ object, line }: JsonForm, file: string): string | undefined {

@@ -56,7 +56,8 @@ async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): P
   const read = async (assumed: Assumptions, isShown: IsShown = () => true): Promise<Reading> => {
     const reading = assumed === chosen.assumed ? chosen : readingOf(file, assumed);
     const open = (reading.doubts ?? []).filter(
-      ({ name, ignoredField }) => (assumed[name] ?? ignoredField) === undefined,
+      ({ name, ignoredField, isAboutStart }) =>
+        (assumed[name] ?? ignoredField) === undefined && !(isAboutStart && file.model?.includes(':')),
     );
     const unused = Object.keys(file.assumed ?? {}).filter((name) => !reading.doubts?.some((one) => one.name === name));
     const judged = await judge(isShown(open) ? reading : { ...reading, judging: { ...file.judging, explain: false } });
@@ -141,14 +142,18 @@ async function agreed(
     .filter(({ evidence, isExcuse }) => evidence === undefined && !(isExcuse && valid === true))
     .sort((a, b) => Number(a.isStrictestFirst ?? false) - Number(b.isStrictestFirst ?? false));
   let { assumed, judged: shown } = first;
+  // A disagreement that needs two flags is named only if none needs one.
+  let nested: Judgement | undefined;
   for (const doubt of doubts) {
     if (valid === true && doubt.isStrictestFirst) break;
     for (const meaning of Object.keys(doubt.meanings).slice(1)) {
       const other = await read({ ...assumed, [doubt.name]: meaning });
       if (other === undefined) continue;
       if (other.judged.valid !== valid) return withDisagreement(first.judged, other.judged, doubt, meaning);
+      if (nested !== undefined) continue;
       const judged = await agreed(other, read);
-      if (judged.valid !== valid) return judged;
+      if (judged.valid !== valid)
+        nested = { ...judged, because: printable(`With ${flagOf(doubt, meaning)}: ${judged.because}`) };
       // A violation that needs no strict meaning holds for the strict ones too.
       // A later violation does not blame an answer that the other reading explains.
       const isLater = doubt.isAboutAnswers && blockedOf(judged) > blockedOf(shown);
@@ -157,7 +162,7 @@ async function agreed(
     }
     assumed = { ...assumed, [doubt.name]: defaultOf(doubt) };
   }
-  return shown;
+  return nested ?? shown;
 }
 
 /** Two readings with the same verdict may differ at other isolation levels. */

@@ -32,7 +32,10 @@ export function columnsAdvice(text: string): string {
   const roles = (rows[0] ?? []).map((cell) => (sideNamed(cell) === 'call' ? 'event' : verbOf(cell) ? 'op' : 'client'));
   if (!roles.includes('op'))
     return 'if it has a row for each operation, name its columns, as in --columns op=NAME,value=NAME,start=NAME,end=NAME';
-  const hasKeys = rows.some((row) => row.length === 5) && rows.every((row) => !row.some(isObservation) || row[3]);
+  const keys = rows.flatMap((row) => (sideNamed(row[roles.indexOf('event')]) === 'call' && row[3]) || []);
+  const hasKeys =
+    rows.some((row) => row.length === 5) &&
+    rows.every((row) => !row.some(isObservation) || keys.includes(row[3] ?? ''));
   const ofLog = [...roles.slice(0, 3), ...(hasKeys ? ['key'] : []), 'value'];
   if (new Set(roles.slice(0, 3)).size === 3 && rows.every((row) => row.length <= ofLog.length))
     return `if these are its columns, use --columns ${ofLog}`;

@@ -6,7 +6,7 @@ import { canonical } from '../../values.ts';
 import { unreadField } from '../doubts.ts';
 import { type Cells, isEmpty, isZero } from './cells.ts';
 import { type Cell, type Column, cellOf } from './table.ts';
-import { answerNamed, outcomeNamed, truthOf } from './words.ts';
+import { answerNamed, outcomeNamed, truthOf, verbOf } from './words.ts';
 
 const [PREVIOUS, NEW, IGNORED] = [
   'it is the value before the change',
@@ -79,16 +79,24 @@ export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean
   const namedValue = (row: number) =>
     hasOneColumn && /crement/i.test(String(op?.at(row))) ? answerNamed(op?.at(row)) : undefined;
   const first = find((row) => !isZero(value?.at(row)) && !namedValue(row));
+  const isSigned = find((row) => /decr/.test(verbOf(op?.at(row)) ?? '') && Number(value?.at(row)) < 0) !== undefined;
   // Without a column for results, the value of a read is its answer. So may be that of an increment.
   const meanings = {
-    amount: 'it is the amount',
+    ...(!isSigned && { amount: 'it is the amount' }),
     new: NEW,
     ...(find((row) => value?.at(row) === 0) !== undefined && { previous: PREVIOUS }),
   };
   const ofValues =
     value && first !== undefined && hasOneColumn
-      ? cells.guesses.choose<string>({ ...doubtAbout(cells, value, first), meanings, isExcuse: true })
+      ? cells.guesses.choose<string>({
+          ...doubtAbout(cells, value, first),
+          meanings,
+          isExcuse: true,
+          isUnread: isSigned,
+        })
       : 'amount';
+  const differs = (row: number) => typeof result?.at(row) === 'number' && result.at(row) !== value?.at(row);
+  const mayEcho = result?.name === value?.name && find(differs) === undefined;
   let counts = 0;
   const isExcuse = find((row) => !isZero(result?.at(row)) && ++counts === MANY_COUNTS) !== undefined;
   return (row: number, sign: number, isAnswered: boolean): { readonly delta: number; readonly count?: number } => {
@@ -101,15 +109,19 @@ export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean
     if (sign < 0 && amount < 0) throw cells.expected('an amount from 0 (write a signed change as incr)', amount, row);
     const [delta, answer] = [sign * amount, countIn(cells.datum(column?.at(row)))];
     if (!isAnswered || column === undefined || typeof answer !== 'number') return { delta };
+    const named = answerNamed(op?.at(row));
+    const all = { new: NEW, previous: PREVIOUS, ignored: IGNORED };
     const meaning =
       column === value
         ? ofValue
-        : (answerNamed(op?.at(row)) ??
-          cells.guesses.choose({
+        : ((mayEcho ? undefined : named) ??
+          cells.guesses.choose<string>({
             ...doubtAbout(cells, column, row),
-            meanings: { new: NEW, previous: PREVIOUS, ignored: IGNORED },
-            isExcuse,
+            meanings: named ? { [named]: all[named], ignored: IGNORED } : all,
+            isExcuse: isExcuse || named !== undefined,
           }));
-    return meaning === 'ignored' ? { delta } : { delta, count: meaning === 'new' ? answer : answer + delta };
+    return meaning === 'ignored'
+      ? { delta }
+      : { delta, count: ((mayEcho && named) || meaning) === 'new' ? answer : answer + delta };
   };
 }

@@ -89,6 +89,7 @@ export function isKeyOfRead(cells: Cells, row: number): boolean {
 function argumentOf(cells: Cells, f: string, row: number): Edn {
   const { value, from, to, found, version, 'read-version': readVersion } = cells.of;
   const given = valueIn(cells, value, row);
+  if (truthOf(found?.at(row)) === false && isKeyOfRead(cells, row)) cells.unread(found, row);
   for (const column of [found, version, readVersion]) cells.unused(column, row);
   if (f === 'transfer' && from !== undefined && to !== undefined && !(given instanceof Map)) {
     const amount = cells.fields.get('amount') ?? value;

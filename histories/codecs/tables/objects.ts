@@ -58,6 +58,7 @@ function cellFinder(sample: readonly JsonObject[], event?: string): EachCell {
   const interval = hasStart ? undefined : names.find(isInterval);
   // Beside it, `invocation` and `response` name the two events, and are no result.
   const labels = interval && !lacks('start') ? names.filter((name) => hasRole(name, 'start', 'end')) : [];
+  const status = labels.find((name) => lacks('status') && sample.some((one) => outcomeNamed(one[name])));
   return (object, onCell) => {
     for (const name in object) {
       const cell = object[name];
@@ -65,7 +66,7 @@ function cellFinder(sample: readonly JsonObject[], event?: string): EachCell {
       const side = isReturned ? 'output' : (sides.get(name) ?? (/^(?:in|out)put$/i.test(name) && name));
       if (name === interval)
         for (const [at, time] of (timesIn(cell) ?? [cell]).entries()) onCell(at ? 'end' : 'start', time);
-      else if (labels.includes(name)) onCell(`${name}.name`, cell);
+      else if (labels.includes(name)) onCell(name === status ? 'status' : `${name}.name`, cell);
       else if (hasLists && name === 'args' && Array.isArray(cell)) {
         const values = cell.slice(Number(hasKeys));
         if (hasKeys) onCell('input.key', cell[0]);
