@@ -228,6 +228,9 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ['negative counts', lines('op,value,start,end | decr,-1,1,2 | decr,-2,3,4'), true, { 'field.value': 'new' }],
   ['a header', `{"model":"register"}\n${jepsen(() => ({}))}`, false],
   ['a header with a state', `{"init":1}\n${jepsen(() => ({}))}`, 'field.init'],
+  ['a header with an empty state', `{"init":{}}\n${jepsen(() => ({}))}`, false],
+  ['a header with a model and its state', `{"model":"cas-register:5"}\n${jepsen(() => ({}))}`, 'field.model'],
+  ['a flag on one call', jepsen((at) => ({ key: 'k', ...(at === 2 && { lwt: true }) })), false],
   ['a write that expects 0', jepsen((at) => (at === 2 ? { expected: 0 } : {})), 'field.expected'],
   ['a write that expects null', jepsen((at) => (at === 2 ? { expected: null } : {})), 'field.expected'],
   ['a struct with all fields', jepsen(() => ({ expected: 0 })), false],
@@ -321,6 +324,7 @@ test.each([
 });
 
 test.each([
+  [lines('op,value,start,end | decr,-1,1,2 | decr,-1,3,4 | get,-2,5,6'), 'signed amount'],
   [rows('incr,x,,1 | incr,x,,1'), 'is undecided if it is only an echo'],
   [rows('put,x,1, | get,x,,Some(1) | del,x,, | get,x,,gone'), 'With --assume wrapped=inner: '],
   [jepsen((at) => (at === 2 ? { expected: null } : {})), 'as a cas'],

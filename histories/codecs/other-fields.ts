@@ -103,8 +103,9 @@ export class OtherFields {
   }
 
   #mayBeKey({ role, kind, ofCalls, shared, denials }: Field): boolean {
-    // Calls may leave out the default table of their key.
-    const least = (this.#hasKeys || this.#hasPairs) && !kind && !role ? 1 : this.#calls;
+    // Calls may leave out the default table of their key. A flag such as `:quorum true` names no table.
+    const least =
+      (this.#hasKeys || this.#hasPairs) && !kind && !role && typeof ofCalls[0] !== 'boolean' ? 1 : this.#calls;
     return ofCalls.length >= least && kind !== 'harmless' && role !== 'time' && !shared && denials.size === 0;
   }
 

@@ -141,9 +141,13 @@ class JsonEvents {
 
   #doubtInitialState({ object, line }: JsonForm): void {
     const advice = 'If it is the initial state, name it with --model NAME:STATE.';
-    for (const name in object)
-      if (/^init/i.test(name) && object[name] !== null)
-        this.#doubts.push({ ...unreadField(name, line), advice, isAboutStart: true });
+    for (const [name, value] of Object.entries(object)) {
+      const isState =
+        /^(?:init|state$|default$)/i.test(name) ||
+        (name === 'model' && typeof value === 'string' && value.includes(':'));
+      if (!isState || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)) continue;
+      this.#doubts.push({ ...unreadField(name, line), advice, isAboutStart: true });
+    }
   }
 
   /** Replaces an object such as {"history": [...]} by the events in it. */

@@ -93,6 +93,7 @@ export function incrementsOf(cells: Cells, isIncrement: (row: number) => boolean
           meanings,
           isExcuse: true,
           isUnread: isSigned,
+          ...(isSigned && { advice: 'If it is a signed amount, write the operation as incr.' }),
         })
       : 'amount';
   const differs = (row: number) => typeof result?.at(row) === 'number' && result.at(row) !== value?.at(row);
