@@ -52,7 +52,9 @@ export function filesWith(folder: string, text: string): readonly string[] {
       const content = readFileSync(path, 'latin1');
       const blocks = path.endsWith('.html') ? (content.match(/(?<=>)[\w+/=]{100,}(?=<)/g) ?? []) : [];
       const packed = blocks.map((block) => unpacked(Buffer.from(block, 'base64')));
-      return [content, ...packed].some((one) => one.includes(text));
+      // A short text occurs in Base64 by chance, so a block counts only with what it encodes.
+      const plain = blocks.reduce((rest, block) => rest.replace(block, ''), content);
+      return [plain, ...packed].some((one) => one.includes(text));
     });
 }
 
