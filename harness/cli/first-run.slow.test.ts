@@ -51,6 +51,7 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
     ['refuse', '/', BRIEF, HOLDS, 'unknown'],
     ['signup', '/login', BRIEF, STORED, true],
     ['refuse', '/login', `${BRIEF} --fail-fast`, STORED, 'unknown'],
+    ['note', '/login', BRIEF, HOLDS, 'unknown'],
     ['refuse', '/wallets/7', '--episodes 5', STORED, 'unknown'],
     ['signup', '/error', '--episodes 5', 'select from {{it}}', false],
   ])('%s that leads to %s, with %s and the rule %s, is %s', inGate(2), async (route, PAGE, flags, never, valid) => {

@@ -7,11 +7,13 @@
 import { outOfRange } from '../../checkers/out-of-range.ts';
 import { callsIn } from '../../histories/outside-calls.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
+import { type Json, stringifyJson } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
-import { Changes, Unreadable } from '../episodes/serial/changes.ts';
+import { type Change, Changes, Unreadable } from '../episodes/serial/changes.ts';
 import { Waiter } from '../episodes/stage.ts';
+import { placeholdersIn } from '../placeholders/placeholders.ts';
 import { Inputs } from '../workloads/api/inputs.ts';
-import { isRefusal, Ledger } from '../workloads/api/ledger.ts';
+import { isRefusal, Ledger, placeholderValue } from '../workloads/api/ledger.ts';
 import { kindOfPage, onlyPages, PAGE_PROBE, type PageDoubt } from '../workloads/api/pages.ts';
 import { drawnOf, type RequestShape, shapesOf, usedBy, usesOf } from '../workloads/api/shapes.ts';
 import type { RunContext } from './phases.ts';
@@ -47,6 +49,21 @@ const isOfObject = (page: string): boolean => pathIn(page).includes('*');
 function leadsToContent({ definition }: RequestShape, page: string): boolean {
   const [, path] = /^(?:GET|HEAD) (.*)/.exec(definition.request) ?? [];
   return path !== undefined && (isOfObject(page) || pathIn(kindOfPage(path)) === pathIn(page));
+}
+
+const textsIn = (value: Json | undefined): readonly string[] =>
+  typeof value === 'object' || value === undefined ? Object.values(value ?? {}).flatMap(textsIn) : [String(value)];
+
+/** A shorter value, such as the id 7, is a part of many texts. */
+const DISTINCT_LENGTH = 5;
+
+/** A refusal may store an anonymous session. So a new row or key counts only with one of the request's values, if it has any. */
+function isAbout({ name, before, after }: Change, values: readonly string[]): boolean {
+  if (before !== undefined || values.length === 0) return true;
+  const texts = [name, ...name.split(/\W/), ...textsIn(after)];
+  return values.some((value) =>
+    texts.some((text) => (value.length < DISTINCT_LENGTH ? text === value : text.includes(value))),
+  );
 }
 
 class Probe {
@@ -93,18 +110,23 @@ class Probe {
     }
     await this.#changedAfter(waitMs);
     const byThemselves = await this.#changedAfter(waitMs);
-    if ((await this.#send(shape, chain)) === undefined) {
+    const answer = this.#ledger.answerTo((await this.#send(shape, chain)) ?? -1);
+    if (answer === undefined) {
       // The target can tell the refusals of this request, and they are not this page.
       return this.#context.recorder.history.some((op) => op.f === shape.name && isRefusal(op)) || undefined;
     }
-    return (await this.#changedAfter(waitMs)).some((place) => !byThemselves.includes(place));
+    const { request, body = null } = shape.definition;
+    const values = placeholdersIn(`${request} ${stringifyJson(body)}`).flatMap((name) =>
+      textsIn(placeholderValue(answer, name)),
+    );
+    return (await this.#changedAfter(waitMs, values)).some((place) => !byThemselves.includes(place));
   }
 
   /** The tables, keys and stand-ins with a change since the last look. */
-  async #changedAfter(waitMs: number): Promise<readonly string[]> {
+  async #changedAfter(waitMs: number, values: readonly string[] = []): Promise<readonly string[]> {
     const { clock, recorder } = this.#context;
     await new Waiter(clock).sleep(waitMs);
-    const changes = await this.#changes.look();
+    const changes = (await this.#changes.look()).filter((change) => isAbout(change, values));
     const calls = callsIn(recorder.history.slice(this.#read));
     this.#read = recorder.history.length;
     return [...changes.map(({ kind, name }) => `${kind} ${name}`), ...calls.map(({ name }) => `call ${name}`)];

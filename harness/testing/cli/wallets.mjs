@@ -11,6 +11,7 @@ const pay = (id) => one('insert into payments (wallet) values ($1)', id);
 const routes = {
   open: () => one('insert into wallets default values returning id'),
   refuse: () => PAGE,
+  note: () => pay(null).then(() => PAGE),
   signup: (id) => pay(id).then(() => PAGE),
   async pay(id) {
     if (!(await one('select from payments where wallet = $1', id))) await pay(id);

@@ -51,7 +51,9 @@ function pageWithoutEffect(history: readonly Op[]): string | undefined {
   const doubt = history.findLast(isProbeEvent)?.value as PageDoubt | null | undefined;
   if (!doubt) return undefined;
   const { request, page, wasWatched } = doubt;
-  const seen = wasWatched ? 'wrote nothing when it was sent alone' : 'no database showed whether it had an effect';
+  const seen = wasWatched
+    ? 'wrote nothing of its own when it was sent alone'
+    : 'no database showed whether it had an effect';
   return printable(
     `The request ${request} always led to the page ${page}, and ${seen}, so that page may be a refusal. If it needs the cookie of a login, name that under after. If the page is a success, write ok: { page: '${page}' }.`,
   );
