@@ -30,10 +30,12 @@ export function withEmptyAnswers(read: Decoded, guesses: Guesses): Decoded {
     `empty:${String(one)
       .trim()
       .replace(/[,=\p{C}]/gu, '_')}`;
-  const given = guesses.given('taken') ?? '';
+  // If the flag for the usual words fits no answer, it has not said what this one means.
+  const name = guesses.given('taken') === 'empty' && usual.length === 0 ? 'unwritten' : 'taken';
+  const given = guesses.given(name) ?? '';
   const empty = /^empty(?::|$)/.test(given) ? given : usual.length > 0 ? 'empty' : meaningOf(word);
   const meaning = guesses.choose<string>({
-    name: 'taken',
+    name,
     subject: `the answer ${excerptOf(word)} to the ${first.f} on line ${decoded.lineOf?.(first.index)}`,
     meanings: { value: 'that is a value', [empty]: 'it means that nothing was there' },
     isExcuse: true,

@@ -133,6 +133,7 @@ const AMBIGUOUS: readonly Row[] = [
     "in Jepsen's events, a field that may be the key or a part of it, or one such as `success` or `timed_out` that contradicts the outcome",
     '`ignored`, `key`, `failed`, `unknown`',
   ],
+  ['unwritten', 'an answer that nobody wrote, if `taken=empty` fits no answer', '`value`, `empty:WORD`'],
   ['wrapped', 'an answer such as `"5"`, `Some(5)` or `ok:5`, where 5 was written', '`whole`, `inner`'],
   ['drain-order', 'a drain of several values, while no other operation begins or ends', '`any`, `dequeued`'],
   [
