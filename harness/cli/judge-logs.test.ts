@@ -221,7 +221,12 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ],
   ['a write with a condition', jepsen((at) => (at === 2 ? { expected: 7 } : {})), 'field.expected'],
   ['one key in two tables', jepsen((at) => ({ key: 'k', table: at === 2 || at === 3 ? 'b' : 'a' })), 'field.table'],
-  ['an unusual word with the flag for usual ones', rows('enq,,a, | deq,,,a | deq,,,ghost'), 'unwritten', { taken: 'empty' }],
+  [
+    'an unusual word with the flag for usual ones',
+    rows('enq,,a, | deq,,,a | deq,,,ghost'),
+    'unwritten',
+    { taken: 'empty' },
+  ],
   ['0 from a queue that says -1', rows('deq,,,-1 | enq,,5, | deq,,,5 | deq,,,0'), false, { taken: 'empty' }],
   ['counts that equal their amounts', events('addAndGet,1,1 | addAndGet,1,1 | get,,2'), 'field.value'],
   ['echoed amounts', events('getAndAdd,5,5 | get,,5'), true, { 'field.value': 'ignored' }],
