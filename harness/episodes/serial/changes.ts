@@ -15,6 +15,8 @@ export interface Change {
   readonly after?: Json | undefined;
   /** The key has a lifetime. */
   readonly expires?: boolean;
+  /** The key is gone before the end of its lifetime. */
+  readonly isDeleted?: boolean;
   /** HTTP defines the method of the call to have no effect. */
   readonly isSafe?: boolean;
 }
@@ -183,8 +185,8 @@ function changesOf({ name, key, rows }: Table, now: ReadonlyMap<string, Json>): 
 }
 
 /**
- * Returns the keys of all databases of the server in buckets, as JSON. Of a bucket whose digest is still that in ARGV, it
- * returns nothing.
+ * Returns the time in seconds, and the keys of all databases of the server in buckets, as JSON. Of a bucket whose digest is
+ * still that in ARGV, it returns nothing.
  */
 const BUCKETS = 128;
 const READ_KEYS = `
@@ -211,17 +213,17 @@ for at, bucket in ipairs(buckets) do
       redis.call('select', db)
       local kind = redis.call('type', key).ok
       local reader = readers[kind] or { 'exists' }
-      keys[#keys + 1] = { line, key, kind, redis.call('pttl', key), redis.call(reader[1], key, unpack(reader, 2)) }
+      keys[#keys + 1] = { line, key, kind, redis.call('expiretime', key), redis.call(reader[1], key, unpack(reader, 2)) }
     end
     changed[#changed + 1] = { at - 1, digest, keys }
   end
 end
-return changed`;
+return { tonumber(redis.call('time')[1]), changed }`;
 
 const DIGEST_LENGTH = 40;
 
-/** `line` has the database, the key, and the digest of its value. */
-type Key = readonly [line: string, name: string, type: string, lifetimeMs: number, value: Json];
+/** `line` has the database, the key, and the digest of its value. `endSeconds` is negative for a key without a lifetime. */
+type Key = readonly [line: string, name: string, type: string, endSeconds: number, value: Json];
 
 class RedisCopy implements Copy {
   readonly #inspector: Inspector;
@@ -239,20 +241,25 @@ class RedisCopy implements Copy {
 
   async changes(): Promise<readonly Change[]> {
     const words = ['eval_ro', READ_KEYS, 0, ...this.#buckets.map(({ digest }) => digest)];
-    const changed = await ask<readonly [number, string, readonly Key[]][]>(this.#inspector, {
-      kind: 'redis',
-      database: this.#database,
-      words,
-    });
+    const [nowSeconds, changed] = await ask<readonly [number, readonly [number, string, readonly Key[]][]]>(
+      this.#inspector,
+      {
+        kind: 'redis',
+        database: this.#database,
+        words,
+      },
+    );
     return changed.flatMap(([at, digest, found]) => {
       const old = this.#buckets[at]?.keys ?? new Map<string, Key>();
       const keys = new Map(found.map((key) => [key[0].slice(0, -DIGEST_LENGTH), key]));
       this.#buckets[at] = { digest, keys };
-      return [...new Map([...old, ...keys])].flatMap(([id, [, name, , lifetimeMs]]): Change[] => {
+      return [...new Map([...old, ...keys])].flatMap(([id, [, name, , endSeconds]]): Change[] => {
         const [before, after] = [old.get(id), keys.get(id)];
         if (before?.[0] === after?.[0]) return [];
         const values = { before: before && contentOf(before), after: after && contentOf(after) };
-        return [{ kind: 'key', name, expires: lifetimeMs >= 0, ...values }];
+        // Redis rounds the end to the nearest second.
+        const isDeleted = after === undefined && endSeconds > nowSeconds + 1;
+        return [{ kind: 'key', name, expires: endSeconds >= 0, isDeleted, ...values }];
       });
     });
   }

@@ -163,7 +163,7 @@ export class Comparison {
     }
     note(this.#background, 'changes without a request');
     note(
-      [...this.#player.outcomes.expiring].map((key) => `whether ${key} exists`),
+      [...this.#player.outcomes.expiring].map((key) => `whether ${key} is lost`),
       'has a lifetime',
     );
     note(this.#player.changes.tooLarge, 'too large');

@@ -150,6 +150,14 @@ test('a cache may be empty or filled twice, but not stale', () => {
   expect(differences(answering(miss, hit), answering(miss, miss), { steps: '0 read a, 1 read a' })).toEqual([]);
 });
 
+test('a key with a lifetime may be lost or expire, but not survive its deletion', () => {
+  const gone = (isDeleted: boolean) =>
+    changing((n) => [{ kind: 'key', name: `session:${n}`, before: 'ann', expires: true, isDeleted }]);
+  expect(differences(gone(true), () => ({}))).toEqual(['removed keys of session:*']);
+  expect(differences(gone(false), () => ({}))).toEqual([]);
+  expect(differences(() => ({}), gone(true))).toEqual([]);
+});
+
 test('a write may answer with what its rival wrote, but two cannot both be the first', () => {
   const counts = (...all: readonly number[]) => answering(...all.map((items): Said => [200, { items }]));
   const steps = '0 add a, 1 add a, 0 read a, 1 read a';

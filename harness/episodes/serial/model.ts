@@ -262,6 +262,12 @@ export class SerialModel {
       if (!this.compares(id, fact) || isEqualAt(fact.path, values.raced, values.serial)) return [];
       // Values that are no longer equal show in their own fact.
       if (fact.about === 'duplicate' && values.raced === undefined) return [];
+      // A cache may lose any key. But a key that each order deletes must not survive, as a session after its logout.
+      if (fact.expires && fact.about === 'removed') {
+        const removedIn = ({ facts }: Outcome): number => Number(facts.get(id)?.text ?? 0);
+        const survives = others.every((other) => removedIn(other) > removedIn(raced));
+        return survives ? [{ id, fact, mayBeRenewed: false, ...values }] : [];
+      }
       // When an entry expires is a matter of chance.
       const known = fact.expires ? others.flatMap(({ facts }) => facts.get(id)?.text ?? []) : undefined;
       if (known && (values.raced === undefined || known.includes(values.raced))) return [];

@@ -88,7 +88,7 @@ export class Outcomes {
       const name = this.#nameOf(change, reader);
       if (change.expires) this.expiring.add(name);
       // It may have expired.
-      if (change.expires && change.after === undefined) continue;
+      if (change.expires && change.after === undefined && !change.isDeleted) continue;
       things.set(name, [...(things.get(name) ?? []), change]);
     }
     const facts = [...things].flatMap(([name, own]) => factsOf(name, own, reader));

@@ -15,6 +15,20 @@ const top = async ({ sql, id }) => sql('update wallets set balance = balance + 1
 const debit = (sql, id) =>
   sql('update wallets set balance = balance - 60 where id = $1 and balance >= 60 returning true', id);
 
+/** `visit` renews the session with these options of SET. */
+const sessions = (...options) => ({
+  async open(tools) {
+    const { id } = await open(tools);
+    await tools.redis('set', `spent:${id}`, 'ann', 'ex', 3600);
+    return { id };
+  },
+  async visit({ redis, id }) {
+    const user = await redis('get', `spent:${id}`);
+    return user ? void (await redis('set', `spent:${id}`, user, 'ex', 3600, ...options)) : [409];
+  },
+  leave: async ({ redis, id }) => void (await redis('del', `spent:${id}`)),
+});
+
 /** Right only under a lock, or at serializable. */
 async function spend(sql, id) {
   const balance = await balanceOf(sql, id);
@@ -196,6 +210,7 @@ const FAULTY = {
     },
     { hasRedis },
   ),
+  'a session that survives its logout': backend(['data'], sessions(), { hasRedis }),
   'a lost count of refusals': backend(['data'], {
     async guess({ sql, id }) {
       await sql(
@@ -373,6 +388,7 @@ const CORRECT = {
     },
     { hasRedis },
   ),
+  'a session that is renewed only if it exists': correct(sessions('xx'), { hasRedis }),
   'an outbox': correct(
     {
       pay: ({ transaction, id }) =>
