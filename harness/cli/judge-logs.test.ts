@@ -238,6 +238,21 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ['a flag on one call', jepsen((at) => ({ key: 'k', ...(at === 2 && { lwt: true }) })), false],
   ['a write that expects 0', jepsen((at) => (at === 2 ? { expected: 0 } : {})), 'field.expected'],
   ['a write that expects null', jepsen((at) => (at === 2 ? { expected: null } : {})), 'field.expected'],
+  [
+    'a row that expects null',
+    objects({ op: 'put', value: 1 }, { op: 'put', value: 2, expected: null }, { op: 'get', value: 2 }),
+    'field.expected',
+  ],
+  [
+    'a row that expects 0',
+    lines('op,value,expected,start,end | put,1,,1,2 | put,2,0,3,4 | get,2,,5,6'),
+    'field.expected',
+  ],
+  [
+    'rows with all fields',
+    objects({ op: 'put', value: 2, expected: null }, { op: 'get', value: 2, expected: null }),
+    true,
+  ],
   ['a struct with all fields', jepsen(() => ({ expected: 0 })), false],
   ['a default table', jepsen((at) => ({ key: 'k', ...(at === 2 && { table: 'b' }) })), 'field.table'],
   [
