@@ -24,6 +24,7 @@ test.each([
   [1, 'entries committed', '1 entry committed'],
   [1, 'messages dropped', '1 message dropped'],
   [1, 'loss', '1 loss'],
+  [1, 'message events', '1 message event'],
 ])('%d %s: %s', (n, plural, text) => expect(count(n, plural)).toBe(text));
 
 test.each([

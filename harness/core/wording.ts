@@ -16,10 +16,9 @@ export function count(n: number, plural: string): string {
   return `${number(n)} ${n === 1 ? singular(plural) : plural}`;
 }
 
-/** The singular of the first word: `messages dropped` becomes `message dropped`. */
+/** The singular of the first word in the plural: `messages dropped` becomes `message dropped`. */
 function singular(plural: string): string {
-  const [noun = '', ...rest] = plural.split(' ');
-  return [noun.replace(/ies$/, 'y').replace(/(?<!s)s$/, ''), ...rest].join(' ');
+  return plural.replace(/(?:ies|(?<!s)s)(?= |$)/, (ending) => (ending === 'ies' ? 'y' : ''));
 }
 
 /** `n1`, `n1 and n2`, `n1, n2 and n3`. */

@@ -70,7 +70,7 @@ function faultText(name: string, faults: InjectedFaults, mark: (text: string) =>
 
 function powerText(faults: InjectedFaults, mark: (text: string) => string): string {
   const { powerFailures, powerFailuresWithLoss, writesLost } = faults;
-  const failures = powerFailures === 1 ? '1 power failure' : count(powerFailures, 'power failures');
+  const failures = count(powerFailures, 'power failures');
   if (powerFailuresWithLoss === 0) return `${failures}, ${mark('no write lost')}`;
   const some = powerFailuresWithLoss < powerFailures ? ` in ${number(powerFailuresWithLoss)} of them` : '';
   return `${failures}, ${count(writesLost, 'writes lost')}${some}`;

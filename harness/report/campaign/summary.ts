@@ -161,13 +161,14 @@ function mixText(ways: readonly (readonly [string, Totals['ways'][string]])[]): 
 }
 
 function timeText({ virtualMs, elapsedMs, cpuMs, runs, targets }: Totals): string {
-  const perSecond = `${(elapsedMs === 0 ? 0 : runs / (elapsedMs / 1000)).toFixed(1)} runs a second`;
+  const rate = elapsedMs === 0 ? 0 : runs / (elapsedMs / 1000);
+  const pace = rate < 1 ? `${(60 * rate).toFixed(1)} runs a minute` : `${rate.toFixed(1)} runs a second`;
   const time = `${duration(virtualMs)} of cluster time in ${duration(elapsedMs)}`;
   // Without simulated runs there is no speed to report.
-  if (cpuMs === 0) return `${time}: ${perSecond}`;
+  if (cpuMs === 0) return `${time}: ${pace}`;
   const simulatedMs = Object.values(targets).reduce((sum, target) => sum + target.virtualMs, 0);
   const fast = `${speed(virtualMs, elapsedMs)} real time, ${speed(simulatedMs, cpuMs)} on each core`;
-  return `${time}: ${fast}, ${perSecond}`;
+  return `${time}: ${fast}, ${pace}`;
 }
 
 const MAX_LISTED = 8;
