@@ -55,6 +55,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
   for (const [release, code] of [
     ['0.2.0', old],
     ['0.3.0', later],
+    ['0.4.0', later],
   ] as const) {
     if (notes !== undefined) {
       test(
