@@ -75,7 +75,7 @@ test('splits a command at its spaces, but not inside placeholders, and keeps a l
 });
 
 test('the documentation lists exactly the placeholders of a node', () => {
-  const document = readFileSync(new URL('../../docs/describe-a-system.md', import.meta.url), 'utf8');
+  const document = readFileSync(new URL('../../docs/reference/systems.md', import.meta.url), 'utf8');
   const documented = [...document.matchAll(/^\| `\{\{(\w+)\}\}` \|/gm)].map(([, name]) => name);
   const known = new NodePlaceholders({ ports: 80 }, '').names.filter((name) => !name.includes('.'));
   expect(documented.toSorted()).toEqual(known.toSorted());

@@ -1,5 +1,6 @@
 /** Compares the documents with the code: examples compile, and transcripts are current. */
 import { describe, expect, test } from 'vitest';
+import { ONLY_IN_FULL_RUN } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { repository } from '../tidy/source.ts';
 import { compileExamples } from './compile.ts';
@@ -33,10 +34,24 @@ testGeneratedParts([
   ['README.md', ['Stale read', '<- impossible']],
   ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
   ['docs/zones.md', ['Zone p50']],
-  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read', 'open: (', 'sqlClient(pg)']],
+  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
+  ['docs/write-a-client.md', ['open: (', 'VALID  all']],
+  ['docs/write-a-wrapper.md', ['request: POST /invoke']],
+  ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
+  ['docs/test-a-library.md', ['python3 -B node.py']],
+  ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
   ['docs/test-a-backend.md', ['idempotency-key']],
   ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
   ['docs/check-a-history.md', ['anna,write', 'Stale read', '(line 6)']],
   ['docs/histories.md', ['"type":"invoke"']],
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
 ]);
+
+// These pages repeat the failing run of README.md, which the merge check compares.
+testGeneratedParts(
+  [
+    ['docs/reading-a-failure.md', ['read -> 4', '9*', 'n2 answers null']],
+    ['docs/runs.md', ['Reproduction    before  after', 'Not tried']],
+  ],
+  ONLY_IN_FULL_RUN,
+);

@@ -10,6 +10,9 @@ const TRANSCRIPT =
   /<!-- transcript: exit (\d+)(?:, until (\w+)|, only (.+))? -->\n```console\n\$ ((?:.+ \\\n)*.+)\n[\s\S]*?```\n<!-- end -->/g;
 const FILES = /<!-- file (\S+) -->\n```(\w+)\n[\s\S]*?```\n<!-- end -->/g;
 
+/** The transcripts of a document share one store, so `inspect` and `shrink` see the run of the `test` above them. */
+const USES_STORE = new Set(['test', 'inspect', 'shrink']);
+
 /** Returns the document with new generated parts. Runs the commands of its transcripts. */
 export async function generated(markdown: string, store: string): Promise<string> {
   let document = markdown;
@@ -36,7 +39,7 @@ export async function outputOf(command: string, exit: number, store: string): Pr
   if (npx !== 'npx' || harness !== 'harness') throw new Error(`a transcript must begin with npx harness: ${command}`);
   const run = await execa(
     'node',
-    [`${ROOT}bin/harness.js`, ...words, ...(words[0] === 'test' ? ['--store', store] : [])],
+    [`${ROOT}bin/harness.js`, ...words, ...(USES_STORE.has(words[0] ?? '') ? ['--store', store] : [])],
     {
       cwd: ROOT,
       env: { COLUMNS: '80', NO_COLOR: '1' },

@@ -9,6 +9,9 @@ testGeneratedParts(
     ['docs/tutorials/five-ways-to-agree.md', ['delays', 'kill:']],
     ['docs/tutorials/zones.md', ['epaxos', 'LOCAL_QUORUM', 'Stale read']],
     ['docs/tutorials/when-you-do-not-need-consensus.md', ['attacked alone', 'Stale read', 'against real time']],
+    ['docs/tutorials/protocols.md', ['INVALID  bank']],
+    ['docs/tutorials/recipes.md', ['both believed']],
+    ['docs/tutorials/promises.md', ['<- impossible']],
   ],
   inGate(1),
 );

@@ -44,7 +44,7 @@ export function targetFilesPage(schema: JsonSchema): string {
   const shown = new Shown();
   return page(
     'Target files',
-    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [Test a store or cluster](../test-a-service.md) explains [commands](../describe-a-system.md#commands), [placeholders](../describe-a-system.md#placeholders) and [statuses](../test-a-service.md#which-answers-mean-what).',
+    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [Describe a system](../describe-a-system.md) writes one step by step. Other pages explain [commands](systems.md#commands), [placeholders](systems.md#placeholders) and [statuses](../test-a-service.md#which-answers-mean-what).',
     `Editors complete and check the fields with the [JSON Schema](target.schema.json). Give its path from the target file, in JSON under the key \`$schema\`, and in YAML in the first line:`,
     `    # yaml-language-server: $schema=${SCHEMA}`,
     'The schema checks names and types. The harness checks more when it loads the file, such as placeholders, and fields that exclude each other.',
