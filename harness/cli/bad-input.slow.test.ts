@@ -161,7 +161,8 @@ describe('an empty argument, as from an unset shell variable,', () => {
 
 test('refuses paths that are not runs, and does not use the store instead', async () => {
   await sandbox.run('test --time-limit 0.2');
-  for (const path of ['/', '.', './', 'store/../..']) {
+  sandbox.write('tsconfig.json', '{ // a comment\n}');
+  for (const path of ['/', '.', './', `${sandbox.path('store')}/..`]) {
     for (const command of ['check', 'replay', 'inspect', 'report']) {
       const store = command === 'inspect' || command === 'report' ? ['--store', sandbox.path('store')] : [];
       expectRefusal(await sandbox.run([command, path, ...store]), /not a run directory|no such run/);

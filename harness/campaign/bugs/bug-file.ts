@@ -104,16 +104,17 @@ function filesIn(folder: string): readonly string[] {
     .sort();
 }
 
-/** A file that cannot be parsed may have been a reproduction. */
-function isForeign(file: string): boolean {
+/** A file that cannot be parsed may be a damaged reproduction, or a tsconfig.json with comments. */
+function kindOf(file: string): 'ours' | 'foreign' | 'unreadable' {
   const value = unlessRefused(() => readJsonIfExists(file));
-  return value !== undefined && !['nemesis', 'reproduction', 'finding'].some((field) => field in Object(value));
+  if (value === undefined) return 'unreadable';
+  return ['nemesis', 'reproduction', 'finding'].some((field) => field in Object(value)) ? 'ours' : 'foreign';
 }
 
 /** A project may have a folder of this name for other tests. */
 export function isOfAnotherTool(folder: string): boolean {
   const files = filesIn(folder);
-  return files.length > 0 && files.every(isForeign);
+  return files.length > 0 && files.every((file) => kindOf(file) === 'foreign');
 }
 
 /** A project and a damaged run have files of JSON, too. This looks at no subfolder, because the folder may be `/`. */
@@ -121,6 +122,7 @@ export function hasRegressions(folder: string): boolean {
   const names = withStoreError('read', folder, () => readdirSync(folder));
   if (names.some((name) => [planFile, 'results.json', SUMMARY, 'package.json'].includes(name))) return false;
   return (
-    basename(folder) === REGRESSIONS || names.some((name) => name.endsWith('.json') && !isForeign(join(folder, name)))
+    basename(folder) === REGRESSIONS ||
+    names.some((name) => name.endsWith('.json') && kindOf(join(folder, name)) === 'ours')
   );
 }
