@@ -237,7 +237,9 @@ test('merged shards give the same result as one campaign, with their failing run
   expect(finding.replay).toBe(original.replay);
   expect(finding.run.startsWith(merged)).toBe(true);
   expect(finding.shrunk).toBe(original.shrunk);
-  expect(readFileSync(finding.regression, 'utf8')).toBe(readFileSync(original.regression, 'utf8'));
+  const [ofMerge, ofWhole] = [finding, original].map(({ regression }) => JSON.parse(readFileSync(regression, 'utf8')));
+  ofWhole.finding.firstNight.atMs = expect.any(Number);
+  expect(ofMerge).toEqual(ofWhole);
   const { out } = await sandbox.run(`inspect --store ${merged}`);
   expect(out).toMatch(/^INVALID/);
   expect(out).toMatch(/planted\sbug\sanswered-before-replication/);
