@@ -163,7 +163,7 @@ export class Comparison {
     }
     note(this.#background, 'changes without a request');
     note(
-      [...this.#player.outcomes.expiring].map((key) => `whether ${key} is lost`),
+      [...this.#player.outcomes.expiring].map((key) => `whether a race deletes ${key}`),
       'has a lifetime',
     );
     note(this.#player.changes.tooLarge, 'too large');

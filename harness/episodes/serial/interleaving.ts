@@ -134,6 +134,17 @@ export class Interleaving {
     return queries.flatMap((step) => (step.hasMissed ? step.reads.filter((place) => isFilled(step, place)) : []));
   }
 
+  /** Whether a request found this place, and wrote it after a rival had, without another look. */
+  writesBack(place: string): boolean {
+    const writes = this.#steps.filter((step) => step.writes.includes(place) && !step.hasMissed);
+    return writes.some(({ request, at }) => {
+      const read = this.#of(request).findLast((step) => step.at < at && step.reads.includes(place));
+      const isBetween = (rival: Step): boolean =>
+        rival.request !== request && rival.at > (read?.at ?? at) && rival.at < at;
+      return read?.hasMissed === false && writes.some(isBetween);
+    });
+  }
+
   #of(request: number): readonly Step[] {
     return this.#steps.filter((step) => step.request === request);
   }

@@ -153,9 +153,17 @@ test('a cache may be empty or filled twice, but not stale', () => {
 test('a key with a lifetime may be lost or expire, but not survive its deletion', () => {
   const gone = (isDeleted: boolean) =>
     changing((n) => [{ kind: 'key', name: `session:${n}`, before: 'ann', expires: true, isDeleted }]);
-  expect(differences(gone(true), () => ({}))).toEqual(['removed keys of session:*']);
-  expect(differences(gone(false), () => ({}))).toEqual([]);
-  expect(differences(() => ({}), gone(true))).toEqual([]);
+  const back = { steps: '0 read session:1, 1 add session:1, 0 add session:1' };
+  const found = ['deleted keys of session:* that come back'];
+  expect(differences(gone(true), () => ({}), back)).toEqual(found);
+  expect(differences(gone(false), () => ({}), back)).toEqual([]);
+  expect(differences(gone(true), gone(false), back)).toEqual([]);
+  expect(differences(() => ({}), gone(true), back)).toEqual([]);
+  const refill = { steps: '1 add session:1, 0 miss session:1, 0 read users, 0 add session:1' };
+  expect(differences(gone(true), () => ({}), refill)).toEqual([]);
+  const orGuest: Script = (n, [first = 0]) =>
+    first % 2 ? gone(true)(n, [first]) : { changes: [{ ...key(`session:${n}`, 'ann', 'guest'), expires: true }] };
+  expect(differences(orGuest, () => ({}), back)).toEqual(found);
 });
 
 test('a write may answer with what its rival wrote, but two cannot both be the first', () => {

@@ -6,6 +6,7 @@ import type { RaceKind, SerialDifference } from '../../../histories/episodes.ts'
 import type { Fact } from './facts.ts';
 import type { Answer, Outcome } from './outcome.ts';
 import { Records } from './records.ts';
+import { survivorsOf } from './survivors.ts';
 import { EXACT } from './values.ts';
 
 /** Places of requests in their group. */
@@ -262,17 +263,15 @@ export class SerialModel {
       if (!this.compares(id, fact) || isEqualAt(fact.path, values.raced, values.serial)) return [];
       // Values that are no longer equal show in their own fact.
       if (fact.about === 'duplicate' && values.raced === undefined) return [];
-      // A cache may lose any key. But a key that each order deletes must not survive, as a session after its logout.
-      if (fact.expires && fact.about === 'removed') {
-        const removedIn = ({ facts }: Outcome): number => Number(facts.get(id)?.text ?? 0);
-        const survives = others.every((other) => removedIn(other) > removedIn(raced));
-        return survives ? [{ id, fact, mayBeRenewed: false, ...values }] : [];
-      }
       // When an entry expires is a matter of chance.
       const known = fact.expires ? others.flatMap(({ facts }) => facts.get(id)?.text ?? []) : undefined;
       if (known && (values.raced === undefined || known.includes(values.raced))) return [];
       return [{ id, fact, mayBeRenewed: known?.length === 0, ...values }];
     });
+    for (const [id, fact] of survivorsOf(raced, others)) {
+      if (this.compares(id, fact))
+        differing.push({ id, fact, mayBeRenewed: false, raced: fact.text, serial: undefined });
+    }
     const deltas = differing.filter(({ fact }) => fact.about === 'delta');
     const counters = records.areCacheCounters(deltas) ? deltas.map(({ fact }) => fact.path) : [];
     return differing.map(({ id, fact, mayBeRenewed, ...values }) => ({

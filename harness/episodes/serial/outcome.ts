@@ -30,6 +30,8 @@ export interface Outcome {
   /** By the place of the request in its group. */
   readonly answers: ReadonlyMap<number, Answer>;
   readonly facts: ReadonlyMap<string, Fact>;
+  /** For survivors.ts. */
+  readonly ofExpiring: readonly Change[];
   /** Empty for a serial order. */
   readonly interleaving: Interleaving;
 }
@@ -83,17 +85,19 @@ export class Outcomes {
       return [place, { name, outcome, status, fields, isIgnored, isError: this.#isError(one) }];
     });
     const things = new Map<string, Change[]>();
+    const ofExpiring: Change[] = [];
     for (const change of changes) {
       if (this.#ignored[change.kind].some((pattern) => pattern.test(change.name))) continue;
       const name = this.#nameOf(change, reader);
       if (change.expires) this.expiring.add(name);
+      if (change.expires && change.before !== undefined) ofExpiring.push({ ...change, name });
       // It may have expired.
-      if (change.expires && change.after === undefined && !change.isDeleted) continue;
+      if (change.expires && change.after === undefined) continue;
       things.set(name, [...(things.get(name) ?? []), change]);
     }
     const facts = [...things].flatMap(([name, own]) => factsOf(name, own, reader));
     const interleaving = new Interleaving(steps, (name) => (this.#tables.has(name) ? name : reader.nameOf(name)));
-    return { answers: new Map(answers), facts: new Map(facts), interleaving };
+    return { answers: new Map(answers), facts: new Map(facts), ofExpiring, interleaving };
   }
 
   #nameOf({ kind, name }: Change, reader: Reader): string {
