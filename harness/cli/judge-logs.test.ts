@@ -244,9 +244,10 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     'field.expected',
   ],
   [
-    'a row that expects 0',
-    lines('op,value,expected,start,end | put,1,,1,2 | put,2,0,3,4 | get,2,,5,6'),
-    'field.expected',
+    'a delete that expects null',
+    objects({ op: 'put', value: 1 }, { op: 'delete', expected: null }, { op: 'get', value: null }),
+    false,
+    { 'field.expected': 'condition' },
   ],
   [
     'rows with all fields',

@@ -139,7 +139,7 @@ export class OtherFields {
       if (keyNames.includes(name)) return 'key';
       const [line = field.blankLine || undefined] = denials.values();
       if (line !== undefined && (role === 'from' || role === 'found')) {
-        // Tables do not judge a blank condition, and do not look into pairs.
+        // Tables may take a blank condition for none, and do not look into pairs.
         const advice =
           denials.size === 0 || this.#hasPairs
             ? 'To judge that field, write such an operation as a cas, or as a read of null.'

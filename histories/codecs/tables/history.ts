@@ -125,7 +125,10 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
   const isChange = (row: number): boolean => verbOf(row) === 'write' || verbOf(row) === 'delete';
   // Go fills the field with zero in all of them.
   const hasGaps = cells.find((row) => isChange(row) && isEmpty(from.at(row))) !== undefined;
-  const isCas = (row: number): boolean => isChange(row) && !(hasGaps ? isEmpty : isZero)(from.at(row));
+  // Null means "only if there is no value", unless the file gives every row all fields.
+  const omitsField = cells.find((row) => from.at(row) === undefined) !== undefined;
+  const isBlank = (cell: Cell): boolean => (cell === null ? !omitsField : (hasGaps ? isEmpty : isZero)(cell));
+  const isCas = (row: number): boolean => isChange(row) && !isBlank(from.at(row));
   const first = cells.find(isCas);
   if (first === undefined) return undefined;
   const condition = 'such a write succeeds only if it finds that value';

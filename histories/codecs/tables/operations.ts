@@ -43,8 +43,6 @@ export class Operations implements Translation {
   readonly #constantResult: Cell;
   /** Only a cas sets the flag `Ok`, as in Porcupine's model of etcd. */
   readonly #isFlagOfCas: boolean;
-  /** Reads have an expected value too, as in a struct with all fields. Otherwise 0 or null is the condition of a write. */
-  readonly #isFromFiller: boolean;
   readonly #hasDeletes: boolean;
   /** Go leaves `Exists` false in all deletes, unless they report it. */
   readonly #isFoundOfDelete: boolean;
@@ -55,7 +53,7 @@ export class Operations implements Translation {
     this.#cells = cells;
     this.#kind = kind;
     this.#verbOf = verbOf;
-    const { result, value, found, op, from } = cells.of;
+    const { result, value, found, op } = cells.of;
     const isPorcupine = /^input\./i.test(op?.name ?? '');
     const hasResults = cells.find((row) => this.#isRead(row) && this.#isValue(result?.at(row))) !== undefined;
     const hasValues = cells.find((row) => this.#isRead(row) && !isEmpty(value?.at(row))) !== undefined;
@@ -65,7 +63,6 @@ export class Operations implements Translation {
       kind === 'register' &&
       found === undefined &&
       cells.find((row) => this.#isRead(row) && this.#read?.at(row) === null) === undefined;
-    this.#isFromFiller = !from || cells.find((row) => this.#isRead(row) && from.at(row) !== undefined) !== undefined;
     this.#hasDeletes = verbs.has('delete');
     this.isNilSeen = this.#hasDeletes || cells.find((row) => this.#isBareNil(row)) === undefined;
     for (let row = 0; row < cells.table.length; row++) if (verbOf(row) === 'write') cells.noteWritten(row);
@@ -269,8 +266,7 @@ export class Operations implements Translation {
     const { value, from, to, found, 'read-version': version } = cells.of;
     cells.unused(version, row);
     if (verb === 'cas') return this.#casInput(row, ...this.#pairOf(row));
-    if (verb === 'write' && !this.#isFromFiller && from?.at(row) !== undefined) cells.unread(from, row);
-    else cells.unused(from, row);
+    cells.unused(from, row);
     const argument = to !== undefined && isEmpty(value?.at(row)) && verb === 'write' ? to : value;
     if (argument !== to) cells.unused(to, row);
     if (this.#increments && verb !== 'read')
