@@ -61,6 +61,7 @@ const SETUPS: { readonly [example: string]: Setup } = {
   'check latest': { ...FAILING, ...INVALID },
   'replay latest': { ...FAILING, ...INVALID },
   'replay store/latest/reproduction.json': { ...FAILING, ...INVALID },
+  'accept store/latest/reproduction.json --reason TICKET-12': FAILING,
   'shrink latest': FAILING,
   'shrink latest --checker linearizable': FAILING,
   'shrink latest --effort 50': FAILING,
