@@ -38,7 +38,9 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
   const hasGaps = groupsLeft > 0 || groups.some(({ left, doubt }) => left > 0 && doubt === undefined);
   return [
     ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
-    ...(hidden.length === 0 ? [] : [`${count(hidden.length, 'groups')} more, ${number(whole)} of them complete`]),
+    ...(hidden.length === 0
+      ? []
+      : [`${count(hidden.length, 'groups')} of requests not listed, ${number(whole)} of them fully tried`]),
     ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun${names}`]),
     ...(neverRefused.length === 0
       ? []

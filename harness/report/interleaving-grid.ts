@@ -30,8 +30,7 @@ export interface Grid {
 const INTRODUCTIONS = {
   messages:
     'What the requests did in the system. A message is listed when its receiver reads it, and a call when it begins.',
-  statements:
-    'What the requests did in the system, in the order in which the database ran their statements. [T1] is a transaction.',
+  statements: 'What the requests did in the system, in the order in which the database ran their statements.',
 };
 const OF_LINES = {
   messages: ' Below each is the line of code that made it, and after "<" its callers.',
@@ -74,9 +73,10 @@ export function gridOf({ actions, omitted, others, cut }: ShownInterleaving): Gr
   const abbreviated = abbreviator(actions.map(({ text }) => text));
   const marked = (text: string, mark: Action['mark']): string => `${abbreviated(text)}${mark ? ` <- ${mark}` : ''}`;
   const ofMarks = actions.some(({ mark }) => mark) ? ' "<-" marks the likely race.' : '';
+  const ofTransactions = transactions.some((one) => one !== undefined) ? ' [T1] is a transaction.' : '';
   const kind = actions.some(({ statement }) => statement) ? 'statements' : 'messages';
   return {
-    introduction: `${INTRODUCTIONS[kind]}${ofMarks}${lines.length === 0 ? '' : OF_LINES[kind]}${isLarge ? ' The same callers are not listed again.' : ''}`,
+    introduction: `${INTRODUCTIONS[kind]}${ofTransactions}${ofMarks}${lines.length === 0 ? '' : OF_LINES[kind]}${isLarge ? ' The same callers are not listed again.' : ''}`,
     columns,
     rows: actions.map(({ timeMs, text, statement, mark }, at) => ({
       time: (timeMs / 1000).toFixed(4),

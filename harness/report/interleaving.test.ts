@@ -58,3 +58,9 @@ test('a large application has the same callers once, and the code of all', () =>
   const { rows, code } = gridOf({ actions, omitted: 0 });
   expect([rows[0]?.source, rows[7]?.source, code.length]).toEqual(['shop a.js:1 < a.js:51', 'shop a.js:1', 14]);
 });
+
+test.each([1, undefined])('the legend explains transactions only if there is one: %s', (transaction) => {
+  const statement = { database: 'db', text: 'select 1', result: '1 row', state: 'done', transaction } as const;
+  const { introduction } = gridOf({ actions: [{ ...call(1, 'c0', 'select 1'), statement }], omitted: 0 });
+  expect(introduction.includes('[T1]')).toBe(transaction !== undefined);
+});

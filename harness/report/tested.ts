@@ -45,9 +45,9 @@ export function trialRows(trials: Tested['trials']): readonly Row[] {
     failedIn === undefined
       ? ''
       : `. The violation showed in ${failedIn}; --nemesis trials:${failedIn} repeats it alone`;
-  return [
-    ['Trials', `${number(begun)}, of which ${number(failovers)} changed the leader: ${names.join(', ')}${failure}`],
-  ];
+  // The count is 0, too, if the system has no leader or does not report it.
+  const effect = failovers === 0 ? 'with no failover seen' : `of which ${number(failovers)} changed the leader`;
+  return [['Trials', `${number(begun)}, ${effect}: ${names.join(', ')}${failure}`]];
 }
 
 const SHOWN_FORMS = 4;

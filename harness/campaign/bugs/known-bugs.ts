@@ -6,7 +6,7 @@ import { UserError, unlessRefused } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
-import type { TestPlan } from '../../plan/plan.ts';
+import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { openCauses } from '../cause-history.ts';
@@ -52,10 +52,7 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     const { firstNight, nightBefore } = latest ?? bug;
     if (entry && plan && testsSystemOf(scope.entries, plan))
       known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });
-    else
-      notReplayed.push(
-        `${bug.file} needs a target, environment, setting or planted bug that this campaign does not test`,
-      );
+    else notReplayed.push(`${bug.file} is for ${untestedPartOf(bug, plan, scope)}, which this campaign does not test`);
   }
   for (const row of rows.values()) {
     try {
@@ -72,6 +69,18 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     }
   }
   return { known, notReplayed };
+}
+
+/** `fitted` is undefined if the campaign does not have the target. */
+function untestedPartOf(
+  { target, plan }: Regressions['bugs'][number],
+  fitted: TestPlan | undefined,
+  scope: Scope,
+): string {
+  if (fitted === undefined) return `the target ${target}`;
+  if (plan.bug !== null) return `the planted bug ${plan.bug}`;
+  const hasEnvironment = entriesFor(target, scope).some(({ env }) => [env, DEFAULTS.env].includes(plan.env));
+  return hasEnvironment ? `other settings of ${target}` : `the environment ${plan.env}`;
 }
 
 /** A bug without a file is tried for so many nights after it has last failed. */

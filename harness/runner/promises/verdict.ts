@@ -113,6 +113,11 @@ export function withHintAtPromises({ plan, target }: Test, verdicts: Verdicts, h
     : (['survivesPowerFailure', 'lost power'] as const);
   if (!classes.some((one) => one === RESTART || one === POWER) || target.promises?.[field] !== undefined)
     return verdicts;
-  const hint = `All nodes ${what} in between: if the system may lose data then, add promises: { ${field}: false } to the target.`;
+  // A queue that repeats a value has lost none, and without the promise a campaign would no longer test these faults.
+  const advice =
+    name === 'total-queue' && verdict.finding.kind === 'duplicate-element'
+      ? 'if the queue may deliver a value again, give its workload the option redelivers: true'
+      : `if the system may lose data then, add promises: { ${field}: false } to the target`;
+  const hint = `All nodes ${what} in between: ${advice}.`;
   return { ...verdicts, [String(name)]: withAdvice(verdict, hint) };
 }

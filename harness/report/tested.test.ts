@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { episodeLines } from '../episodes/verdict.ts';
+import { trialRows } from './tested.ts';
+
+test.each([
+  [0, '3, with no failover seen: kill-all'],
+  [2, '3, of which 2 changed the leader: kill-all'],
+])('trials speak of a leader only if one has changed: %i', (failovers, text) => {
+  expect(trialRows({ names: ['kill-all'], begun: 3, failovers })).toEqual([['Trials', text]]);
+});
+
+test('groups of requests that have no room are counted', () => {
+  const groups = Array.from({ length: 15 }, (_, at) => ({
+    name: `pay${at}`,
+    kind: 'orders' as const,
+    tried: 2,
+    left: Number(at >= 2),
+    strayed: 0,
+  }));
+  expect(episodeLines({ episodes: 30, groups, groupsLeft: 0, obstacles: [] })).toContain(
+    '3 groups of requests not listed, 2 of them fully tried',
+  );
+});

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { invalid } from '../../../checkers/violation.ts';
+import type { Op } from '../../../histories/op.ts';
+import type { Test } from '../../plan/test.ts';
+import { withHintAtPromises } from './verdict.ts';
+
+test.each([
+  ['duplicate-element', 'redelivers: true'],
+  ['lost-element', 'survivesRestart: false'],
+] as const)('a %s of a queue whose only node was killed hints at %s', (kind, option) => {
+  const ofQueue = { plan: { env: 'local', nodes: 1 }, target: { file: 'queue.yaml' } } as unknown as Test;
+  const value = { nemesis: 'kill', decision: { nodes: ['n1'] } };
+  const kill = { index: 0, time: 5, process: 'nemesis', type: 'info', f: 'start-kill', value } as Op;
+  const operations = [1, 9].map((fromNs, id) => ({ id, role: 'culprit', process: 0, fromNs, text: 'dequeue' }));
+  const verdict = invalid(kind, 'It is wrong.', { operations });
+  expect(withHintAtPromises(ofQueue, { 'total-queue': verdict }, [kill])).toMatchObject({
+    'total-queue': { valid: false, advice: expect.stringContaining(option) },
+  });
+});
