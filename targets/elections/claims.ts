@@ -96,7 +96,8 @@ export const claims: readonly Claim[] = [
   },
   {
     name: 'consensus-is-enough',
-    claim: 'They are if reads need one, too, and a new leader takes the newest registers of its voters.',
+    claim:
+      'Registers are linearizable if leaders, writes and reads need a majority, and a new leader takes the newest registers of its voters.',
     workload: 'register',
     nemesis: 'all',
     settings: { guard: 'consensus' },

@@ -108,7 +108,8 @@ export const lockClaims: readonly Claim[] = [
   },
   {
     name: 'fenced-from-first-touch',
-    claim: 'It does if a client counts as the new holder only after it has read the resource with its token.',
+    claim:
+      'The fence refuses the former holder if a client counts as the new holder only after it has read the resource with its token.',
     workload: 'fenced-writes',
     nemesis: 'all',
     settings: { ...TTL_OF_HALF_A_SECOND, holder: 'trusting', 'first-touch': 'on' },

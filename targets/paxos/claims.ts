@@ -25,7 +25,7 @@ export const claims: readonly Claim[] = [
   },
   {
     name: 'one-proposer-terminates',
-    claim: 'That is true if only one node proposes.',
+    claim: 'A decision takes at most two seconds if all messages arrive and only one node proposes.',
     workload: 'consensus',
     nemesis: 'packet:duel',
     options: { ...duel, concurrency: '1', limits: { longestOutageMs: 2_000 } },
