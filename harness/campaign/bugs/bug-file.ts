@@ -35,7 +35,7 @@ type ReadBugFile = BugFile & { readonly target: string; readonly file: string };
 
 /** Loads its target file. Throws UserError. */
 export async function readBugFile(file: string, cwd: string): Promise<ReadBugFile> {
-  if (isForeign(file)) throw new UserError(`${file}: not a reproduction: move it out of the regressions`);
+  if (kindOf(file) === 'foreign') throw new UserError(`${file}: not a reproduction: move it out of the regressions`);
   const stored = openReproduction(file);
   if (stored === undefined) throw new UserError(`${file}: no such file; name a reproduction, or a folder of them`);
   const { accepted = null, answers } = stored;
