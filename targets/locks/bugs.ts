@@ -41,7 +41,7 @@ export const lockBugs: readonly LockBug[] = [
     expect: 'a holder loses its lock right after an acknowledged renewal',
     kind: 'safety',
     hunt: {
-      settings: { 'ttl-ms': 500, holder: 'trusting' },
+      settings: { 'ttl-ms': 1_000 },
       nemesis: 'disk:slow-sync',
       nemesisIntervalSeconds: 1,
       timeLimitSeconds: 20,
