@@ -61,14 +61,14 @@ export const lockClaims: readonly Claim[] = [
     expect: violatedBy('belief'),
   },
   {
-    // A renewal that reaches the log in time cancels the later expiry, even if both wait for the disk.
+    // The first renewal of a client has to open a session, which waits for the disk. So it reaches the log after the expiry.
     name: 'slow-disks-spare-renewed-locks',
     claim: 'A holder that renews in time keeps its lock, even if the disks of the service are slow.',
     workload: 'lock',
     nemesis: 'disk:slow-sync',
     settings: { ...TTL_OF_HALF_A_SECOND, holder: 'trusting' },
-    options: WITH_PAUSES,
-    expect: HOLDS,
+    options: { nodes: 1, concurrency: '12', rate: 300, nemesisIntervalSeconds: 0.5, timeLimitSeconds: 5 },
+    expect: violatedBy('belief'),
   },
   {
     name: 'dead-holder-gives-way',
