@@ -12,6 +12,8 @@ interface Step {
   readonly label: string;
   readonly reads: readonly string[];
   readonly writes: readonly string[];
+  /** With the names of single keys. */
+  readonly access: TracedStep['access'];
   /** It may read and write anything. */
   readonly isOpaque: boolean;
   /** It failed, or looked for something and found nothing. */
@@ -22,16 +24,19 @@ interface Step {
 
 const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length > 0;
 const mayWrite = ({ writes, isOpaque }: Step): boolean => isOpaque || writes.length > 0;
+const keysReadBy = ({ access }: Step): readonly string[] => (access === 'all' ? [] : [...access.reads]);
 
 export class Interleaving {
   readonly #steps: readonly Step[];
+  readonly #placeOf: (name: string) => string;
 
   constructor(steps: readonly TracedStep[], placeOf: (name: string) => string) {
+    this.#placeOf = placeOf;
     this.#steps = steps.map(({ request, label, access, error, isEmpty = false }, at) => {
       const isOpaque = access === 'all';
       const [reads, writes] = isOpaque ? [[], []] : [[...access.reads].map(placeOf), [...access.writes].map(placeOf)];
       const hasMissed = error !== undefined || (isEmpty && (isOpaque || reads.length > 0));
-      return { at, request, label, reads, writes, isOpaque, hasMissed, code: error?.code };
+      return { at, request, label, reads, writes, access, isOpaque, hasMissed, code: error?.code };
     });
   }
 
@@ -134,15 +139,27 @@ export class Interleaving {
     return queries.flatMap((step) => (step.hasMissed ? step.reads.filter((place) => isFilled(step, place)) : []));
   }
 
-  /** Whether a request found this place, and wrote it after a rival had, without another look. */
+  /** Whether a request found a key of this pattern, and wrote it after a rival had, without another look. */
   writesBack(place: string): boolean {
-    const writes = this.#steps.filter((step) => step.writes.includes(place) && !step.hasMissed);
-    return writes.some(({ request, at }) => {
-      const read = this.#of(request).findLast((step) => step.at < at && step.reads.includes(place));
-      const isBetween = (rival: Step): boolean =>
-        rival.request !== request && rival.at > (read?.at ?? at) && rival.at < at;
-      return read?.hasMissed === false && writes.some(isBetween);
-    });
+    return this.#steps.some((read) =>
+      keysReadBy(read).some((key) => this.#placeOf(key) === place && this.#isWrittenBack(key, read)),
+    );
+  }
+
+  #isWrittenBack(key: string, read: Step): boolean {
+    const changes = ({ access, hasMissed }: Step): boolean =>
+      access === 'all' || (access.writes.has(key) && !hasMissed);
+    const rivals = this.#steps.filter((step) => step.request !== read.request && changes(step));
+    // A read of several keys has an answer even if a rival has deleted this one.
+    if (read.hasMissed || (read.reads.length > 1 && rivals.some(({ at }) => at < read.at))) return false;
+    const later = this.#of(read.request).filter(({ at }) => at > read.at);
+    const nextLook = later.find((step) => keysReadBy(step).includes(key))?.at ?? Infinity;
+    const rival = rivals.find(({ at }) => at > read.at)?.at ?? Infinity;
+    // A script counts only if the request has no plain write of such a key.
+    const hasPlainWrite = this.writes(read.request, this.#placeOf(key));
+    return later.some(
+      (step) => step.at > rival && step.at <= nextLook && changes(step) && !(step.isOpaque && hasPlainWrite),
+    );
   }
 
   #of(request: number): readonly Step[] {

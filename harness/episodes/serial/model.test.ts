@@ -20,7 +20,10 @@ const stepsOf = (text: string): readonly TracedStep[] =>
     request: Number(request),
     label,
     isEmpty: verb === 'miss',
-    access: { reads: new Set(verb === 'add' ? [] : [place]), writes: new Set(verb === 'read' ? [] : [place]) },
+    access:
+      verb === 'run'
+        ? 'all'
+        : { reads: new Set(verb === 'add' ? [] : place.split('+')), writes: new Set(verb === 'read' ? [] : [place]) },
   }));
 
 /** The places at which the race has a violation. `serial` also gets how many requests run. */
@@ -164,6 +167,20 @@ test('a key with a lifetime may be lost or expire, but not survive its deletion'
   const orGuest: Script = (n, [first = 0]) =>
     first % 2 ? gone(true)(n, [first]) : { changes: [{ ...key(`session:${n}`, 'ann', 'guest'), expires: true }] };
   expect(differences(orGuest, () => ({}), back)).toEqual(found);
+});
+
+test.each([
+  [true, '0 read s:1, 1 change s:1, 0 miss s:2, 0 add s:1'],
+  [true, '0 read s:1+s:2, 1 change s:1, 0 add s:1'],
+  [true, '0 read s:1, 1 run script, 0 add s:1'],
+  [true, '0 read s:1, 1 change s:1, 0 run script'],
+  [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 change s:2'],
+  [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 run script'],
+  [false, '1 change s:1, 0 read s:1+s:2, 1 change s:2, 1 run script, 0 add s:1, 0 run script'],
+  [false, '0 read s:1, 1 change s:1, 0 miss s:1, 0 add s:1'],
+])('a deleted key is written back (%s) in: %s', (isBack, steps) => {
+  const deleted = changing((n) => [{ ...key(`s:${n}`, 'ann'), expires: true, isDeleted: true }]);
+  expect(differences(deleted, () => ({}), { steps })).toHaveLength(isBack ? 1 : 0);
 });
 
 test('a write may answer with what its rival wrote, but two cannot both be the first', () => {

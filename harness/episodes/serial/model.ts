@@ -269,8 +269,7 @@ export class SerialModel {
       return [{ id, fact, mayBeRenewed: known?.length === 0, ...values }];
     });
     for (const [id, fact] of survivorsOf(raced, others)) {
-      if (this.compares(id, fact))
-        differing.push({ id, fact, mayBeRenewed: false, raced: fact.text, serial: undefined });
+      if (this.compares(id, fact)) differing.push({ id, fact, mayBeRenewed: false, raced: fact.text, serial: '0' });
     }
     const deltas = differing.filter(({ fact }) => fact.about === 'delta');
     const counters = records.areCacheCounters(deltas) ? deltas.map(({ fact }) => fact.path) : [];
