@@ -249,6 +249,17 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     false,
     { 'field.expected': 'condition' },
   ],
+  ['a first put that expects null', objects({ op: 'put', value: 1, expected: null }, { op: 'get', value: 1 }), true],
+  [
+    'a stale read beside an expected null',
+    objects({ op: 'put', value: 1, expected: null }, { op: 'put', value: 2 }, { op: 'get', value: 1 }),
+    false,
+  ],
+  [
+    'null beside empty cells',
+    'op,value,expected,start,end\nput,1,,1,2\nput,2,null,3,4\nget,2,,5,6\n',
+    'field.expected',
+  ],
   [
     'rows with all fields',
     objects({ op: 'put', value: 2, expected: null }, { op: 'get', value: 2, expected: null }),
