@@ -42,14 +42,20 @@ export function withinScope(entries: readonly Entry[], plan: TestPlan): TestPlan
   return undefined;
 }
 
-/** A committed file is replayed whatever its workload, faults and nodes. The simulation is always at hand. */
-export function testsSystemOf(entries: readonly Entry[], plan: TestPlan): boolean {
-  const hasSystem = ({ env, settings }: Entry): boolean =>
-    [env, DEFAULTS.env].includes(plan.env) &&
-    (settings === null ? variantsOf(targetIn(plan)) : [{ settings }]).some((one) =>
-      hasSettings(targetIn(plan), one, plan),
-    );
-  return plan.bug === null && entriesFor(entries, targetNameIn(plan)).some(hasSystem);
+/**
+ * Names what these entries do not test of the plan's system, if anything. A committed file is replayed whatever its workload,
+ * faults and nodes. The simulation is always at hand.
+ */
+export function untestedPartOf(entries: readonly Entry[], plan: TestPlan): string | undefined {
+  if (plan.bug !== null) return `the planted bug ${plan.bug}`;
+  const fitting = entriesFor(entries, targetNameIn(plan)).filter(({ env }) => [env, DEFAULTS.env].includes(plan.env));
+  if (fitting.length === 0) return `the environment ${plan.env}`;
+  const variants = fitting.flatMap<Pick<Variant, 'settings'>>(({ settings }) =>
+    settings === null ? variantsOf(targetIn(plan)) : [{ settings }],
+  );
+  return variants.some((one) => hasSettings(targetIn(plan), one, plan))
+    ? undefined
+    : `other settings of ${plan.target}`;
 }
 
 interface Scope {

@@ -6,13 +6,13 @@ import { UserError, unlessRefused } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
-import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
+import type { TestPlan } from '../../plan/plan.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
 import type { Entry } from '../entry.ts';
-import { testsSystemOf, withinScope } from '../scope.ts';
+import { untestedPartOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
 import type { Regressions } from './bug-file.ts';
 import { type ChosenSettings, nameOf, needsIn, symptomOf, systemOf } from './identity.ts';
@@ -50,9 +50,11 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     const latest = rows.get(bug.name);
     rows.delete(bug.name);
     const { firstNight, nightBefore } = latest ?? bug;
-    if (entry && plan && testsSystemOf(scope.entries, plan))
+    const correct = scope.entries.some(({ bugs }) => bugs.length > 0) ? ' without a planted bug' : '';
+    const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}${correct}`;
+    if (entry && plan && untested === undefined)
       known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });
-    else notReplayed.push(`${bug.file} is for ${untestedPartOf(bug, plan, scope)}, which this campaign does not test`);
+    else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
   }
   for (const row of rows.values()) {
     try {
@@ -69,18 +71,6 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     }
   }
   return { known, notReplayed };
-}
-
-/** `fitted` is undefined if the campaign does not have the target. */
-function untestedPartOf(
-  { target, plan }: Regressions['bugs'][number],
-  fitted: TestPlan | undefined,
-  scope: Scope,
-): string {
-  if (fitted === undefined) return `the target ${target}`;
-  if (plan.bug !== null) return `the planted bug ${plan.bug}`;
-  const hasEnvironment = entriesFor(target, scope).some(({ env }) => [env, DEFAULTS.env].includes(plan.env));
-  return hasEnvironment ? `other settings of ${target}` : `the environment ${plan.env}`;
 }
 
 /** A bug without a file is tried for so many nights after it has last failed. */
