@@ -257,9 +257,18 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
   ],
   [
     'null beside empty cells',
-    'op,value,expected,start,end\nput,1,,1,2\nput,2,null,3,4\nget,2,,5,6\n',
+    'op,value,expected,start,end\nput,1,,1,2\nput,2,None,3,4\nget,2,,5,6\n',
     'field.expected',
   ],
+  ...[1, 'ann'].map((value): [string, string, string] => [
+    `a put-if-absent that answers the ${value} that it found`,
+    objects(
+      { op: 'put', value, expected: null, result: null },
+      { op: 'put', value: 8, expected: null, result: value },
+      { op: 'get', result: value },
+    ),
+    'field.expected',
+  ]),
   [
     'rows with all fields',
     objects({ op: 'put', value: 2, expected: null }, { op: 'get', value: 2, expected: null }),

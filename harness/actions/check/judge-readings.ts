@@ -66,7 +66,7 @@ async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): P
     return { assumed, open, judged: { ...judged, notes: [...(judged.notes ?? []), note] } };
   };
   const first = await read(chosen.assumed ?? {}, hasNoLaxerReading);
-  const unread = first.open.filter((one) => one.isUnread || (one.mayHideViolations && first.judged.valid === true));
+  const unread = unreadIn(first);
   if (unread.length > 0) return withUnread(first.judged, unread);
   // A meaning with which the file is malformed is not the one of its author.
   const readOther = (assumed: Assumptions, isShown?: IsShown): Promise<Reading | undefined> =>
@@ -129,6 +129,9 @@ function readingOf(file: FileToJudge, assumed: Assumptions): FileToJudge {
   return { ...reading, assumed, history, doubts: [...doubts, ...accountDoubts(history, assumed)] };
 }
 
+const unreadIn = ({ open, judged }: Reading): readonly Doubt[] =>
+  open.filter((one) => one.isUnread || (one.mayHideViolations && judged.valid === true));
+
 const defaultOf = ({ meanings }: Doubt): string => Object.keys(meanings)[0] ?? '';
 
 /** Tries all combinations of the open doubts, until one has another verdict. */
@@ -150,6 +153,8 @@ async function agreed(
       const other = await read({ ...assumed, [doubt.name]: meaning });
       if (other === undefined) continue;
       if (other.judged.valid !== valid) return withDisagreement(first.judged, other.judged, doubt, meaning);
+      const unread = unreadIn(other);
+      if (unread.length > 0) return withDisagreement(first.judged, withUnread(other.judged, unread), doubt, meaning);
       if (nested !== undefined) continue;
       const judged = await agreed(other, read);
       if (judged.valid !== valid)

@@ -127,15 +127,16 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
   const hasGaps = cells.find((row) => isChange(row) && isEmpty(from.at(row))) !== undefined;
   // Null means "only if there is no value", unless the file gives every row all fields.
   const omitsField = cells.find((row) => from.at(row) === undefined) !== undefined;
-  const isNull = (cell: Cell): boolean => cell === null || (typeof cell === 'string' && /^(?:null|nil)$/i.test(cell));
+  const isNull = (cell: Cell): boolean => cell !== undefined && isEmpty(cell) && String(cell).trim() !== '';
   const isBlank = (cell: Cell): boolean => (isNull(cell) ? !omitsField : (hasGaps ? isEmpty : isZero)(cell));
   const isCas = (row: number): boolean => isChange(row) && !isBlank(from.at(row));
   const first = cells.find(isCas);
   if (first === undefined) return undefined;
   const condition = 'such a write succeeds only if it finds that value';
   const doubt = unreadField<'condition'>(from.name, cells.table.lineOf(first), { condition });
-  // A value may be something else, such as a version. A null has only these two meanings.
-  const isUnread = cells.find((row) => isCas(row) && !isNull(from.at(row))) !== undefined;
+  // A value may be something else, such as a version. A result of 1 may be the value that the write has found.
+  const isPlain = (row: number): boolean => isNull(from.at(row)) && typeof cells.of.result?.at(row) !== 'number';
+  const isUnread = cells.find((row) => isCas(row) && !isPlain(row)) !== undefined;
   return cells.guesses.choose({ ...doubt, isUnread }) === 'condition' ? isCas : undefined;
 }
 
