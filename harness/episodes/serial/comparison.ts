@@ -163,7 +163,7 @@ export class Comparison {
     }
     note(this.#background, 'changes without a request');
     note(
-      [...this.#player.outcomes.expiring].map((key) => `whether a race deletes ${key}`),
+      [...this.#player.outcomes.expiring].map((key) => `the loss of ${key}`),
       'has a lifetime',
     );
     note(this.#player.changes.tooLarge, 'too large');

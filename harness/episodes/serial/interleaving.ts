@@ -155,11 +155,13 @@ export class Interleaving {
     const later = this.#of(read.request).filter(({ at }) => at > read.at);
     const nextLook = later.find((step) => keysReadBy(step).includes(key))?.at ?? Infinity;
     const rival = rivals.find(({ at }) => at > read.at)?.at ?? Infinity;
-    // A script counts only if the request has no plain write of such a key.
-    const hasPlainWrite = this.writes(read.request, this.#placeOf(key));
-    return later.some(
-      (step) => step.at > rival && step.at <= nextLook && changes(step) && !(step.isOpaque && hasPlainWrite),
-    );
+    const late = later.filter(({ at }) => at > rival && at <= nextLook);
+    // A script counts only if nothing else explains the key: a plain write, or a refill after `read` has deleted it.
+    const looks = this.#steps.filter((step) => step.at > read.at && keysReadBy(step).includes(key));
+    const isExplained =
+      late.some(({ writes }) => writes.includes(this.#placeOf(key))) ||
+      (mayWrite(read) && looks.some((step) => step.hasMissed || !mayWrite(step)));
+    return late.some((step) => changes(step) && !(step.isOpaque && isExplained));
   }
 
   #of(request: number): readonly Step[] {

@@ -174,6 +174,7 @@ test.each([
   [true, '0 read s:1+s:2, 1 change s:1, 0 add s:1'],
   [true, '0 read s:1, 1 run script, 0 add s:1'],
   [true, '0 read s:1, 1 change s:1, 0 run script'],
+  [true, '0 change s:1, 1 change s:1, 0 run script'],
   [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 change s:2'],
   [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 run script'],
   [false, '1 change s:1, 0 read s:1+s:2, 1 change s:2, 1 run script, 0 add s:1, 0 run script'],
