@@ -123,6 +123,7 @@ interface NightFields {
   readonly seed: number;
   readonly commit: string | null;
   readonly isShard: boolean;
+  /** Without those that had an undecided run, which may have shown a bug. */
   readonly testedTargets: readonly string[];
   readonly failedReplays: number;
   readonly bugs: readonly BugRow[];
@@ -362,13 +363,17 @@ export function toStoredCampaign(
   { totals, ...end }: CampaignEnd,
 ): StoredCampaign {
   const { name, shard, entries } = campaign;
+  const undecided = totals.failures.filter(({ outcome, bug }) => outcome === 'unknown' && bug === null);
+  const tested = entries.filter(
+    ({ target, bugs }) => bugs.length === 0 && !undecided.some((one) => one.target === target),
+  );
   return {
     ...end,
     name,
     seed: campaign.seed,
     commit: campaign.commit ?? null,
     isShard: shard.of > 1,
-    testedTargets: [...new Set(entries.filter(({ bugs }) => bugs.length === 0).map(({ target }) => target))],
+    testedTargets: [...new Set(tested.map(({ target }) => target))],
     failedReplays: totals.failedReplays.length,
     plan: hashOfEntries(campaign),
     machine: `${cpus()[0]?.model ?? 'unknown'}, ${availableParallelism()} cores`,

@@ -18,6 +18,7 @@ const TARGET = `
       const { condition, kind } = JSON.parse(readFileSync(new URL('failing.json', import.meta.url), 'utf8'));
       const finding = { kind, headline: 'It is a ' + kind + '.', details: [], operations: [], nodes: [], facts: {} };
       const fails = new Function('plan', 'return ' + condition)(plan);
+      if (fails === 'perhaps') return { valid: 'unknown', because: 'It is too hard.' };
       return fails ? { valid: false, because: finding.headline, finding } : { valid: true };
     }
     export default defineTarget({
@@ -150,6 +151,16 @@ test('a merge replays failures, and keeps its verdict if the history cannot be w
   sandbox.write(`${merged.directory.slice(sandbox.path().length)}/shards/1of1/failed-replays.json`, '[{');
   const { err } = await sandbox.run(`campaign merge ${merged.directory} --store ${sandbox.path('again')}`);
   expect(err).toContain('cannot read the failed replays');
+});
+
+test('a night with an undecided run is not the last one without a bug', async () => {
+  sandbox.write('target.mjs', TARGET);
+  failIf('false');
+  await night('--seed 1 --rate 20 --name sunday');
+  failIf('"perhaps"');
+  expect(await night('--seed 2 --rate 20 --name monday')).toMatchObject({ code: 2 });
+  failIf('true');
+  expect(await night('--seed 3 --rate 20')).toMatchObject({ bugs: [{ nightBefore: { name: 'sunday' } }] });
 });
 
 test('an open failure is replayed if the path of the target is spelled in another way', async () => {
