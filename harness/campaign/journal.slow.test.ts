@@ -235,6 +235,22 @@ test('a short campaign names the faults without an effect, and misses no partiti
   expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: ['kill'], toothless: ['kill'] });
 });
 
+test('a long campaign misses packet faults only among several nodes, or if the user has named them', async () => {
+  const { records } = await whole();
+  const many = Array(5)
+    .fill(records.map((record) => ({ ...record, bit: ['pause'] })))
+    .flat();
+  const missesPackets = (request: object) =>
+    totalsOf(campaign({ entries: entriesOf({ target: ['raft'], ...request }, () => '') }), many).toothless.includes(
+      'packet',
+    );
+  expect([{ nodes: '1' }, { nodes: '3' }, { nodes: '1', nemesis: ['packet'] }].map(missesPackets)).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});
+
 test('the summary of a campaign without a run says nothing about the effect of faults', () => {
   const idle = campaign({ entries: entriesOf({ target: ['raft'], nemesis: ['pause'] }, () => '') });
   const report = {

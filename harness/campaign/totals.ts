@@ -13,7 +13,7 @@ import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts
 import { symptomKey, symptomOf } from './bugs/identity.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
-import { isRealTime } from './entry.ts';
+import { isFixed, isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
@@ -221,10 +221,14 @@ const MIN_RUNS = 200;
 
 function ineffectiveNemeses({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
   const families = new Set(
-    entries.flatMap(({ nemeses, nodes }) => {
-      // Partitions are never drawn for a single node.
+    entries.flatMap((entry) => {
+      const { nemeses, nodes } = entry;
       const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
-      return nemeses.map(familyOf).filter((family) => !isAlone || !traitsOf(family).isBetweenNodes);
+      return nemeses.map(familyOf).filter((family) => {
+        // Partitions are never drawn for a single node. Packet faults are missed only if the user has asked for them.
+        const { isBetweenNodes, hitsOnlyMessages } = traitsOf(family);
+        return !(isAlone && (isBetweenNodes || (hitsOnlyMessages && !isFixed(entry, 'nemeses'))));
+      });
     }),
   );
   for (const { bit } of records) for (const family of bit) families.delete(family);

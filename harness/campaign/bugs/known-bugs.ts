@@ -50,7 +50,9 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     const latest = rows.get(bug.name);
     rows.delete(bug.name);
     const { firstNight, nightBefore } = latest ?? bug;
-    const correct = scope.entries.some(({ bugs }) => bugs.length > 0) ? ' without a planted bug' : '';
+    const correct = scope.entries.some(({ target, bugs }) => target === bug.target && bugs.length > 0)
+      ? ' without a planted bug'
+      : '';
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}${correct}`;
     if (entry && plan && untested === undefined)
       known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });

@@ -82,7 +82,10 @@ export function untestedRows(
   return present([
     ...each('Warning', Object.values(totals.warnings ?? {})),
     ['Not reached', list(unreached)],
-    ['No effect', list(toothless)],
+    [
+      'No effect',
+      list(toothless) && `${list(toothless)}, so the campaign cannot be valid: choose other faults with --nemesis`,
+    ],
     ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(notTried)}${why}`] : []), ...notReached].join('; ')],
     [
       'Not tried',
