@@ -270,6 +270,12 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     'field.expected',
   ]),
   [
+    'a dash that fills the column',
+    'op,value,expected,start,end\nput,1,-,1,2\nput,2,-,3,4\nput,3,2,5,6\nget,3,,7,8\n',
+    true,
+    { 'field.expected': 'condition' },
+  ],
+  [
     'rows with all fields',
     objects({ op: 'put', value: 2, expected: null }, { op: 'get', value: 2, expected: null }),
     true,

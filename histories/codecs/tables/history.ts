@@ -127,7 +127,10 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
   const hasGaps = cells.find((row) => isChange(row) && isEmpty(from.at(row))) !== undefined;
   // Null means "only if there is no value", unless the file gives every row all fields.
   const omitsField = cells.find((row) => from.at(row) === undefined) !== undefined;
-  const isNull = (cell: Cell): boolean => cell !== undefined && isEmpty(cell) && String(cell).trim() !== '';
+  // A text such as `None` or `-` may only fill the column, so it counts only if another write leaves its cell empty.
+  const hasEmptyCell = cells.find((row) => isChange(row) && from.at(row) === undefined) !== undefined;
+  const isNull = (cell: Cell): boolean =>
+    cell === null || (hasEmptyCell && typeof cell === 'string' && cell.trim() !== '' && isEmpty(cell));
   const isBlank = (cell: Cell): boolean => (isNull(cell) ? !omitsField : (hasGaps ? isEmpty : isZero)(cell));
   const isCas = (row: number): boolean => isChange(row) && !isBlank(from.at(row));
   const first = cells.find(isCas);
