@@ -269,11 +269,23 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     ),
     'field.expected',
   ]),
+  ...['null', 'None', '-', '0'].flatMap((cell): [string, string, boolean | string, object?][] => {
+    const [alone = '', mixed = ''] = ['get,2,,5,6', 'put,3,2,5,6 | get,3,,7,8'].map((rest) =>
+      lines(`op,value,expected,start,end | put,1,${cell},1,2 | put,2,${cell},3,4 | ${rest}`),
+    );
+    const condition = { 'field.expected': 'condition' };
+    return [
+      [`${cell} in every put`, alone, 'field.expected'],
+      [`${cell} in every put, as a condition`, alone, false, condition],
+      [`${cell} beside a condition`, mixed, 'blank-condition', condition],
+      [`${cell} as a filler`, mixed, true, { ...condition, 'blank-condition': 'none' }],
+      [`${cell} as a condition`, mixed, false, { ...condition, 'blank-condition': 'condition' }],
+    ];
+  }),
   [
-    'a dash that fills the column',
-    'op,value,expected,start,end\nput,1,-,1,2\nput,2,-,3,4\nput,3,2,5,6\nget,3,,7,8\n',
-    true,
-    { 'field.expected': 'condition' },
+    'a put-if-absent in a CSV that answers what it found',
+    lines('op,value,expected,result,start,end | put,ann,null,null,1,2 | put,bob,null,ann,3,4 | get,,,ann,5,6'),
+    'field.expected',
   ],
   [
     'rows with all fields',

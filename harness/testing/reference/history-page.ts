@@ -116,6 +116,11 @@ const AMBIGUOUS: readonly Row[] = [
     'a violation, and a last line of a table or log without a line break, whose last cell may be the start of a longer one',
     '`whole`; `cut`, `cut-2` and so on: it ended like another cell; `lost`: its outcome is unknown',
   ],
+  [
+    'blank-condition',
+    'writes that expect null, `-` or 0 beside writes that expect other values, and some rows without that field',
+    '`none`: such a write has no condition; `condition`',
+  ],
   ['silent-cas', 'a cas of Porcupine without an answer', '`refused`, `applied`'],
   ['flag', 'only a few reads and writes, all with `Ok: false`', '`cas`: only a cas sets `Ok`; `failure`'],
   [

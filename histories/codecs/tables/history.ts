@@ -2,6 +2,7 @@
  * Turns a table with a row for each operation into a history. All such formats end here: CSV, rows in JSON, Porcupine's
  * operations and the intervals of research tools. Objects that have no words in `words.ts` are read as Jepsen writes them.
  */
+import { excerptOf } from '../../../harness/core/errors.ts';
 import { isObject } from '../../../harness/core/json.ts';
 import type { Op } from '../../op.ts';
 import { type Decoded, type Facts, HistoryReader } from '../decoded.ts';
@@ -120,27 +121,34 @@ function translationOf(cells: Cells, timeline: Timeline, kind: Kind, names: Name
 
 /** Tells the writes and deletes whose expected value is a condition. Undefined if none is. */
 function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) | undefined {
-  const { from } = cells.of;
+  const { from, result } = cells.of;
   if (from === undefined) return undefined;
   const isChange = (row: number): boolean => verbOf(row) === 'write' || verbOf(row) === 'delete';
   // Go fills the field with zero in all of them.
   const hasGaps = cells.find((row) => isChange(row) && isEmpty(from.at(row))) !== undefined;
-  // Null means "only if there is no value", unless the file gives every row all fields.
-  const omitsField = cells.find((row) => from.at(row) === undefined) !== undefined;
-  // A text such as `None` or `-` may only fill the column, so it counts only if another write leaves its cell empty.
-  const hasEmptyCell = cells.find((row) => isChange(row) && from.at(row) === undefined) !== undefined;
-  const isNull = (cell: Cell): boolean =>
-    cell === null || (hasEmptyCell && typeof cell === 'string' && cell.trim() !== '' && isEmpty(cell));
-  const isBlank = (cell: Cell): boolean => (isNull(cell) ? !omitsField : (hasGaps ? isEmpty : isZero)(cell));
-  const isCas = (row: number): boolean => isChange(row) && !isBlank(from.at(row));
-  const first = cells.find(isCas);
+  const hasValue = (row: number): boolean => isChange(row) && !(hasGaps ? isEmpty : isZero)(from.at(row));
+  // A null, a dash or a 0 may be a condition or only fill the column. If no row lacks the field, it is a filler.
+  const isOmitted = (row: number): boolean => from.at(row) === undefined;
+  const omitsField = cells.find(isOmitted) !== undefined;
+  const mayBeCas = (row: number): boolean =>
+    hasValue(row) || (omitsField && isChange(row) && !isOmitted(row) && String(from.at(row)).trim() !== '');
+  const first = cells.find(mayBeCas);
   if (first === undefined) return undefined;
   const condition = 'such a write succeeds only if it finds that value';
   const doubt = unreadField<'condition'>(from.name, cells.table.lineOf(first), { condition });
   // A value may be something else, such as a version. A result of 1 may be the value that the write has found.
-  const isPlain = (row: number): boolean => isNull(from.at(row)) && typeof cells.of.result?.at(row) !== 'number';
-  const isUnread = cells.find((row) => isCas(row) && !isPlain(row)) !== undefined;
-  return cells.guesses.choose({ ...doubt, isUnread }) === 'condition' ? isCas : undefined;
+  const isPlain = (row: number): boolean => isEmpty(from.at(row)) && typeof result?.at(row) !== 'number';
+  const isUnread = cells.find((row) => mayBeCas(row) && !isPlain(row)) !== undefined;
+  if (cells.guesses.choose({ ...doubt, isUnread }) === 'ignored') return undefined;
+  const blank = cells.find((row) => mayBeCas(row) && !hasValue(row));
+  if (blank === undefined || cells.find(hasValue) === undefined) return mayBeCas;
+  // The user has said that the values are conditions, which leaves open what the other cells are.
+  const meaning = cells.guesses.choose({
+    name: 'blank-condition',
+    subject: `the expected ${excerptOf(String(from.at(blank)))} on line ${cells.table.lineOf(blank)}`,
+    meanings: { none: 'such a write has no condition', condition },
+  });
+  return meaning === 'none' ? hasValue : mayBeCas;
 }
 
 function translated(cells: Cells, timeline: Timeline, translation: Translation): Decoded {
