@@ -26,6 +26,12 @@ const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length
 const mayWrite = ({ writes, isOpaque }: Step): boolean => isOpaque || writes.length > 0;
 const keysReadBy = ({ access }: Step): readonly string[] => (access === 'all' ? [] : [...access.reads]);
 
+/** Whether the step may have found no such key, or has stored it without a look. A read that finds the key is neither. */
+function suggestsRefill(step: Step, key: string): boolean {
+  if (keysReadBy(step).includes(key)) return step.hasMissed || (!mayWrite(step) && step.reads.length > 1);
+  return step.access !== 'all' && step.access.writes.has(key);
+}
+
 export class Interleaving {
   readonly #steps: readonly Step[];
   readonly #placeOf: (name: string) => string;
@@ -157,11 +163,10 @@ export class Interleaving {
     const rival = rivals.find(({ at }) => at > read.at)?.at ?? Infinity;
     const late = later.filter(({ at }) => at > rival && at <= nextLook);
     // A script counts only if nothing else explains the key: a plain write, or a refill after `read` has deleted it.
-    const looks = this.#steps.filter((step) => step.at > read.at && keysReadBy(step).includes(key));
-    const isExplained =
+    const isExplained = (script: Step): boolean =>
       late.some(({ writes }) => writes.includes(this.#placeOf(key))) ||
-      (mayWrite(read) && looks.some((step) => step.hasMissed || !mayWrite(step)));
-    return late.some((step) => changes(step) && !(step.isOpaque && isExplained));
+      (mayWrite(read) && this.#steps.slice(read.at + 1, script.at).some((step) => suggestsRefill(step, key)));
+    return late.some((step) => changes(step) && !(step.isOpaque && isExplained(step)));
   }
 
   #of(request: number): readonly Step[] {
