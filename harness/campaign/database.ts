@@ -15,6 +15,7 @@ import { withPackages } from '../core/optional-package.ts';
 import type { BugState } from './bugs/bug.ts';
 import { hasFinding, type StoredFinding } from './bugs/stored-finding.ts';
 import type { Campaign } from './campaign.ts';
+import { testsCorrectSystem } from './entry.ts';
 import type { Cause, RunRecord } from './record.ts';
 import type { Totals } from './totals.ts';
 
@@ -363,9 +364,11 @@ export function toStoredCampaign(
   { totals, ...end }: CampaignEnd,
 ): StoredCampaign {
   const { name, shard, entries } = campaign;
-  const undecided = totals.failures.filter(({ outcome, bug }) => outcome === 'unknown' && bug === null);
+  const undecided = totals.failures.filter(
+    ({ outcome, bug }) => ['unknown', 'crashed'].includes(outcome) && bug === null,
+  );
   const tested = entries.filter(
-    ({ target, bugs }) => bugs.length === 0 && !undecided.some((one) => one.target === target),
+    (entry) => testsCorrectSystem(entry) && !undecided.some(({ target }) => target === entry.target),
   );
   return {
     ...end,

@@ -57,6 +57,9 @@ export interface Entry extends Amounts {
 export const isFixed = ({ draws }: Pick<Entry, 'draws'>, field: string): boolean =>
   draws?.fixed.includes(field) === true;
 
+/** An entry with planted bugs says nothing about the bugs of its target. */
+export const testsCorrectSystem = ({ bugs }: Entry): boolean => bugs.length === 0;
+
 /** Whether each shape that aims at the leader was drawn, and not named by the user. Without nemeses, plans are given. */
 export const drawsVictims = (entry: Pick<Entry, 'nemeses' | 'draws'>): boolean =>
   entry.nemeses.length > 0 && !(isFixed(entry, 'nemeses') && entry.nemeses.some(aimsAtLeader));

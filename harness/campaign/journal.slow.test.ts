@@ -12,6 +12,7 @@ import { styleOf } from '../report/layout.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import { fewer } from '../testing/rows.ts';
 import type { Campaign } from './campaign.ts';
+import { toStoredCampaign } from './database.ts';
 import { driveCampaign } from './drive.ts';
 import { entriesOf } from './entries.ts';
 import { JOURNAL, Journal, readJournal } from './journal.ts';
@@ -182,6 +183,18 @@ test('records an internal error as a crashed run, and continues', async () => {
 });
 
 test.each([
+  ['invalid', ['raft']],
+  ['unknown', []],
+  ['crashed', []],
+] as const)('a night with a run that is %s counts as a test of %j', async (outcome, targets) => {
+  const correct = campaign({ entries: entriesOf({ target: ['raft'] }, () => '') });
+  const failed = (await whole()).records.filter((record) => record.outcome === 'invalid');
+  const records = failed.map((record) => ({ ...record, outcome, bug: null }));
+  const end = { id: 'night', endedAtMs: 0, jobs: 1, bugs: [], knownCauses: [], totals: totalsOf(correct, records) };
+  expect(toStoredCampaign(correct, records, end).testedTargets).toEqual(targets);
+});
+
+test.each([
   [(lines: string[]) => ['{"seed":1}', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign/],
   [(lines: string[]) => ['', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign, got nothing/],
   [(lines: string[]) => [lines[0]?.replace('"version":1', '"version":9') ?? ''], /has version 9/],
@@ -219,7 +232,7 @@ test('refuses to open a folder without a journal, and to replace an existing jou
   expect(() => Journal.create(folder, campaign())).toThrow(/--resume/);
 });
 
-test('a short campaign names the faults without an effect, and misses no partition of a single node', async () => {
+test('a short campaign names the faults without an effect, and a long one is unknown because of them', async () => {
   const { records } = await whole();
   const paused = records.map((record) => ({ ...record, bit: ['pause'] }));
   const totalsWith = (nodes: string, all = paused) =>
@@ -232,23 +245,20 @@ test('a short campaign names the faults without an effect, and misses no partiti
   expect(totalsWith('3')).toMatchObject({ notTried: ['partition', 'kill'], toothless: [] });
   const combined = paused.map((one) => ({ ...one, bit: ['compound'] }));
   expect(totalsWith('3', combined).notTried).toEqual(['kill']);
-  expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: ['kill'], toothless: ['kill'] });
+  const idle = ['partition', 'kill'];
+  expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: idle, toothless: idle });
 });
 
-test('a long campaign misses packet faults only among several nodes, or if the user has named them', async () => {
+test.each(['packet', 'partition'])('a campaign misses %s on one node only if the user has named it', async (name) => {
   const { records } = await whole();
   const many = Array(5)
     .fill(records.map((record) => ({ ...record, bit: ['pause'] })))
     .flat();
-  const missesPackets = (request: object) =>
+  const misses = (request: object) =>
     totalsOf(campaign({ entries: entriesOf({ target: ['raft'], ...request }, () => '') }), many).toothless.includes(
-      'packet',
+      name,
     );
-  expect([{ nodes: '1' }, { nodes: '3' }, { nodes: '1', nemesis: ['packet'] }].map(missesPackets)).toEqual([
-    false,
-    true,
-    true,
-  ]);
+  expect([{ nodes: '1' }, { nodes: '3' }, { nodes: '1', nemesis: [name] }].map(misses)).toEqual([false, true, true]);
 });
 
 test('the summary of a campaign without a run says nothing about the effect of faults', () => {

@@ -18,12 +18,12 @@ import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
 import { faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
-import { type Entry, isFixed, variantsOf } from './entry.ts';
+import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
-  entries.filter((entry) => entry.target === target && entry.bugs.length === 0);
+  entries.filter((entry) => entry.target === target && testsCorrectSystem(entry));
 
 /** The plan to replay. Undefined if no entry tests its environment, workload, settings, faults and number of nodes. */
 export function withinScope(entries: readonly Entry[], plan: TestPlan): TestPlan | undefined {
@@ -48,7 +48,9 @@ export function withinScope(entries: readonly Entry[], plan: TestPlan): TestPlan
  */
 export function untestedPartOf(entries: readonly Entry[], plan: TestPlan): string | undefined {
   if (plan.bug !== null) return `the planted bug ${plan.bug}`;
-  const fitting = entriesFor(entries, targetNameIn(plan)).filter(({ env }) => [env, DEFAULTS.env].includes(plan.env));
+  const ofTarget = entriesFor(entries, targetNameIn(plan));
+  if (ofTarget.length === 0) return `the target ${plan.target} without a planted bug`;
+  const fitting = ofTarget.filter(({ env }) => [env, DEFAULTS.env].includes(plan.env));
   if (fitting.length === 0) return `the environment ${plan.env}`;
   const variants = fitting.flatMap<Pick<Variant, 'settings'>>(({ settings }) =>
     settings === null ? variantsOf(targetIn(plan)) : [{ settings }],

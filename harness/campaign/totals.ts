@@ -224,11 +224,9 @@ function ineffectiveNemeses({ entries }: Campaign, records: readonly RunRecord[]
     entries.flatMap((entry) => {
       const { nemeses, nodes } = entry;
       const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
-      return nemeses.map(familyOf).filter((family) => {
-        // Partitions are never drawn for a single node. Packet faults are missed only if the user has asked for them.
-        const { isBetweenNodes, hitsOnlyMessages } = traitsOf(family);
-        return !(isAlone && (isBetweenNodes || (hitsOnlyMessages && !isFixed(entry, 'nemeses'))));
-      });
+      // A single node has no links, so their faults are missed only if the user has named them.
+      const isExcused = isAlone && !isFixed(entry, 'nemeses');
+      return nemeses.map(familyOf).filter((family) => !(isExcused && traitsOf(family).hitsOnlyMessages));
     }),
   );
   for (const { bit } of records) for (const family of bit) families.delete(family);

@@ -5,15 +5,19 @@ import { entriesOf } from '../entries.ts';
 import type { Regressions } from './bug-file.ts';
 import { knownBugs } from './known-bugs.ts';
 
-test.each([
+const PLANTED = { bug: ['retry-applied-twice'] };
+
+test.each<[part: string, options: object, campaign?: object]>([
   ['the target paxos', { target: 'paxos' }],
-  ['the planted bug retry-applied-twice', { bug: ['retry-applied-twice'] }],
+  ['the planted bug retry-applied-twice', PLANTED],
+  ['the planted bug log-not-synced', { bug: ['log-not-synced'] }, PLANTED],
+  ['the target raft without a planted bug', {}, PLANTED],
   ['the environment local', { env: 'local' }],
   ['other settings of raft', { settings: { witness: 'vote-only' } }],
-])('a file that is left out says that it is for %s', (part, options) => {
+])('a file that is left out says that it is for %s', (part, options, campaign) => {
   const plan = planOf({ ...DEFAULTS, seed: 1, target: 'raft', ...options });
   const files = [{ name: 'bug', file: 'bug.json', target: plan.target, plan }] as unknown as Regressions['bugs'];
-  const entries = entriesOf({ target: ['raft'] }, () => '');
+  const entries = entriesOf({ target: ['raft'], ...campaign }, () => '');
   expect(knownBugs(files, [], { entries, store: 'store', cwd: '.' })).toEqual({
     known: [],
     notReplayed: [`bug.json is for ${part}, which this campaign does not test`],

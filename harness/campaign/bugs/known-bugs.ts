@@ -11,7 +11,7 @@ import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
-import type { Entry } from '../entry.ts';
+import { type Entry, testsCorrectSystem } from '../entry.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
 import type { Regressions } from './bug-file.ts';
@@ -45,15 +45,12 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
   const rows = new Map(all.map((row) => [row.name, row]));
   const [known, notReplayed]: [KnownBug[], string[]] = [[], []];
   for (const bug of files) {
-    const [entry] = entriesFor(bug.target, scope);
+    const entry = entryFor(bug.target, scope);
     const plan = entry && planFor(entry, stringifyJson(bug.plan));
     const latest = rows.get(bug.name);
     rows.delete(bug.name);
     const { firstNight, nightBefore } = latest ?? bug;
-    const correct = scope.entries.some(({ target, bugs }) => target === bug.target && bugs.length > 0)
-      ? ' without a planted bug'
-      : '';
-    const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}${correct}`;
+    const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
     if (entry && plan && untested === undefined)
       known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });
     else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
@@ -100,24 +97,25 @@ function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }
 }
 
 function knownFrom(row: BugRow, scope: Scope): KnownBug | undefined {
-  const entries = entriesFor(row.target, scope);
-  const [entry] = entries;
-  if (entry === undefined) return undefined;
+  const entry = entryFor(row.target, scope);
+  if (entry === undefined || !testsCorrectSystem(entry)) return undefined;
   const bug = { ...row, target: entry.target, file: null, accepted: null, latest: row };
   if (row.plan === null) return { ...bug, plan: undefined };
   const stored = planFor(entry, row.plan);
   if (stored === undefined) return undefined;
-  const plan = withinScope(entries, stored);
+  const plan = withinScope(scope.entries, stored);
   if (plan !== undefined) return { ...bug, plan };
   throw new UserError(
     'it needs an environment, workload, setting, fault or number of nodes that this campaign does not test',
   );
 }
 
-function entriesFor(target: string, { entries, cwd }: Scope): readonly Entry[] {
+/** One with planted bugs only if the target has no other. */
+function entryFor(target: string, { entries, cwd }: Scope): Entry | undefined {
   // `target.yaml` and `./target.yaml` are one file.
   const placeOf = (name: string): string => (isTargetFile(name) ? resolve(cwd, name) : name);
-  return entries.filter((entry) => entry.bugs.length === 0 && placeOf(entry.target) === placeOf(target));
+  const fitting = entries.filter((entry) => placeOf(entry.target) === placeOf(target));
+  return fitting.find(testsCorrectSystem) ?? fitting[0];
 }
 
 /** Many projects have a target.yaml, so the name of the target must fit, too. */
