@@ -1,8 +1,8 @@
 /**
  * `npm run bench episodes [-- FOLDER]`: measures what it costs to find a narrow race, to explain a failure, and to replay
- * it after the repair. The unit is the processor time in which the service starts as a real process. FOLDER is another
- * built version to compare with. `--only NAME,NAME` chooses races, `payments` or released
- * applications, and `--seeds` their number. Linux only.
+ * it after the repair. It prints seconds of processor time, and in brackets how many starts of the service as a real
+ * process take that long. FOLDER is another built version to compare with. `--only NAME,NAME` chooses races, `payments`
+ * or released applications, and `--seeds` their number. Linux only.
  */
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -46,7 +46,7 @@ if (!bins.every(existsSync) || seeds.length === 0 || chosen.some((name) => !name
 const folder = mkdtempSync(join(tmpdir(), 'bench-episodes-'));
 try {
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  line(`starts of the service for each seed (goal ${GOAL})`, ['this version', ...positionals]);
+  line(`seconds (starts of the service, goal ${GOAL}) for each seed`, ['this version', ...positionals]);
   for (const [name, files] of Object.entries(RACES)) if (chosen.includes(name)) await race(name, files);
   if (chosen.includes('payments')) await payments();
   for (const [name, application] of Object.entries(APPLICATIONS)) {
@@ -80,8 +80,8 @@ async function race(name: string, { target, program }: typeof RACES.login): Prom
       const journal = join(project, 'store/campaigns/bench/journal.jsonl');
       const hasFound = () => existsSync(journal) && readFileSync(journal, 'utf8').includes('"outcome":"invalid"');
       const flags = ['--target', target, '--seed', seed, '--minutes', '60', '--jobs', '1', '--name', 'bench'];
-      const { starts } = await harness([bin, 'campaign', ...flags], { project, unit, isEnough: hasFound });
-      cells[at]?.push(hasFound() ? starts : 'missed');
+      const { cost } = await harness([bin, 'campaign', ...flags], { project, unit, isEnough: hasFound });
+      cells[at]?.push(hasFound() ? cost : 'missed');
     }
   }
   line(`${name}: found by a campaign (a start: ${unit.toFixed(2)} s)`, cells.map(String));
@@ -99,13 +99,13 @@ async function payments(): Promise<void> {
         const place = { project: copyOf('examples/payments'), unit };
         const failed = await harness([bin, 'test', '--target', 'target.yaml', '--seed', seed, ...flags], place);
         const isExplained = failed.exitCode === 1 && /insert into payments/.test(failed.stdout);
-        failures[at]?.push(isExplained ? failed.starts : 'none');
+        failures[at]?.push(isExplained ? failed.cost : 'none');
         cpSync(join(place.project, 'repaired'), place.project, {
           recursive: true,
           filter: (one) => !one.endsWith('.yaml'),
         });
         const replayed = await harness([bin, 'replay', 'store/latest/reproduction.json'], place);
-        replays[at]?.push(replayed.exitCode === 0 || replayed.isOverLimit ? replayed.starts : 'none');
+        replays[at]?.push(replayed.exitCode === 0 || replayed.isOverLimit ? replayed.cost : 'none');
       }
     }
     line(`payments ${flags.join(' ')}: explained (a start: ${unit.toFixed(2)} s)`, failures.map(String));
@@ -121,7 +121,8 @@ async function harness(words: readonly string[], place: { project: string; unit:
   command.kill('SIGINT');
   const { exitCode, stdout } = await command;
   const isOverLimit = isOver(seconds);
-  return { exitCode, stdout, isOverLimit, starts: isOverLimit ? `>${LIMIT}` : (seconds / unit).toFixed(0) };
+  const starts = isOverLimit ? `>${LIMIT}` : (seconds / unit).toFixed(0);
+  return { exitCode, stdout, isOverLimit, cost: `${seconds.toFixed(1)} (${starts})` };
 }
 
 /** Node.js reads extra certificates at its start, which would make the unit longer. The harness needs time to stop its servers. */
