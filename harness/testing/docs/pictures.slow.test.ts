@@ -14,7 +14,7 @@ import { hasChromium, launchChromium } from '../browser.ts';
 import { ROOT } from '../tidy/source.ts';
 import { outputOf } from './generated.ts';
 
-const MANUAL = `${ROOT}docs/reading-a-failure.md`;
+const MANUAL = `${ROOT}docs/tutorials/four-failures.md`;
 const PICTURES = `${ROOT}docs/pictures`;
 /** In the order of the rows of the table. */
 const NAMES = ['stale-read', 'lost-update', 'two-holders', 'write-skew'];
