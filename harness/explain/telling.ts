@@ -43,7 +43,6 @@ export const withLines = (text: string, lines: WitnessOperation['lines']): strin
 
 /** Replaces the numbers of processes in a sentence of a checker. A value in quotes is the user's text, and stays. */
 export const withClientNames = (text: string, nameOf: (process: number) => string | undefined): string =>
-  text.replaceAll(/"(?:[^"\\]|\\.)*"|\b([Cc]lient) (\d+)\b/g, (whole, word?: string, process?: string) => {
-    const name = word === undefined ? undefined : nameOf(Number(process));
-    return name === undefined ? whole : `${word} ${name}`;
-  });
+  text.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:[Cc]lient \d+|[Cc]lients \d+(?: and \d+)+)\b/g, (whole) =>
+    whole.startsWith('"') ? whole : whole.replaceAll(/\d+/g, (process) => nameOf(Number(process)) ?? process),
+  );
