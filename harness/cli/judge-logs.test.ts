@@ -157,6 +157,20 @@ const jepsen = (extra: (at: number) => object): string =>
     1,
   );
 
+/** Rows of `op,expected,new,result`, one after the other. */
+const swaps = (text: string, result = 'result'): string =>
+  lines(
+    [
+      `op,expected,new,${result},start,end`,
+      ...text.split(' | ').map((row, at) => `${row},${2 * at},${2 * at + 1}`),
+    ].join(' | '),
+  );
+
+test('a lost update names its two clients', async () => {
+  const cas = 'client,op,expected,value,start,end | anna,put,,1,1,2 | ben,cas,1,2,3,6 | cleo,cas,1,3,4,7';
+  expect((await judge(lines(cas))).because).toMatch(/^Lost update: clients ("ben" and "cleo"|"cleo" and "ben") both/);
+});
+
 test.each<[what: string, text: string, verdict: boolean | string, assumed?: object]>([
   ...['(empty)', 'ErrEmpty', '<none>', 'redis: nil', 'leer', '0'].map((word): [string, string, string] => [
     word,
@@ -341,6 +355,28 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     'a column for previous values',
     rows('put,x,a, | put,x,b, | get,x,,b').replace('result', 'previous'),
     'field.previous',
+  ],
+  ...['(nil)', 'None', ''].flatMap((cell): [string, string, boolean | string, object?][] => {
+    const withRead = (read: number) => swaps(`set,,1,OK | cas,5,2,${cell} | get,,,${read}`);
+    return [
+      [`a cas that answers "${cell}"`, withRead(1), 'silent-cas'],
+      [`a refused cas that answers "${cell}"`, withRead(1), true, { 'silent-cas': 'refused' }],
+      [`a wrong read after a cas that answers "${cell}"`, withRead(2), false],
+    ];
+  }),
+  ['a file that confirms no change', swaps('set,,1, | cas,1,2, | cas,1,3,false | get,,,2'), true],
+  ['a cas that answers 1 or 0', swaps('set,,1, | cas,1,2,1 | cas,1,3,0 | get,,,2'), true],
+  ['two that answer 1', swaps('set,,7, | cas,7,2,1 | cas,7,3,1 | get,,,3'), false],
+  ['a cas that may have found 1', swaps('set,,1, | cas,5,2,1 | get,,,1'), 'cas-result'],
+  ['a cas that found 10', swaps('set,,10, | cas,50,20,10 | cas,10,30,10 | get,,,30'), true, { 'cas-result': 'found' }],
+  ['a cas that found 40', swaps('set,,10, | cas,50,20,40 | cas,10,30,10 | get,,,30'), false, { 'cas-result': 'found' }],
+  ['a cas with a previous value', swaps('set,,1, | cas,0,2,1 | cas,1,0,1 | cas,0,1,0', 'previous'), true],
+  ['a cas with a wrong previous value', swaps('set,,2, | cas,2,3,1', 'previous'), 'cas-result'],
+  [
+    'a status that means mismatch',
+    lines('op,expected,value,status,start,end | put,,1,OK,1,2 | cas,1,2,CAS_FAILED,3,4'),
+    false,
+    { 'status.CAS_FAILED': 'mismatch' },
   ],
   ['0 as the previous value', rows('put,x,0, | put,x,5,0 | put,x,6,0 | get,x,,6'), 'field.result'],
   ['a text that is read as a number', objects({ op: 'put', value: '8' }, { op: 'get', value: 8 }), 'wrapped'],

@@ -67,7 +67,7 @@ const COLUMNS: { readonly [role in Role]: string } = {
   from: 'The value that a cas expects.',
   to: 'The value that a cas writes.',
   result:
-    'What was read, the previous value of a put, or the count of an increment. For a cas, a delete, a lock and for sets, `true` or `false`.',
+    'What was read, the previous value of a put, or the count of an increment. For a cas, a delete, a lock and for sets, `true` or `false`. A cas may also answer the value that it found.',
   status:
     '`ok` (the default); `fail` (it did not happen); `unknown` or `timeout`; `error`; `not found`; `mismatch` (a cas found another value); or a status of HTTP.',
   error:
@@ -121,7 +121,16 @@ const AMBIGUOUS: readonly Row[] = [
     'writes that expect null, `-` or 0 beside writes that expect other values, and some rows without that field',
     '`none`: such a write has no condition; `condition`',
   ],
-  ['silent-cas', 'a cas of Porcupine without an answer', '`refused`, `applied`'],
+  [
+    'silent-cas',
+    'a cas without an answer, in a file of Porcupine or beside operations that say `ok`',
+    '`refused`, `applied`; beside such operations also `unknown`',
+  ],
+  [
+    'cas-result',
+    'a violation, and a cas that answers a number or another value',
+    '`flag`: it says whether the cas was applied; `found`: it is the value that the cas found, which is the default for a column `previous`',
+  ],
   ['flag', 'only a few reads and writes, all with `Ok: false`', '`cas`: only a cas sets `Ok`; `failure`'],
   [
     'taken',
@@ -172,7 +181,7 @@ const NOT_UNDERSTOOD: readonly Row[] = [
     '`ignored`; `key`; `condition` for a column `version`, or for the `expected` of a write',
   ],
   ['field.value.NAME', 'an unknown field in the value of a lock or a transfer', '`ignored`'],
-  ['status.WORD', 'an unknown status in a table', '`unknown`, `ok`, `fail`'],
+  ['status.WORD', 'an unknown status in a table', '`unknown`, `ok`, `fail`, `mismatch`'],
   [
     'answer',
     'an answer to a change that is neither its value nor empty, `true` or `ok`; `true` from a delete, a remove or a repeated add',

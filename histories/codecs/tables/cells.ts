@@ -104,6 +104,10 @@ export class Cells {
     const mayBeClient = name !== '' && !isVersion && this.of.client === undefined;
     this.#flag ??= columnsFlag(this.table, this.of, {});
     const meaning = this.guesses.choose({
+      ...(name !== '' &&
+        !isVersion && {
+          advice: `If ${JSON.stringify(name)} has a role, such as status or applied, name that role with --columns.`,
+        }),
       ...(mayBeClient && {
         advice: `If ${JSON.stringify(name)} is the client, use --columns ${shellWord(`client=${name}`)}.`,
       }),
@@ -128,15 +132,15 @@ export class Cells {
   }
 
   /** Reports a cell that has no meaning for its operation. */
-  unread(column: Column | undefined, row: number): void {
+  unread(column: Column | undefined, row: number, advice?: string): void {
     if (column === undefined || this.#unread.has(column)) return;
     this.#unread.add(column);
-    this.guesses.choose(unreadField(column.name, this.table.lineOf(row)));
+    this.guesses.choose({ ...unreadField(column.name, this.table.lineOf(row)), ...(advice && { advice }) });
   }
 
   /** The same, unless the cell is empty or zero. */
-  unused(column: Column | undefined, row: number): void {
-    if (column !== undefined && !isZero(column.at(row))) this.unread(column, row);
+  unused(column: Column | undefined, row: number, advice?: string): void {
+    if (column !== undefined && !isZero(column.at(row))) this.unread(column, row, advice);
   }
 
   expected(what: string, got: Cell, row: number): UserError {
@@ -253,6 +257,7 @@ export class Cells {
         unknown: 'such an operation may have happened',
         ok: `${excerptOf(cell)} means success`,
         fail: `${excerptOf(cell)} means that nothing happened`,
+        mismatch: `${excerptOf(cell)} means that a cas found another value`,
       },
       isUnread: true,
     });

@@ -6,8 +6,10 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import { isObject, type Json, objectOf } from '../../../harness/core/json.ts';
 import { nilDoubt } from '../../nil-reads.ts';
 import { whole } from '../../shape.ts';
+import { canonical } from '../../values.ts';
 import { isWordForEmpty } from '../empty-answers.ts';
 import { RepeatedValues } from '../repeated-values.ts';
+import { CasAnswers } from './cas-answers.ts';
 import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
 import { answersPrevious, countIn, incrementsOf } from './changes.ts';
 import { positionsOf } from './columns.ts';
@@ -19,6 +21,7 @@ export type VerbOf = (row: number) => Verb;
 const ANSWERS = { add: 'added', remove: 'removed', contains: 'found' } as const;
 /** Errors with which libraries say that there was no value, such as `redis: nil`. */
 const NOTHING_THERE = /not.?found|not.?exist|no.?such.?(?!host)\w{3}|no.?(?:rows|node|key|value)|missing|empty|\bnil$/i;
+const FOUND_ADVICE = 'If it is the value that the cas found, use --assume cas-result=found.';
 /** With fewer rows, a flag that is never true may be chance. */
 const MANY_ROWS = 10;
 
@@ -43,6 +46,7 @@ export class Operations implements Translation {
   readonly #constantResult: Cell;
   /** Only a cas sets the flag `Ok`, as in Porcupine's model of etcd. */
   readonly #isFlagOfCas: boolean;
+  readonly #casAnswers: CasAnswers | undefined;
   readonly #hasDeletes: boolean;
   /** Go leaves `Exists` false in all deletes, unless they report it. */
   readonly #isFoundOfDelete: boolean;
@@ -75,6 +79,7 @@ export class Operations implements Translation {
     this.#increments = kind === 'counter' ? incrementsOf(cells, (row) => verbOf(row) !== 'read') : undefined;
     this.#constantResult = this.#findConstantResult();
     this.#isFlagOfCas = verbs.has('cas') && this.#findFlagOfCas();
+    this.#casAnswers = verbs.has('cas') ? new CasAnswers(cells, verbOf) : undefined;
   }
 
   #isRead(row: number): boolean {
@@ -180,7 +185,7 @@ export class Operations implements Translation {
     }
     const isSwap = this.#swaps.includes(verb);
     if (!isSwap && !(verb === 'write' && answerNamed(op?.at(row)))) return undefined;
-    this.notes = ['A change that answers the previous value was judged, and is shown, as a cas from that value.'];
+    this.#note('A change that answers the previous value was judged, and is shown, as a cas from that value.');
     return this.#withAnswer(this.#casInput(row, cell, objectOf(input).value), true);
   }
 
@@ -197,7 +202,7 @@ export class Operations implements Translation {
   }
 
   #readOfNothing(row: number): Operation {
-    this.notes = ['A delete that found no value was judged, and is shown, as a read of its key.'];
+    this.#note('A delete that found no value was judged, and is shown, as a read of its key.');
     const output = this.#entry(row, this.#datum(null, row));
     return { f: this.#nameOf('read'), input: this.#keyOnly(row), type: 'ok', output };
   }
@@ -437,13 +442,16 @@ export class Operations implements Translation {
     const { result, applied, op } = cells.of;
     const word = outcomeNamed(result?.at(row));
     const outcome = said === undefined || said === 'ok' ? (word ?? said) : said;
+    const isPlain = word === undefined && (outcome ?? 'ok') === 'ok' && isEmpty(applied?.at(row));
+    if (isPlain && this.#casAnswers?.areFoundValues) return this.#withFoundValue(input, row);
     const answer = this.#flag(applied, row) ?? (word === undefined ? this.#flag(result, row) : undefined);
     const line = cells.table.lineOf(row);
     // Beside a flag or a status, the result may be the value that the cas found.
     const cell = result?.at(row);
     const isKnown =
       (answer ?? outcome === 'ok') && isObject(input) && [input.from, input.to].includes(cells.datum(cell));
-    if (word === undefined && (answer === undefined || truthOf(cell) !== answer) && !isKnown) cells.unused(result, row);
+    if (word === undefined && (answer === undefined || truthOf(cell) !== answer) && !isKnown)
+      cells.unused(result, row, isPlain ? FOUND_ADVICE : undefined);
     if (outcome === 'mismatch' || outcome === 'absent') return this.#withAnswer(input, false);
     if (outcome === 'fail' || outcome === 'error') {
       const meaning = cells.guesses.choose({
@@ -457,13 +465,30 @@ export class Operations implements Translation {
     if (outcome !== undefined && outcome !== 'ok')
       return { f: 'cas', input, type: cells.failure(outcome, row, false), output: input };
     if (answer !== undefined) return this.#withAnswer(input, answer);
-    if (applied === undefined && (outcome === 'ok' || !/^input\./i.test(op?.name ?? '')))
+    const isUnconfirmed = applied === undefined && this.#casAnswers?.isUnconfirmed(row) === true;
+    if (applied === undefined && !isUnconfirmed && (outcome === 'ok' || !/^input\./i.test(op?.name ?? '')))
       return this.#withAnswer(input, true);
-    const meaning = cells.guesses.choose({
+    const meaning = cells.guesses.choose<string>({
       name: 'silent-cas',
       subject: `the cas on line ${line}, which does not say whether it was applied`,
-      meanings: { refused: 'it found another value', applied: 'it was applied' },
+      meanings: {
+        refused: 'it found another value',
+        applied: 'it was applied',
+        ...(isUnconfirmed && { unknown: 'it may have been applied' }),
+      },
     });
+    if (meaning === 'unknown') return { f: 'cas', input, type: 'info', output: input };
     return this.#withAnswer(input, meaning === 'applied');
+  }
+
+  #withFoundValue(input: Json, row: number): Operation {
+    const found = this.#datum(this.#cells.of.result?.at(row), row);
+    if (canonical(found) === canonical(objectOf(input).from ?? null)) return this.#withAnswer(input, true);
+    this.#note('A cas that found another value was judged, and is shown, as a read of that value.');
+    return { f: this.#nameOf('read'), input: this.#keyOnly(row), type: 'ok', output: this.#entry(row, found) };
+  }
+
+  #note(text: string): void {
+    if (!this.notes?.includes(text)) this.notes = [...(this.notes ?? []), text];
   }
 }
