@@ -286,6 +286,9 @@ function faultSteps(fault: ToldFault, { faults, span, states }: Surroundings): O
   const nodes = states.map(({ node }) => node);
   const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const [start, over] = [{ timeNs: decidedNs, untilNs: fromNs, text: sentence(text) }, endText(fault, faults)];
+  // Otherwise the time in which the fault took effect reads like its duration.
+  if (fault.lasts && fromNs > decidedNs && endingNs > span.toNs)
+    return [{ ...start, text: `${start.text} This lasts beyond the violation.` }];
   if (over === undefined || toNs > span.toNs) return [start];
   return [start, { timeNs: endingNs, untilNs: toNs, text: sentence(over) }];
 }
