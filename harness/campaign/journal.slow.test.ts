@@ -261,20 +261,30 @@ test.each(['packet', 'partition'])('a campaign misses %s on one node only if the
   expect([{ nodes: '1' }, { nodes: '3' }, { nodes: '1', nemesis: [name] }].map(misses)).toEqual([false, true, true]);
 });
 
-test('the summary of a campaign without a run says nothing about the effect of faults', () => {
+test('the summary warns of runs without a fault, and says nothing about faults if there was no run', async () => {
   const idle = campaign({ entries: entriesOf({ target: ['raft'], nemesis: ['pause'] }, () => '') });
-  const report = {
-    campaign: idle,
-    totals: totalsOf(idle, []),
-    findings: [],
-    causes: [],
-    bugs: [],
-    unreadable: [],
-    notReplayed: [],
-    valid: true,
-    passed: true,
-    refusals: [],
-  };
-  const interrupted = { ...report, directory: folder, interrupted: true, resume: 'harness campaign --resume' };
-  expect(campaignSummary(interrupted, { style: styleOf(false), width: 80 })).toMatch(/^Not tried +nemesis pause$/m);
+  const valid = (await whole()).records.filter(({ outcome }) => outcome === 'valid');
+  const summaryOf = (records: typeof valid) =>
+    campaignSummary(
+      {
+        campaign: idle,
+        totals: totalsOf(idle, records),
+        findings: [],
+        causes: [],
+        bugs: [],
+        unreadable: [],
+        notReplayed: [],
+        valid: true,
+        passed: true,
+        refusals: [],
+        directory: folder,
+        interrupted: true,
+        resume: 'harness campaign --resume',
+      },
+      { style: styleOf(false), width: 80 },
+    );
+  expect(summaryOf([])).toMatch(/^Not tried +nemesis pause$/m);
+  const withFaults = (faults: number) => valid.map((record) => ({ ...record, faults, bit: [] }));
+  const warns = (records: typeof valid) => /^Warning +No run had a fault/m.test(summaryOf(records));
+  expect([[], withFaults(0), withFaults(1)].map(warns)).toEqual([false, true, false]);
 });

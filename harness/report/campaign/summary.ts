@@ -81,6 +81,14 @@ export function untestedRows(
   const lost = failedReplays.filter(({ run }) => run === null);
   return present([
     ...each('Warning', Object.values(totals.warnings ?? {})),
+    [
+      'Warning',
+      hasIdleNemeses &&
+        runs > 0 &&
+        totals.faults === 0 &&
+        totals.outcomes.invalid === 0 &&
+        'No run had a fault. To test faults, give the campaign more minutes or runs.',
+    ],
     ['Not reached', list(unreached)],
     [
       'No effect',
@@ -139,7 +147,7 @@ function headline(report: CampaignReport, { style, width }: Canvas): string {
 function runsText({ outcomes, environments, targets, idleEnvironments }: Totals): string {
   const { idle, ...others } = outcomes;
   const parts = Object.entries(others).flatMap(([outcome, n]) => (n === 0 ? [] : [`${number(n)} ${outcome}`]));
-  const partlyChecked = idle === 0 ? '' : `, ${number(idle)} only partly checked (a situation never came up)`;
+  const partlyChecked = idle === 0 ? '' : `, ${number(idle)} only partly checked (for example, no fault had an effect)`;
   const where = Object.entries(environments).map(([env, n]) => `${number(n)} in ${env}`);
   const idleTexts = idleEnvironments.map((env) => `no runs in ${env}`);
   const what = Object.entries(targets).map(([target, { runs }]) => `${target} ${number(runs)}`);
