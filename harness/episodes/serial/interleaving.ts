@@ -26,10 +26,11 @@ const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length
 const mayWrite = ({ writes, isOpaque }: Step): boolean => isOpaque || writes.length > 0;
 const keysReadBy = ({ access }: Step): readonly string[] => (access === 'all' ? [] : [...access.reads]);
 
-/** Whether the step may have found no such key, or has stored it without a look. A read that finds the key is neither. */
-function suggestsRefill(step: Step, key: string): boolean {
-  if (keysReadBy(step).includes(key)) return step.hasMissed || (!mayWrite(step) && step.reads.length > 1);
-  return step.access !== 'all' && step.access.writes.has(key);
+/** Whether the step has missed the key, or before the script may have missed it or has stored it without a look. */
+function suggestsRefill(step: Step, key: string, script: Step): boolean {
+  const isEarlier = step.at < script.at;
+  if (keysReadBy(step).includes(key)) return step.hasMissed || (isEarlier && !mayWrite(step) && step.reads.length > 1);
+  return isEarlier && step.access !== 'all' && step.access.writes.has(key);
 }
 
 export class Interleaving {
@@ -165,7 +166,7 @@ export class Interleaving {
     // A script counts only if nothing else explains the key: a plain write, or a refill after `read` has deleted it.
     const isExplained = (script: Step): boolean =>
       late.some(({ writes }) => writes.includes(this.#placeOf(key))) ||
-      (mayWrite(read) && this.#steps.slice(read.at + 1, script.at).some((step) => suggestsRefill(step, key)));
+      (mayWrite(read) && this.#steps.slice(read.at + 1).some((step) => suggestsRefill(step, key, script)));
     return late.some((step) => changes(step) && !(step.isOpaque && isExplained(step)));
   }
 

@@ -178,6 +178,7 @@ test.each([
   [true, '0 change s:1, 1 change s:1, 0 run script, 0 read s:1'],
   [true, '0 change s:1, 1 read s:1, 1 change s:1, 0 run script'],
   [false, '1 change s:1, 0 read s:1+s:2, 0 change s:1, 1 run script'],
+  [false, '1 change s:1, 0 run script, 1 run script, 0 miss s:1, 0 add s:1'],
   [false, '1 change s:1, 0 read s:1, 0 add s:1, 1 run script'],
   [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 change s:2'],
   [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 run script'],
