@@ -21,7 +21,7 @@ interface Application {
 
 export const APPLICATIONS: { readonly [name: string]: Application } = {
   unleash: { bug: 'unleash-migration', target: 'unleash.yaml', statement: /insert into "?segments/i },
-  'better-auth': { bug: 'better-auth-magic-link', statement: /delete from "?verification/i },
+  'better-auth': { bug: 'better-auth-magic-link', statement: /"identifier" = .{0,600}<- stale read/i },
   vendure: { bug: 'vendure-coupon', statement: /update "?order"? set/i },
 };
 

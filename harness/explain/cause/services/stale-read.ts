@@ -30,6 +30,7 @@ export function staleReadIn(lists: readonly (readonly Used[])[], suspects: reado
       [3, isSuspect(missed)],
       [2, own !== undefined && touches(own, read)],
       [2, missed.access.updated.some((column) => words.has(column) || read.access.tested.includes(column))],
+      [2, mayChangeAnswer(missed, read)],
       [1, own !== undefined && missed.began.order < own.began.order],
     ];
     return signs.reduce((sum, [weight, holds]) => sum + weight * Number(holds), 0);
@@ -46,6 +47,12 @@ export function staleReadIn(lists: readonly (readonly Used[])[], suspects: reado
 
 const isWrite = ({ access }: Used): boolean => access.written.length > 0;
 const endOf = ({ exchange }: Used): number => exchange.answer?.sent.order ?? Number.POSITIVE_INFINITY;
+
+/** An update cannot change an empty answer, unless it sets a column that the query tests. */
+function mayChangeAnswer({ access: { updated } }: Used, { access, statement }: Used): boolean {
+  const isTested = (column: string): boolean => access.tested.includes(column);
+  return statement.result?.kind === 'something' || updated.length === 0 || updated.some(isTested);
+}
 
 function candidatesOf(list: readonly Used[], rival: readonly Used[], isSuspect: (one: Used) => boolean): Candidate[] {
   const lastOrder = list[0]?.request?.answer?.sent.order ?? Number.POSITIVE_INFINITY;
