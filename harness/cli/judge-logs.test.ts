@@ -291,6 +291,7 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
     return [
       [`${cell} in every put`, alone, 'field.expected'],
       [`${cell} in every put, as a condition`, alone, false, condition],
+      [`${cell} in every put, as a filler`, alone, true, { ...condition, 'blank-condition': 'none' }],
       [`${cell} beside a condition`, mixed, 'blank-condition', condition],
       [`${cell} as a filler`, mixed, true, { ...condition, 'blank-condition': 'none' }],
       [`${cell} as a condition`, mixed, false, { ...condition, 'blank-condition': 'condition' }],
@@ -364,6 +365,36 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
       [`a wrong read after a cas that answers "${cell}"`, withRead(2), false],
     ];
   }),
+  ['the answers of redis-py', swaps('set,,1,True | cas,5,2,None | get,,,1'), 'silent-cas'],
+  ['a blank status that means ok', swaps('set,,1,ok | cas,1,2,', 'status'), true, { blank: 'ok' }],
+  ['a cas that found nil', swaps('set,,1, | del,,, | cas,1,2,nil | get,,,nil', 'previous'), true],
+  [
+    'a cas that found nil, on request',
+    swaps('set,,1, | del,,, | cas,1,2,nil | get,,,nil'),
+    true,
+    { 'cas-result': 'found' },
+  ],
+  [
+    'an ignored previous value',
+    swaps('set,,1,,ok | cas,1,2,1,ok | cas,1,3,2,ok', 'previous,status'),
+    false,
+    { 'field.previous': 'ignored' },
+  ],
+  ['a cas that wrongly found nil', swaps('set,,1, | cas,1,2,nil | get,,,2', 'previous'), 'cas-result'],
+  ...[
+    ['with mismatches', 'cas,7,8,,mismatch | ', 'field.previous'],
+    ['alone', '', 'cas-result'],
+  ].map(([what, more, doubt = '']): [string, string, string] => [
+    `two cas from one value that say ok, ${what}`,
+    swaps(`set,,10,,ok | ${more}cas,10,20,10,ok | cas,10,30,20,ok`, 'previous,status'),
+    doubt,
+  ]),
+  [
+    'a cas without a status or a found value',
+    swaps('set,,10,,ok | cas,50,20,10,ok | cas,10,30,, | get,,,30,ok', 'result,status'),
+    'silent-cas',
+    { 'cas-result': 'found' },
+  ],
   ['a file that confirms no change', swaps('set,,1, | cas,1,2, | cas,1,3,false | get,,,2'), true],
   ['a cas that answers 1 or 0', swaps('set,,1, | cas,1,2,1 | cas,1,3,0 | get,,,2'), true],
   ['two that answer 1', swaps('set,,7, | cas,7,2,1 | cas,7,3,1 | get,,,3'), false],

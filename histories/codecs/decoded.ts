@@ -19,6 +19,8 @@ export interface Decoded {
   readonly facts?: Facts;
   /** What the reader had to guess, or did not understand. `history` has the first meaning of each. */
   readonly doubts?: readonly Doubt[];
+  /** An assumption with one of these names needs `reread`, whatever its meaning. */
+  readonly peeked?: ReadonlySet<string>;
   /** Reads the file with other meanings, such as `{ order: 'times' }`. Only present if it may have others. */
   readonly reread?: (assumed: Assumptions) => Decoded;
 }

@@ -39,6 +39,8 @@ export type Assumptions = { readonly [name: string]: string | undefined };
 /** Answers the questions of one reading of a file, and records them. */
 export class Guesses {
   takesRequests = false;
+  /** The names that `peek` was called with. */
+  readonly peeked = new Set<string>();
   readonly #assumed: Assumptions;
   readonly #asked = new Map<string, { readonly doubt: Doubt; readonly meaning: string }>();
 
@@ -64,6 +66,13 @@ export class Guesses {
   /** What the user chose. */
   given(name: string): string | undefined {
     return Object.hasOwn(this.#assumed, name) ? this.#assumed[name] : undefined;
+  }
+
+  /** The same, where it changes the reading even if it is the default, or if the file does not raise that question. */
+  peek(name: string): string | undefined {
+    this.takesRequests = true;
+    this.peeked.add(name);
+    return this.given(name);
   }
 
   /** The meaning with which to read on. Of several doubts with one name, the first that matters is reported. */
@@ -98,7 +107,7 @@ export function readWithGuesses<Read extends object>(
   const { doubts } = guesses;
   return doubts.length === 0 && !guesses.takesRequests
     ? decoded
-    : { ...decoded, doubts, reread: (others: Assumptions) => readWithGuesses(read, others) };
+    : { ...decoded, doubts, peeked: guesses.peeked, reread: (others: Assumptions) => readWithGuesses(read, others) };
 }
 
 /** A field or column that the reader does not know. `others` are the meanings that it can give to it on request. */

@@ -50,7 +50,7 @@ export type HistoryFormat = keyof typeof decoders;
 export const historyFormats = Object.keys(decoders) as readonly HistoryFormat[];
 
 /** What `decodeHistory` returns: the events, and the format of the file. */
-export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts' | 'doubts' | 'reread'> {
+export interface DecodedHistory extends Pick<Decoded, 'lineOf' | 'facts' | 'doubts' | 'reread' | 'peeked'> {
   readonly format: HistoryFormat;
   readonly history: readonly Op[];
   readonly warnings: readonly string[];

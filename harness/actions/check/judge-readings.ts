@@ -59,7 +59,9 @@ async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): P
       ({ name, ignoredField, isAboutStart }) =>
         (assumed[name] ?? ignoredField) === undefined && !(isAboutStart && file.model?.includes(':')),
     );
-    const unused = Object.keys(file.assumed ?? {}).filter((name) => !reading.doubts?.some((one) => one.name === name));
+    const unused = Object.keys(file.assumed ?? {}).filter(
+      (name) => !reading.peeked?.has(name) && !reading.doubts?.some((one) => one.name === name),
+    );
     const judged = await judge(isShown(open) ? reading : { ...reading, judging: { ...file.judging, explain: false } });
     if (unused.length === 0) return { assumed, open, judged };
     const note = printable(`--assume ${unused.join(', ')} had no effect, because the file raises no such question.`);
@@ -117,6 +119,7 @@ const otherFlags = (doubt: Doubt, named: readonly string[]): readonly string[] =
 
 function readingOf(file: FileToJudge, assumed: Assumptions): FileToJudge {
   const isOther = Object.entries(assumed).some(([name, meaning]) => {
+    if (file.peeked?.has(name)) return true;
     const doubt = file.doubts?.find((one) => one.name === name);
     return doubt === undefined ? name.startsWith('field.') : meaning !== defaultOf(doubt);
   });

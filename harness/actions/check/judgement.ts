@@ -33,7 +33,7 @@ export interface RunFacts extends Facts {
   readonly beginsEmpty?: true;
 }
 
-export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'doubts' | 'reread'> {
+export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'doubts' | 'reread' | 'peeked'> {
   readonly facts?: RunFacts;
   /** The history with its sizes and counts, if `history` is the one without them. */
   readonly counted?: Decoded['history'];

@@ -58,7 +58,7 @@ test('begins with the fault, and names the outdated primary whose write is lost'
   expect(cause?.cause).toBe('n1, last seen as primary, confirms write 9 on key 4, although n2 has become primary.');
   expect(cause?.symptom).toMatch(/^Lost write: write 9 on key 4 was confirmed/);
   expect(cause?.texts).toEqual([
-    'n1 is partitioned from n2 and n3. This lasts beyond the violation.',
+    'n1 is partitioned from n2 and n3. This fault is still active after the violation.',
     'n2 becomes primary.',
     'Client 1 sends write 9 on key 4. It returns ok through n1.',
     '! Client 0 sends read on key 4. It returns null through n2.',
@@ -276,7 +276,7 @@ test('the steps of a replica that is left behind begin with its last fault, and 
   expect(cause?.steps.map(({ timeMs, text }) => `${timeMs} ${text}`)).toEqual([
     '3000 n1 is paused.',
     '4000 n1 resumes.',
-    '5000 n3 is paused. This lasts beyond the violation.',
+    '5000 n3 is paused. This fault is still active after the violation.',
     '35000 Left behind.',
   ]);
 });

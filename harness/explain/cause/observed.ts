@@ -288,7 +288,7 @@ function faultSteps(fault: ToldFault, { faults, span, states }: Surroundings): O
   const [start, over] = [{ timeNs: decidedNs, untilNs: fromNs, text: sentence(text) }, endText(fault, faults)];
   // Otherwise the time in which the fault took effect reads like its duration.
   if (fault.lasts && fromNs > decidedNs && endingNs > span.toNs)
-    return [{ ...start, text: `${start.text} This lasts beyond the violation.` }];
+    return [{ ...start, text: `${start.text} This fault is still active after the violation.` }];
   if (over === undefined || toNs > span.toNs) return [start];
   return [start, { timeNs: endingNs, untilNs: toNs, text: sentence(over) }];
 }

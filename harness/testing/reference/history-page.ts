@@ -128,8 +128,8 @@ const AMBIGUOUS: readonly Row[] = [
   ],
   [
     'cas-result',
-    'a violation, and a cas that answers a number or another value',
-    '`flag`: it says whether the cas was applied; `found`: it is the value that the cas found, which is the default for a column `previous`',
+    'a cas that answers a number or another value, if no cas has the status `mismatch`',
+    '`flag`: it says whether the cas was applied; `found`: it is the value that the cas found, which is the default for a column `previous`. A history that is valid with the default needs no choice, unless it has `previous` beside a status',
   ],
   ['flag', 'only a few reads and writes, all with `Ok: false`', '`cas`: only a cas sets `Ok`; `failure`'],
   [

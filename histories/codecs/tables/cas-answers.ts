@@ -5,8 +5,10 @@
 import { unreadField } from '../doubts.ts';
 import { type Cells, isEmpty } from './cells.ts';
 import type { VerbOf } from './operations.ts';
+import type { Cell } from './table.ts';
 import { outcomeNamed, truthOf } from './words.ts';
 
+const DOUBT = 'cas-result';
 const [FLAG, FOUND] = ['it says whether the cas was applied', 'it is the value that the cas found'];
 
 /** Where the file says that an operation has succeeded. */
@@ -17,58 +19,78 @@ interface Confirmations {
 }
 
 export class CasAnswers {
-  /** Each cas without another flag answers the value that it found, as `compareAndExchange` does. */
-  readonly areFoundValues: boolean;
   readonly #cells: Cells;
   readonly #verbOf: VerbOf;
-  #confirmations: Confirmations | undefined;
+  readonly #areFoundValues: boolean;
+  #known: Confirmations | undefined;
 
   constructor(cells: Cells, verbOf: VerbOf) {
     this.#cells = cells;
     this.#verbOf = verbOf;
-    this.areFoundValues = answersFoundValues(cells, verbOf);
+    this.#areFoundValues = answersFoundValues(cells, verbOf);
+  }
+
+  /** Whether the result of this row, which has no other flag, is the value that it found, as with `compareAndExchange`. */
+  hasFoundValue(row: number): boolean {
+    if (!this.#areFoundValues) return false;
+    const isBlank = isEmpty(this.#cells.of.result?.at(row)) && this.#cells.outcome(row) === undefined;
+    return !(isBlank && this.#confirmations().inStatus);
   }
 
   /** Whether the row lacks the answer with which others confirm their success. Redis answers nil if a condition fails. */
   isUnconfirmed(row: number): boolean {
     const cell = this.#cells.of.result?.at(row);
     if (!isEmpty(cell)) return false;
-    this.#confirmations ??= confirmationsIn(this.#cells, this.#verbOf);
-    const { inStatus, inResult, inResultOfCas } = this.#confirmations;
-    if (this.#cells.outcome(row) === undefined) return inStatus || inResult;
+    const { inStatus, inResult, inResultOfCas } = this.#confirmations();
+    if (this.#cells.outcome(row) === undefined)
+      return (inStatus || inResult) && this.#cells.guesses.peek('blank') !== 'ok';
     // The status may only say that the request was answered.
     return cell === undefined ? inResultOfCas : inResult;
+  }
+
+  #confirmations(): Confirmations {
+    this.#known ??= confirmationsIn(this.#cells, this.#verbOf);
+    return this.#known;
   }
 }
 
 function confirmationsIn(cells: Cells, verbOf: VerbOf): Confirmations {
   const { result, status } = cells.of;
   const has = (test: (row: number) => boolean): boolean => cells.find(test) !== undefined;
-  const saysOk = (row: number): boolean => outcomeNamed(result?.at(row)) === 'ok';
-  const inResultOfCas = has((row) => verbOf(row) === 'cas' && (saysOk(row) || truthOf(result?.at(row)) === true));
+  // A put that answers 1 may answer its previous value, or a number of rows.
+  const saysOk = (row: number): boolean => {
+    const cell = result?.at(row);
+    const mayBeFlag = typeof cell !== 'number' || verbOf(row) === 'cas';
+    return outcomeNamed(cell) === 'ok' || (mayBeFlag && truthOf(cell) === true);
+  };
   return {
     inStatus: has((row) => !isEmpty(status?.at(row)) && cells.outcome(row) === 'ok'),
-    inResult: inResultOfCas || has((row) => verbOf(row) !== 'read' && saysOk(row)),
-    inResultOfCas,
+    inResult: has((row) => verbOf(row) !== 'read' && saysOk(row)),
+    inResultOfCas: has((row) => verbOf(row) === 'cas' && saysOk(row)),
   };
 }
 
 function answersFoundValues(cells: Cells, verbOf: VerbOf): boolean {
-  const { result, applied } = cells.of;
+  const { result, applied, status } = cells.of;
   if (result === undefined) return false;
-  const first = cells.find((row) => {
-    const cell = result.at(row);
-    const isValue = typeof cell === 'number' || !(isEmpty(cell) || outcomeNamed(cell) || truthOf(cell) !== undefined);
-    return verbOf(row) === 'cas' && isValue && isEmpty(applied?.at(row)) && (cells.outcome(row) ?? 'ok') === 'ok';
-  });
-  if (first === undefined) return false;
-  const isNamed =
-    /^previous$/i.test(result.name) && cells.guesses.given(unreadField(result.name, 0).name) !== 'ignored';
+  const isNamed = /^previous$/i.test(result.name);
+  const isValue = (cell: Cell): boolean =>
+    isEmpty(cell)
+      ? cell !== undefined && (isNamed || cells.guesses.peek(DOUBT) !== undefined)
+      : typeof cell === 'number' || (outcomeNamed(cell) === undefined && truthOf(cell) === undefined);
+  const findCas = (test: (row: number) => boolean) => cells.find((row) => verbOf(row) === 'cas' && test(row));
+  const first = findCas(
+    (row) => isEmpty(applied?.at(row)) && isValue(result.at(row)) && (cells.outcome(row) ?? 'ok') === 'ok',
+  );
+  // In a file that names a mismatch, `ok` says that a cas was applied, whatever it found.
+  if (first === undefined || findCas((row) => outcomeNamed(status?.at(row)) === 'mismatch') !== undefined) return false;
+  if (cells.guesses.peek(unreadField(result.name, 0).name) === 'ignored' && !cells.guesses.given(DOUBT)) return false;
   const meaning = cells.guesses.choose({
-    name: 'cas-result',
+    name: DOUBT,
     subject: `the field ${JSON.stringify(result.name)} of the cas on line ${cells.table.answerLineOf(first)}`,
     meanings: isNamed ? { found: FOUND, flag: FLAG } : { flag: FLAG, found: FOUND },
-    isExcuse: true,
+    // A status may mean "applied", and a cas that is read as refused would then hide a lost update.
+    isExcuse: !isNamed || status === undefined,
     isAboutAnswers: true,
   });
   return meaning === 'found';

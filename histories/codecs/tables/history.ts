@@ -141,10 +141,12 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
   const isUnread = cells.find((row) => mayBeCas(row) && !isPlain(row)) !== undefined;
   if (cells.guesses.choose({ ...doubt, isUnread }) === 'ignored') return undefined;
   const blank = cells.find((row) => mayBeCas(row) && !hasValue(row));
-  if (blank === undefined || cells.find(hasValue) === undefined) return mayBeCas;
-  // The user has said that the values are conditions, which leaves open what the other cells are.
+  // If the user has said that the values are conditions, that leaves open what the other cells are.
+  const name = 'blank-condition';
+  const isOpen = cells.find(hasValue) !== undefined || cells.guesses.given(name) !== undefined;
+  if (blank === undefined || !isOpen) return mayBeCas;
   const meaning = cells.guesses.choose({
-    name: 'blank-condition',
+    name,
     subject: `the expected ${excerptOf(String(from.at(blank)))} on line ${cells.table.lineOf(blank)}`,
     meanings: { none: 'such a write has no condition', condition },
   });

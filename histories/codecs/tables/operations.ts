@@ -443,7 +443,7 @@ export class Operations implements Translation {
     const word = outcomeNamed(result?.at(row));
     const outcome = said === undefined || said === 'ok' ? (word ?? said) : said;
     const isPlain = word === undefined && (outcome ?? 'ok') === 'ok' && isEmpty(applied?.at(row));
-    if (isPlain && this.#casAnswers?.areFoundValues) return this.#withFoundValue(input, row);
+    if (isPlain && this.#casAnswers?.hasFoundValue(row)) return this.#withFoundValue(input, row);
     const answer = this.#flag(applied, row) ?? (word === undefined ? this.#flag(result, row) : undefined);
     const line = cells.table.lineOf(row);
     // Beside a flag or a status, the result may be the value that the cas found.
