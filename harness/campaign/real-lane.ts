@@ -108,14 +108,18 @@ export class RealLane {
     { seat, crowd, runner }: { readonly seat: Seat; readonly crowd: SideBySide; readonly runner: Runner | undefined },
   ): Promise<Finished<T> | undefined> {
     const whole = await this.#runOnce(task, runner);
-    const first = whole && (await this.#withTrialAlone(whole, runner));
+    // A repetition of its trial in company would prove nothing, and others may wait for the machine.
+    const isDoubted = whole !== undefined && mayBeDisturbed(whole, seat);
+    const first = isDoubted ? whole : whole && (await this.#withTrialAlone(whole, runner));
     const alone = first !== undefined && mayBeDisturbed(first, seat) ? crowd.enter(true) : undefined;
     seat.leave();
     if (first === undefined || alone === undefined) return first;
     const own = await alone;
-    const again = this.#signal.aborted ? undefined : await this.#runOnce(first.task, runner);
+    const trial = isDoubted ? await this.#withTrialAlone(first, runner) : first;
+    const isConfirmed = trial !== first;
+    const again = isConfirmed || this.#signal.aborted ? undefined : await this.#runOnce(first.task, runner);
     own.leave();
-    return this.#better(first, again, seat);
+    return isConfirmed ? trial : this.#better(first, again, seat);
   }
 
   /** Repeats a failed trial in a new cluster. That run takes the place of the long one, if it has all its violations. */

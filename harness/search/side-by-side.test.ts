@@ -46,6 +46,20 @@ test.each([{ lateMs: 400 }, { idle: 0 }])('after %j, the runs are marked and few
   expect(seats).toHaveLength(3);
 });
 
+test('runs that must be alone go in their order, so that a long one does not use up the time of an earlier one', async () => {
+  const { crowd, seats } = crowdOn(() => ({}));
+  await ticks(3);
+  const order: string[] = [];
+  for (const name of ['first', 'second', 'third'])
+    void crowd.enter(true).then((seat) => {
+      order.push(name);
+      seat.leave();
+    });
+  for (const seat of seats.splice(0)) seat.leave();
+  await ticks(1);
+  expect(order).toEqual(['first', 'second', 'third']);
+});
+
 test('a run that must be alone waits for the others, and nobody joins it', async () => {
   const { crowd, seats } = crowdOn(() => ({}));
   await ticks(3);

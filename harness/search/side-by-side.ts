@@ -44,10 +44,11 @@ export class SideBySide {
     this.#read = read;
   }
 
-  /** Resolves when the run may begin. One that must be alone goes first, when all others have ended. */
+  /** Resolves when the run may begin. Those that must be alone go first and in their order, when all others have ended. */
   enter(isAlone: boolean): Promise<Seat> {
     return new Promise((admit) => {
-      this.#waiting.splice(isAlone ? 0 : this.#waiting.length, 0, { isAlone, admit });
+      const ahead = this.#waiting.filter((other) => other.isAlone || !isAlone);
+      this.#waiting.splice(ahead.length, 0, { isAlone, admit });
       if (this.#seats.size === 0) this.#admit();
     });
   }

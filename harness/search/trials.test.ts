@@ -1,5 +1,5 @@
 /** Trials, and scenarios that wait, in whole runs of a Raft that a user might have written. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { decisionsIn } from '../../histories/faults.ts';
 import { trialsIn, waitOf } from '../../histories/trials.ts';
 import { raft } from '../../targets/raft/index.ts';
@@ -7,12 +7,13 @@ import type { Runtime } from '../../targets/runtime.ts';
 import type { RunOptions } from '../../targets/target.ts';
 import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
-import { RealLane, type RealTask } from '../campaign/real-lane.ts';
+import { RealLane, RealRuns, type RealTask } from '../campaign/real-lane.ts';
 import { explanationOf } from '../explain/violation.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
+import { SideBySide } from './side-by-side.ts';
 
 const { claims, variants, monitor, ...plain } = raft;
 const bugs = [{ name: 'leader-not-counted', rule: 'A leader counts its own copy.' }];
@@ -182,7 +183,22 @@ test('refuses a victim before any fault, and a misspelt promise', async () => {
 
 const sandbox = new Sandbox();
 
-test('a failed trial is repeated alone, and that run is kept', async () => {
+test.each([
+  [undefined, ['in company', 'run', 'run']],
+  ['timers were late', ['in company', 'run', 'alone', 'run']],
+])('a failed trial is repeated by itself, and that run is kept (overload: %s)', async (overload, expected) => {
+  const events: string[] = [];
+  const [{ enter }, { run }] = [SideBySide.prototype, RealRuns.prototype];
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(SideBySide.prototype, 'enter').mockImplementation(async function (this: SideBySide, isAlone) {
+    const isRepetition = events.length > 0;
+    events.push(isRepetition ? 'alone' : 'in company');
+    return Object.assign(await enter.call(this, isAlone), !isRepetition && { overload });
+  });
+  vi.spyOn(RealRuns.prototype, 'run').mockImplementation(function (this: RealRuns, ...given) {
+    events.push('run');
+    return run.apply(this, given);
+  });
   const { plan } = await tinyRun('raft', {
     nodes: 3,
     nemesis: 'trials:transfer+power-failure+rounds=2',
@@ -192,11 +208,12 @@ test('a failed trial is repeated alone, and that run is kept', async () => {
   });
   const lane = new RealLane({ jobs: 1, store: sandbox.path('store'), signal: new AbortController().signal });
   const kept: unknown[] = [];
-  await lane.run<RealTask>([{ plan, drawn: { entry: 0 }, nemeses: [] }], {
+  await lane.run<RealTask>([{ plan, drawn: { entry: 0, way: Object() }, nemeses: [] }], {
     mayBegin: () => true,
     onFinished: async ({ task, outcome }) => void kept.push(task.stored?.result?.plan.nemesis, outcome?.valid),
   });
   expect(kept).toEqual(['trials:power-failure+rounds=5', false]);
+  expect(events).toEqual(expected);
 });
 
 async function drawn(fields: object, request: object) {
