@@ -1,9 +1,9 @@
 /**
- * `npm run bench found [-- --write] [-- WORD...]`: repeats what docs/found.md says about real systems. It runs the
+ * `npm run bench found [-- WORD...]`: repeats what docs/found.md says about real systems. It runs the
  * command of each row that contains all words, with one seed after the other, until a run is invalid. It does so three
- * times (`--times N`), and prints the median time and the checkers that found something. With --write, the document gets this time.
+ * times (`--times N`), and prints the median time and the checkers that found something.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -13,15 +13,14 @@ import type { TestResult } from '../harness/runner/result.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const DOCUMENT = `${ROOT}docs/found.md`;
-/** Three texts, and what this program writes. */
-const ROW = /^(\| .+ \| .+ \| `npx harness (test .+)` \| )(.+)( \|)$/gm;
+const ROW = /^\| .+ \| .+ \| `npx harness (test .+)` \|$/gm;
 const MAX_SEARCH_MS = 600_000;
 const INVALID = 1;
 const UNKNOWN = 2;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { write: { type: 'boolean', default: false }, times: { type: 'string', default: '3' } },
+  options: { times: { type: 'string', default: '3' } },
 });
 const times = Number(values.times);
 const rows = [...readFileSync(DOCUMENT, 'utf8').matchAll(ROW)].filter(([row]) =>
@@ -31,7 +30,7 @@ if (rows.length === 0) throw new Error(`no row of docs/found.md contains ${posit
 
 const foundBy = new Set<string>();
 let missing = 0;
-for (const [, start = '', command = '', measured = ''] of rows) {
+for (const [, command = ''] of rows) {
   foundBy.clear();
   const searches: number[] = [];
   for (let i = 0; i < times; i++) searches.push(await search(command, 1 + i * 1_000));
@@ -41,13 +40,6 @@ for (const [, start = '', command = '', measured = ''] of rows) {
     `${(isFound ? duration(median) : 'not found').padStart(12)}  ${[...foundBy].join(', ')}: npx harness ${command}`,
   );
   if (!isFound) missing++;
-  else if (values.write) {
-    const document = readFileSync(DOCUMENT, 'utf8');
-    writeFileSync(
-      DOCUMENT,
-      document.replace(`${start}${measured}`, () => `${start}${duration(median)}`),
-    );
-  }
 }
 process.exitCode = missing === 0 ? 0 : 1;
 
