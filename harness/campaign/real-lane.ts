@@ -108,18 +108,19 @@ export class RealLane {
     { seat, crowd, runner }: { readonly seat: Seat; readonly crowd: SideBySide; readonly runner: Runner | undefined },
   ): Promise<Finished<T> | undefined> {
     const whole = await this.#runOnce(task, runner);
-    // A repetition of its trial in company would prove nothing, and others may wait for the machine.
-    const isDoubted = whole !== undefined && mayBeDisturbed(whole, seat);
-    const first = isDoubted ? whole : whole && (await this.#withTrialAlone(whole, runner));
-    const alone = first !== undefined && mayBeDisturbed(first, seat) ? crowd.enter(true) : undefined;
+    if (whole === undefined || !mayBeDisturbed(whole, seat)) {
+      const kept = whole && (await this.#withTrialAlone(whole, runner));
+      seat.leave();
+      return kept;
+    }
+    const alone = crowd.enter(true);
     seat.leave();
-    if (first === undefined || alone === undefined) return first;
     const own = await alone;
-    const trial = isDoubted ? await this.#withTrialAlone(first, runner) : first;
-    const isConfirmed = trial !== first;
-    const again = isConfirmed || this.#signal.aborted ? undefined : await this.#runOnce(first.task, runner);
+    // Its failed trial is shorter than the whole run, so it comes first.
+    const trial = await this.#withTrialAlone(whole, runner);
+    const again = trial !== whole || this.#signal.aborted ? undefined : await this.#runOnce(task, runner);
     own.leave();
-    return isConfirmed ? trial : this.#better(first, again, seat);
+    return trial !== whole ? trial : this.#better(whole, again, seat);
   }
 
   /** Repeats a failed trial in a new cluster. That run takes the place of the long one, if it has all its violations. */
