@@ -365,6 +365,21 @@ test.each<[what: string, text: string, verdict: boolean | string, assumed?: obje
       [`a wrong read after a cas that answers "${cell}"`, withRead(2), false],
     ];
   }),
+  ['a nil beside a set that answers 1', swaps('set,,1,1 | cas,5,2,nil | get,,,1'), 'silent-cas'],
+  ...['previous', 'result'].flatMap((name): [string, string, boolean | string][] => {
+    const after = (value: number) => swaps(`set,,${value},,ok | cas,7,8,,mismatch | cas,0,2,0,ok`, `${name},status`);
+    return [
+      [`a cas from 0 with 0 as its ${name}`, after(0), true],
+      [`a wrong cas from 0 with 0 as its ${name}`, after(5), false],
+    ];
+  }),
+  [
+    'a 0 beside ok and mismatch',
+    swaps('set,,5,,ok | cas,7,8,,mismatch | cas,6,2,0,ok', 'result,status'),
+    'field.result',
+  ],
+  ['a 0 beside an ok that only means an answer', swaps('set,,5,,ok | cas,6,2,0,ok', 'result,status'), true],
+  ['a register from 0 with previous values', swaps('set,,0,,ok | cas,0,2,0,ok | get,,,2,ok', 'previous,status'), true],
   ['the answers of redis-py', swaps('set,,1,True | cas,5,2,None | get,,,1'), 'silent-cas'],
   ['a blank status that means ok', swaps('set,,1,ok | cas,1,2,', 'status'), true, { blank: 'ok' }],
   ['a cas that found nil', swaps('set,,1, | del,,, | cas,1,2,nil | get,,,nil', 'previous'), true],

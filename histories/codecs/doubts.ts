@@ -68,11 +68,12 @@ export class Guesses {
     return Object.hasOwn(this.#assumed, name) ? this.#assumed[name] : undefined;
   }
 
-  /** The same, where it changes the reading even if it is the default, or if the file does not raise that question. */
-  peek(name: string): string | undefined {
+  /** Whether the user chose a meaning that changes the reading even if it is the default, or if nobody asks for it. */
+  peek(name: string, meaning: string): boolean {
+    const given = this.given(name);
     this.takesRequests = true;
-    this.peeked.add(name);
-    return this.given(name);
+    if (given === undefined || given === meaning) this.peeked.add(name);
+    return given === meaning;
   }
 
   /** The meaning with which to read on. Of several doubts with one name, the first that matters is reported. */

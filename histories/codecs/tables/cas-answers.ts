@@ -9,7 +9,7 @@ import type { Cell } from './table.ts';
 import { outcomeNamed, truthOf } from './words.ts';
 
 const DOUBT = 'cas-result';
-const [FLAG, FOUND] = ['it says whether the cas was applied', 'it is the value that the cas found'];
+const [FLAG, FOUND] = ['it or the status says whether the cas was applied', 'it is the value that the cas found'];
 
 /** Where the file says that an operation has succeeded. */
 interface Confirmations {
@@ -23,6 +23,7 @@ export class CasAnswers {
   readonly #verbOf: VerbOf;
   readonly #areFoundValues: boolean;
   #known: Confirmations | undefined;
+  #isOkApplied: boolean | undefined;
 
   constructor(cells: Cells, verbOf: VerbOf) {
     this.#cells = cells;
@@ -37,13 +38,20 @@ export class CasAnswers {
     return !(isBlank && this.#confirmations().inStatus);
   }
 
+  /** Whether the result of this row is a 0 that may be a value, and so does not overrule its status `ok`. */
+  hasZeroBesideOk(row: number): boolean {
+    if (this.#cells.of.result?.at(row) !== 0 || this.#cells.outcome(row) !== 'ok') return false;
+    this.#isOkApplied ??= namesPrevious(this.#cells) || namesMismatch(this.#cells);
+    return this.#isOkApplied;
+  }
+
   /** Whether the row lacks the answer with which others confirm their success. Redis answers nil if a condition fails. */
   isUnconfirmed(row: number): boolean {
     const cell = this.#cells.of.result?.at(row);
     if (!isEmpty(cell)) return false;
     const { inStatus, inResult, inResultOfCas } = this.#confirmations();
     if (this.#cells.outcome(row) === undefined)
-      return (inStatus || inResult) && this.#cells.guesses.peek('blank') !== 'ok';
+      return (inStatus || inResult) && !this.#cells.guesses.peek('blank', 'ok');
     // The status may only say that the request was answered.
     return cell === undefined ? inResultOfCas : inResult;
   }
@@ -54,15 +62,16 @@ export class CasAnswers {
   }
 }
 
+const namesPrevious = ({ of }: Cells): boolean => /^previous$/i.test(of.result?.name ?? '');
+
+/** In such a file, `ok` says that a cas was applied, whatever it found. */
+const namesMismatch = (cells: Cells): boolean =>
+  cells.find((row) => outcomeNamed(cells.of.status?.at(row)) === 'mismatch') !== undefined;
+
 function confirmationsIn(cells: Cells, verbOf: VerbOf): Confirmations {
   const { result, status } = cells.of;
   const has = (test: (row: number) => boolean): boolean => cells.find(test) !== undefined;
-  // A put that answers 1 may answer its previous value, or a number of rows.
-  const saysOk = (row: number): boolean => {
-    const cell = result?.at(row);
-    const mayBeFlag = typeof cell !== 'number' || verbOf(row) === 'cas';
-    return outcomeNamed(cell) === 'ok' || (mayBeFlag && truthOf(cell) === true);
-  };
+  const saysOk = (row: number): boolean => outcomeNamed(result?.at(row)) === 'ok' || truthOf(result?.at(row)) === true;
   return {
     inStatus: has((row) => !isEmpty(status?.at(row)) && cells.outcome(row) === 'ok'),
     inResult: has((row) => verbOf(row) !== 'read' && saysOk(row)),
@@ -73,18 +82,20 @@ function confirmationsIn(cells: Cells, verbOf: VerbOf): Confirmations {
 function answersFoundValues(cells: Cells, verbOf: VerbOf): boolean {
   const { result, applied, status } = cells.of;
   if (result === undefined) return false;
-  const isNamed = /^previous$/i.test(result.name);
+  const isNamed = namesPrevious(cells);
   const isValue = (cell: Cell): boolean =>
     isEmpty(cell)
-      ? cell !== undefined && (isNamed || cells.guesses.peek(DOUBT) !== undefined)
+      ? cell !== undefined && (isNamed || cells.guesses.peek(DOUBT, 'found'))
       : typeof cell === 'number' || (outcomeNamed(cell) === undefined && truthOf(cell) === undefined);
-  const findCas = (test: (row: number) => boolean) => cells.find((row) => verbOf(row) === 'cas' && test(row));
-  const first = findCas(
-    (row) => isEmpty(applied?.at(row)) && isValue(result.at(row)) && (cells.outcome(row) ?? 'ok') === 'ok',
+  const first = cells.find(
+    (row) =>
+      verbOf(row) === 'cas' &&
+      isEmpty(applied?.at(row)) &&
+      isValue(result.at(row)) &&
+      (cells.outcome(row) ?? 'ok') === 'ok',
   );
-  // In a file that names a mismatch, `ok` says that a cas was applied, whatever it found.
-  if (first === undefined || findCas((row) => outcomeNamed(status?.at(row)) === 'mismatch') !== undefined) return false;
-  if (cells.guesses.peek(unreadField(result.name, 0).name) === 'ignored' && !cells.guesses.given(DOUBT)) return false;
+  if (first === undefined || namesMismatch(cells)) return false;
+  if (cells.guesses.peek(unreadField(result.name, 0).name, 'ignored') && !cells.guesses.given(DOUBT)) return false;
   const meaning = cells.guesses.choose({
     name: DOUBT,
     subject: `the field ${JSON.stringify(result.name)} of the cas on line ${cells.table.answerLineOf(first)}`,

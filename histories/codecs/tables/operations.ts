@@ -444,6 +444,10 @@ export class Operations implements Translation {
     const outcome = said === undefined || said === 'ok' ? (word ?? said) : said;
     const isPlain = word === undefined && (outcome ?? 'ok') === 'ok' && isEmpty(applied?.at(row));
     if (isPlain && this.#casAnswers?.hasFoundValue(row)) return this.#withFoundValue(input, row);
+    if (isPlain && this.#casAnswers?.hasZeroBesideOk(row)) {
+      if (objectOf(input).from !== 0) cells.unread(result, row);
+      return this.#withAnswer(input, true);
+    }
     const answer = this.#flag(applied, row) ?? (word === undefined ? this.#flag(result, row) : undefined);
     const line = cells.table.lineOf(row);
     // Beside a flag or a status, the result may be the value that the cas found.
