@@ -26,7 +26,7 @@ const mayRead = ({ reads, isOpaque }: Step): boolean => isOpaque || reads.length
 const mayWrite = ({ writes, isOpaque }: Step): boolean => isOpaque || writes.length > 0;
 const keysReadBy = ({ access }: Step): readonly string[] => (access === 'all' ? [] : [...access.reads]);
 
-/** Whether the step has missed the key, or before the script may have missed it or has stored it without a look. */
+/** A miss of the key counts at any time. Before the script, so do a read of several keys and a write without a read. */
 function suggestsRefill(step: Step, key: string, script: Step): boolean {
   const isEarlier = step.at < script.at;
   if (keysReadBy(step).includes(key)) return step.hasMissed || (isEarlier && !mayWrite(step) && step.reads.length > 1);
