@@ -4,9 +4,8 @@
  */
 import { unreadField } from '../doubts.ts';
 import { type Cells, isEmpty } from './cells.ts';
-import type { VerbOf } from './operations.ts';
 import type { Cell } from './table.ts';
-import { outcomeNamed, truthOf } from './words.ts';
+import { outcomeNamed, truthOf, type VerbOf } from './words.ts';
 
 const DOUBT = 'cas-result';
 const [FLAG, FOUND] = ['it or the status says whether the cas was applied', 'it is the value that the cas found'];

@@ -15,11 +15,11 @@ import { Cells, isEmpty, isZero, type Operation, type Translation } from './cell
 import { EventLog } from './events.ts';
 import { asJepsenEvents, isKeyOfRead } from './jepsen-rows.ts';
 import { endingChooser, type LastCell } from './last-row.ts';
-import { Operations, type VerbOf } from './operations.ts';
+import { Operations } from './operations.ts';
 import type { Cell, Table } from './table.ts';
 import { Timeline } from './timeline.ts';
 import { Versions } from './versions.ts';
-import { JEPSEN_WORDS, type Kind, kindOf, likelyKindOf, VERBS, type Verb } from './words.ts';
+import { JEPSEN_WORDS, type Kind, kindOf, likelyKindOf, VERBS, type Verb, type VerbOf } from './words.ts';
 
 /** `kind` is the object, if the file names it. `last` is set if the file does not end with a line break. */
 export function historyOf(given: Table, kind?: Kind, last?: LastCell): Decoded {

@@ -14,9 +14,7 @@ import { type Cells, isEmpty, isZero, type Operation, type Translation } from '.
 import { answersPrevious, countIn, incrementsOf } from './changes.ts';
 import { positionsOf } from './columns.ts';
 import { type Cell, type Column, cellOf } from './table.ts';
-import { answerNamed, type Kind, type Outcome, outcomeNamed, truthOf, type Verb } from './words.ts';
-
-export type VerbOf = (row: number) => Verb;
+import { answerNamed, type Kind, type Outcome, outcomeNamed, truthOf, type Verb, type VerbOf } from './words.ts';
 
 const ANSWERS = { add: 'added', remove: 'removed', contains: 'found' } as const;
 /** Errors with which libraries say that there was no value, such as `redis: nil`. */

@@ -8,8 +8,7 @@
 import type { Json } from '../../../harness/core/json.ts';
 import { canonical } from '../../values.ts';
 import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
-import type { VerbOf } from './operations.ts';
-import { type Outcome, truthOf } from './words.ts';
+import { type Outcome, truthOf, type VerbOf } from './words.ts';
 
 const NOTE = 'A put with a version was judged as a cas from that version to the next, as in MIT 6.5840.';
 

@@ -44,6 +44,8 @@ const OF_COUNTERS = {
 };
 
 export type Verb = keyof (typeof OF_REGISTERS & typeof OF_CONTAINERS & typeof OF_SETS & typeof OF_COUNTERS);
+/** The verb of each row of a table. */
+export type VerbOf = (row: number) => Verb;
 /** The objects whose operations a table can name in its own words. */
 export type Kind = 'register' | 'queue' | 'stack' | 'set' | 'counter';
 
