@@ -32,6 +32,11 @@ export type Verdict =
       readonly valid: 'unknown';
       /** Why the verdict is invalid or unknown, for people. */
       readonly because: string;
+      /**
+       * Of an unknown verdict. True if the run gave the checker no occasion, so that other runs of a campaign can make up for
+       * it. False if the checker had one and could not decide, which makes a campaign unknown.
+       */
+      readonly nothingToJudge?: boolean;
       readonly advice?: string;
       readonly evidence?: Evidence;
     };
