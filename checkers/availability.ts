@@ -52,6 +52,7 @@ export const availabilityWith = (load?: Load): Checker => ({
     if (history.some(isSuccess)) return { valid: true, evidence };
     return {
       valid: 'unknown',
+      nothingToJudge: true,
       because:
         history.length < all.length ? `No operation succeeded before ${healingText(all)}.` : 'No operation succeeded.',
       evidence,

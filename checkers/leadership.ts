@@ -3,14 +3,16 @@
  * answers of nodes to clients, so they find fewer violations than a monitor that sees every moment, but they also work
  * for real systems.
  */
+
 import { nsToSeconds } from '../harness/core/time.ts';
 import type { Op, Operation } from '../histories/op.ts';
 import { operationsOf, precedes } from '../histories/operations.ts';
 import type { LeadershipOps } from '../histories/vocabularies.ts';
 import type { Checker, Verdict } from './checker.ts';
-import { unknown, violation } from './contents/history.ts';
+import { violation } from './contents/history.ts';
 import type { Kind } from './kinds.ts';
 import { healedAt, healingText, isCutShort } from './nemesis.ts';
+import { nothingToJudge, unknown } from './unknown.ts';
 import { called, returned } from './violation.ts';
 
 type Answer = Extract<Operation<LeadershipOps>, { outcome: 'ok' }>;
@@ -52,7 +54,8 @@ export const oneLeader = ({ per = 'time' }: OneLeaderOptions = {}): Checker<Lead
     const answers = answersIn(history);
     const reigns = reignsIn(answers);
     const evidence = { answers: answers.length, reigns: reigns.length };
-    if (reigns.length === 0) return { ...unknown('No node said that it leads: there is nothing to judge.'), evidence };
+    if (reigns.length === 0)
+      return { ...nothingToJudge('No node said that it leads: there is nothing to judge.'), evidence };
     const wrong = per === 'time' ? overlap(reigns) : sharedTerm(answers);
     return { ...(wrong ?? { valid: true }), evidence };
   },
@@ -73,7 +76,7 @@ export const agreedLeader = (options: AgreedLeaderOptions = {}): Checker<Leaders
     const { isGreatest = false, settleSeconds = 5 } = options;
     const answers = answersIn(history).filter(({ input }) => input.atEnd === true);
     const latest = answers.toSorted((a, b) => a.return - b.return).at(-1);
-    if (latest === undefined) return unknown('No node was asked at the end who leads.');
+    if (latest === undefined) return nothingToJudge('No node was asked at the end who leads.');
     // Clients ask until all nodes agree. The leader may change in between, so compare only what the last client heard.
     const heard = new Map(
       answers.filter(({ process }) => process === latest.process).map((answer) => [answer.input.node, answer]),
@@ -97,7 +100,7 @@ export const leaderReturns = ({
   async check(history) {
     const answers = answersIn(history).filter(({ input }) => input.atEnd === true);
     const latest = answers.toSorted((a, b) => a.return - b.return).at(-1);
-    if (latest === undefined) return unknown('Nobody was asked at the end who leads.');
+    if (latest === undefined) return nothingToJudge('Nobody was asked at the end who leads.');
     const evidence = { answers: answers.length };
     if (answers.some(({ output }) => output.reign !== null)) return { valid: true, evidence };
     const seconds = nsToSeconds(latest.returnTime - (history[healedAt(history) ?? 0]?.time ?? 0));

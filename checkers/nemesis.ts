@@ -16,7 +16,8 @@ import {
   outcomesIn,
 } from '../histories/faults.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
-import type { Checker } from './checker.ts';
+import type { Checker, Item } from './checker.ts';
+import { nothingToJudge } from './unknown.ts';
 
 /** A nemesis of the plan, and the unit in which it counts its effect. */
 export interface NemesisPromise {
@@ -41,25 +42,39 @@ export function nemesisBites(plan: readonly NemesisPromise[]): Checker {
         counts.set(nemesis, { faults: sum.faults + Number(beginsFault(event)), bites: sum.bites + outcome.bites });
       }
       const evidence = { nemeses: Object.fromEntries(counts) };
+      const hasBitten = (name: string): boolean => (counts.get(name)?.bites ?? 0) > 0;
+      const hasEffect = (name: string): boolean =>
+        hasBitten(name) ||
+        events.some(({ nemesis, decision }) => fieldsIn(decision)?.aimedBy === name && hasBitten(nemesis));
+      const noEffect = (idle: readonly NemesisPromise[]): string => {
+        const texts = idle.map(({ name, bites }) => {
+          const told = events.findLast(({ nemesis, outcome }) => nemesis === name && outcome.detail.noEffect);
+          return `${name} (${told?.outcome.detail.noEffect ?? `${count(counts.get(name)?.faults ?? 0, 'faults')}, 0 ${bites}`})`;
+        });
+        const advice = idle.flatMap(({ name, noEffectAdvice = [] }) =>
+          counts.get(name)?.faults ? noEffectAdvice : [],
+        );
+        return [`These nemeses had no effect: ${texts.join(', ')}.`, ...new Set(advice)].join(' ');
+      };
+      const checklist = [...counts].flatMap(([name, { faults }]): readonly Item[] => {
+        // The others are the steps of a scenario, or carry out the decisions of the adversary.
+        const planned = plan.find((one) => one.name === name);
+        const [failure] = events.flatMap(({ nemesis, outcome }) => (nemesis === name ? outcome.missed : []));
+        const isOptional = planned === undefined && failure === undefined;
+        const item = { kind: 'nemesis', name, ...(isOptional && { isOptional }) } as const;
+        if (failure === undefined && hasEffect(name)) return [{ ...item, state: 'held' }];
+        if (isOptional && faults === 0) return [];
+        const because = failure ?? noEffect([planned ?? { name, bites: 'effects' }]);
+        return [{ ...item, state: 'nothing to judge', because, attempts: faults }];
+      });
       const [missed, ...others] = new Set(events.flatMap(({ outcome }) => outcome.missed));
       if (missed !== undefined) {
         const more = others.length === 0 ? '' : ` ${others.length} more faults did not work either.`;
-        return { valid: 'unknown', because: `${missed}${more}`, evidence };
+        return { ...nothingToJudge(`${missed}${more}`), evidence, checklist };
       }
-      const hasBitten = (name: string): boolean => (counts.get(name)?.bites ?? 0) > 0;
-      const hasAimed = (name: string): boolean =>
-        events.some(({ nemesis, decision }) => fieldsIn(decision)?.aimedBy === name && hasBitten(nemesis));
-      const withoutEffect = plan.filter(({ name }) => !hasBitten(name) && !hasAimed(name));
-      if (withoutEffect.length === 0) return { valid: true, evidence };
-      const texts = withoutEffect.map(({ name, bites }) => {
-        const told = events.findLast(({ nemesis, outcome }) => nemesis === name && outcome.detail.noEffect);
-        return `${name} (${told?.outcome.detail.noEffect ?? `${count(counts.get(name)?.faults ?? 0, 'faults')}, 0 ${bites}`})`;
-      });
-      const advice = withoutEffect.flatMap(({ name, noEffectAdvice = [] }) =>
-        counts.get(name)?.faults ? noEffectAdvice : [],
-      );
-      const because = [`These nemeses had no effect: ${texts.join(', ')}.`, ...new Set(advice)].join(' ');
-      return { valid: 'unknown', because, evidence };
+      const withoutEffect = plan.filter(({ name }) => !hasEffect(name));
+      if (withoutEffect.length === 0) return { valid: true, evidence, checklist };
+      return { ...nothingToJudge(noEffect(withoutEffect)), evidence, checklist };
     },
   };
 }

@@ -1,8 +1,10 @@
 /** Checks that a share of all operations succeeds, whatever the faults. A share of 1 is total availability. */
+
 import type { Op } from '../histories/op.ts';
 import type { Checker } from './checker.ts';
 import { mostFrequentError } from './exceptions.ts';
 import { isRecoveryOver, underLoad } from './nemesis.ts';
+import { unknown } from './unknown.ts';
 import { invalid, operationAt, returned, shownWithCulprit, withMore } from './violation.ts';
 
 export const okFraction = (least: number): Checker => ({
@@ -18,7 +20,7 @@ export const okFraction = (least: number): Checker => ({
     const first = others[0] && operationAt(history, others[0].index);
     if (fraction >= least || first === undefined) return { valid: true, evidence };
     if (least < 1 && !isRecoveryOver(history)) {
-      return { valid: 'unknown', because: 'The run ended early, so its share of successes is not known.', evidence };
+      return { ...unknown('The run ended early, so its share of successes is not known.'), evidence };
     }
     const because =
       `Only ${succeeded} of ${ends.length} operations succeeded, but --availability ${least === 1 ? 'total' : least} ` +

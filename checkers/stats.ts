@@ -3,12 +3,14 @@
  * faults. The run is `unknown` if a kind of operation never succeeded or mostly ended with an error although there was no
  * fault, or if hardly any operation succeeded.
  */
+
 import { RUN_OPTIONS } from '../harness/core/options.ts';
 import type { Invocation, Op, OpType, Vocabulary } from '../histories/op.ts';
-import type { Checker, Verdict } from './checker.ts';
+import type { Checker, Item, Verdict } from './checker.ts';
 import { FEW, functionOf, type KindOptions, unhealthyKind } from './each-kind.ts';
 import { mostFrequentError } from './exceptions.ts';
 import { hadFaults, healingText, underLoad } from './nemesis.ts';
+import { nothingToJudge } from './unknown.ts';
 import { withAdvice } from './violation.ts';
 
 type Counts = { readonly [type in OpType]: number };
@@ -51,8 +53,11 @@ export const statsWith = (options: StatsOptions): Checker => ({
     });
     if (verdict.valid !== true || concurrency === undefined || minOkRate < MIN_OK_RATE) return { ...verdict, evidence };
     const because = unhealthyKind(history, { ...options, concurrency });
-    if (because === undefined) return { valid: true, evidence };
-    return withAdvice({ valid: 'unknown' as const, because, evidence }, 'If you expect that, pass --min-ok-rate 0.');
+    if (because === undefined) return { ...verdict, evidence };
+    return withAdvice(
+      { ...verdict, ...nothingToJudge(because), evidence },
+      'If you expect that, pass --min-ok-rate 0.',
+    );
   },
 });
 
@@ -97,7 +102,26 @@ function statsVerdict(
   byF: ReadonlyMap<string, Counts>,
   { minOkRate, when, hasFaults, everSucceeded, errorOf }: Circumstances,
 ): Verdict {
-  const unknown = (because: string): Verdict => ({ valid: 'unknown', because });
+  const neverSucceeded = (kinds: readonly (readonly [string, Counts])[]): string => {
+    const tried = kinds.map(([f, { invoke, fail, info }]) => `${f} (${invoke} tried, ${fail} failed, ${info} unknown)`);
+    return `Never succeeded${when}: ${tried.join(', ')}.${errorOf(kinds.map(([f]) => f))}`;
+  };
+  const invoked = [...byF].filter(([, { invoke }]) => invoke > 0);
+  // If a kind was tried only a few times under load, successes after healing count, too.
+  const never = invoked.filter(([f, { invoke, ok }]) => ok === 0 && (invoke >= FEW || !everSucceeded.has(f)));
+  const checklist = invoked.map((one): Item => {
+    const [name, { invoke, ok }] = one;
+    if (ok > 0) return { kind: 'operation', name, state: 'held' };
+    const lack = { because: neverSucceeded([one]), attempts: invoke };
+    return {
+      kind: 'operation',
+      name,
+      state: 'nothing to judge',
+      ...lack,
+      ...(!never.includes(one) && { isOptional: true }),
+    };
+  });
+  const unknown = (because: string): Verdict => ({ ...nothingToJudge(because), checklist });
   if (all.invoke === 0) return unknown(`No operation was tried${when}.`);
   if (all.ok < all.invoke * minOkRate) {
     const advice = hasFaults
@@ -108,13 +132,7 @@ function statsVerdict(
         `to show anything. ${advice} you expect so few successes, lower --min-ok-rate.${errorOf([...byF.keys()])}`,
     );
   }
-  // If a kind was tried only a few times under load, successes after healing count, too.
-  const never = [...byF].filter(
-    ([f, { invoke, ok }]) => invoke > 0 && ok === 0 && (invoke >= FEW || !everSucceeded.has(f)),
-  );
-  if (never.length === 0) return { valid: true };
-  const tried = never.map(([f, { invoke, fail, info }]) => `${f} (${invoke} tried, ${fail} failed, ${info} unknown)`);
-  return unknown(`Never succeeded${when}: ${tried.join(', ')}.${errorOf(never.map(([f]) => f))}`);
+  return never.length === 0 ? { valid: true, checklist } : unknown(neverSucceeded(never));
 }
 
 const percent = (share: number): string => `${Number((share * 100).toPrecision(3))}%`;

@@ -12,6 +12,8 @@ export type Verdict =
       readonly valid: true;
       /** Figures that support the verdict. Their names depend on the checker. */
       readonly evidence?: Evidence;
+      /** @internal The operations or nemeses that it has judged one by one. */
+      readonly checklist?: readonly Item[];
     }
   | {
       readonly valid: false;
@@ -39,4 +41,28 @@ export type Verdict =
       readonly nothingToJudge?: boolean;
       readonly advice?: string;
       readonly evidence?: Evidence;
+      /** @internal */
+      readonly checklist?: readonly Item[];
+      /** @internal It stands for a result that was no verdict. */
+      readonly isMalformed?: true;
     };
+
+/** One thing that a run had to check, and how the check ended. */
+export type Item = {
+  /** A `checker` belongs to the workload, and a `check` to the harness, such as `liveness` or `invariants`. */
+  readonly kind: 'checker' | 'check' | 'promise' | 'operation' | 'nemesis' | 'workload';
+  /** Its name, which no other item of this kind has in the run. */
+  readonly name: string;
+  /** Only `held` is evidence for a pass. */
+  readonly state: 'held' | 'broken' | 'nothing to judge' | 'undecided';
+  /** Why it was not judged, for people. */
+  readonly because?: string;
+  /** If it had nothing to judge: the operations or faults that were tried in vain. 0 if the run did not try it at all. */
+  readonly attempts?: number;
+  /** The run can be valid without it, as without a promise that its faults gave no occasion to check. */
+  readonly isOptional?: true;
+  /** Set if it is undecided because a `checker` returned no verdict, or because the `harness` crashed. */
+  readonly mistakeOf?: 'checker' | 'harness';
+  /** @internal Its faults had an effect, but on random nodes, because the target names no leader. */
+  readonly lacksLeader?: true;
+};

@@ -3,13 +3,15 @@
  * linearizable by design. With a required level, a history that violates it is invalid, and `unknown` if this cannot be
  * decided. Without one, every history is valid. `levels.ts` defines the levels, and `judge.ts` decides them.
  */
+
 import type { Operation } from '../../histories/op.ts';
 import { pairOperations } from '../../histories/operations.ts';
 import type { RegisterOps } from '../../histories/vocabularies.ts';
-import type { Checker, Verdict } from '../checker.ts';
+import type { Checker } from '../checker.ts';
 import { checkLinearizable, type LinearizableOptions } from '../linearizable/index.ts';
 import { Limits } from '../linearizable/limits.ts';
 import { casRegister } from '../models/registers.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import type { Answer } from './findings.ts';
 import { judge } from './judge.ts';
 import { type Answers, type LevelName, levels, verdictOf } from './levels.ts';
@@ -37,13 +39,11 @@ export function consistency(options: ConsistencyOptions = {}): Checker<RegisterO
       if (other) return unknown(`Operation ${other.id} (${other.f}) is not an operation of registers.`);
       // A history of writes alone has every level, so a valid verdict would mean nothing.
       if (!operations.some(({ f, outcome }) => f !== 'write' && outcome === 'ok'))
-        return unknown('No read completed: there is nothing to judge.');
+        return nothingToJudge('No read completed: there is nothing to judge.');
       return verdictOf(await answersOf(operations, options, signal), operations.length, atLeast);
     },
   };
 }
-
-const unknown = (because: string): Verdict => ({ valid: 'unknown', because });
 
 async function answersOf(
   operations: readonly Operation<RegisterOps>[],

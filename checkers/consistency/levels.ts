@@ -7,6 +7,7 @@
 
 import type { Json } from '../../harness/core/json.ts';
 import type { Evidence, Verdict } from '../checker.ts';
+import { unknown } from '../unknown.ts';
 import { invalid, shownAs, withMore } from '../violation.ts';
 import type { Answer } from './findings.ts';
 
@@ -136,7 +137,7 @@ export function verdictOf(answers: Answers, operations: number, atLeast: LevelNa
   if (required.valid === true) return { valid: true, evidence };
   if (required.valid === 'unknown') {
     const because = `It is unknown whether the history is ${levels[atLeast].words}: ${required.because}.`;
-    return { valid: 'unknown', because, evidence };
+    return { ...unknown(because), evidence };
   }
   const { because, pattern, operations: shown, isPartial, found } = required.reason;
   const last = shown.at(-1);

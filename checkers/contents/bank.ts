@@ -3,6 +3,7 @@
  * Snapshot isolation and serializability guarantee this, even if reads are stale. Lost updates, dirty reads and
  * fractured reads break it. For strict serializability, use the model `bank`.
  */
+
 import type { Operation } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import type { BankOps, Key } from '../../histories/vocabularies.ts';
@@ -10,8 +11,9 @@ import type { Checker } from '../checker.ts';
 import { exactSum } from '../models/counter.ts';
 import { scalarText } from '../models/texts.ts';
 import { bank } from '../models/transactions.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned } from '../violation.ts';
-import { type Undecided, unknown, type Violation, violation } from './history.ts';
+import { type Undecided, type Violation, violation } from './history.ts';
 
 interface BankTotalsOptions {
   /** The accounts that each read must return. Other accounts are not part of the total. */
@@ -63,8 +65,9 @@ export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotal
     }
     const evidence = { reads, transfers };
     if (reads === 0)
-      return { ...unknown('No read of the accounts succeeded, so there is no total to compare.'), evidence };
-    if (transfers === 0) return { ...unknown('No transfer succeeded, so the total could not change.'), evidence };
+      return { ...nothingToJudge('No read of the accounts succeeded, so there is no total to compare.'), evidence };
+    if (transfers === 0)
+      return { ...nothingToJudge('No transfer succeeded, so the total could not change.'), evidence };
     return { valid: true, evidence };
   },
 });

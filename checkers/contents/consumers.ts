@@ -2,14 +2,16 @@
  * Logs whose consumers poll several keys at once and commit what they got, as in Kafka. This module has their operations,
  * splits them into the partitions that log.ts judges, and checks the committed offsets.
  */
+
 import { addTo } from '../../harness/core/lists.ts';
 import type { Op, Operation } from '../../histories/op.ts';
 import { operationsOf, precedes } from '../../histories/operations.ts';
 import type { LogOps, LogRecord } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { valueText } from '../models/texts.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
-import { unknown, type Violation, violation } from './history.ts';
+import { type Violation, violation } from './history.ts';
 import { SETTLING_NS, settledAtNs } from './settled.ts';
 
 export type Offsets = { readonly [key: string]: number };
@@ -101,9 +103,11 @@ export const committedOffsets: Checker<ConsumerOps> = {
         (assign.callTime < settledNs ? undefined : forgottenCommits(assign, commits));
       if (wrong !== undefined) return wrong;
     }
-    if (assigns.length === 0) return unknown('No list_committed_offsets succeeded.');
+    if (assigns.length === 0) return nothingToJudge('No list_committed_offsets succeeded.');
     const isCommitted = [...commits.values()].some((some) => some.some(({ isAcknowledged }) => isAcknowledged));
-    return isCommitted ? { valid: true, evidence: { lists: assigns.length } } : unknown('No commit_offsets succeeded.');
+    return isCommitted
+      ? { valid: true, evidence: { lists: assigns.length } }
+      : nothingToJudge('No commit_offsets succeeded.');
   },
 };
 

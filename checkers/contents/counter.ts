@@ -4,13 +4,15 @@
  * the acknowledged adds and of some adds of unknown outcome. Other reads may be stale, but must be the sum of some adds
  * that had begun. If every read must be up to date, use the model `counter`.
  */
+
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { CounterOps, Key } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { counter } from '../models/counter.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned } from '../violation.ts';
-import { afterAll, finalPhaseOf, type Judgement, judgeKeys, ofKey, unknown, violation } from './history.ts';
+import { afterAll, finalPhaseOf, type Judgement, judgeKeys, ofKey, violation } from './history.ts';
 
 type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
 type Read = Extract<Operation<CounterOps>, { f: 'read'; outcome: 'ok' }>;
@@ -42,12 +44,16 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
   );
   const counts = { acknowledged: acknowledged.length, finalReads: final.length };
   const sum = acknowledged.reduce((total, { input }) => total + BigInt(input.delta), 0n);
-  let undecided = final.length === 0 ? `No client ended with a read${of} after the last acknowledged add.` : undefined;
+  let undecided =
+    final.length === 0
+      ? nothingToJudge(`No client ended with a read${of} after the last acknowledged add.`)
+      : undefined;
   const openAt = (read: Read) => adds.filter((add) => add.outcome === 'info' && !precedes(read, add));
   for (const read of final) {
     const open = openAt(read);
     const isPossible = isSumOfSome(open, BigInt(read.output.value) - sum);
-    if (isPossible === undefined) undecided = `The ${open.length} adds${of} of unknown outcome allow too many sums.`;
+    if (isPossible === undefined)
+      undecided = unknown(`The ${open.length} adds${of} of unknown outcome allow too many sums.`);
     if (isPossible !== false) continue;
     const others =
       open.length === 0 ? '' : `, and no choice among the ${open.length} of unknown outcome makes up for it`;
@@ -65,8 +71,8 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
     const verdict = violation('wrong-count', because, counter.describe, begun.at(-1), first);
     return { verdict: affecting(verdict, 'wrong', idsOf(invented)), counts };
   }
-  if (acknowledged.length === 0) undecided = `No add${of} was acknowledged, so none can be lost.`;
-  return { verdict: undecided === undefined ? undefined : unknown(undecided), counts };
+  if (acknowledged.length === 0) undecided = nothingToJudge(`No add${of} was acknowledged, so none can be lost.`);
+  return { verdict: undecided, counts };
 }
 
 type Ranges = readonly (readonly [low: number, high: number])[];

@@ -4,6 +4,7 @@
  *
  * A replica may be late. So a read counts only if it comes long after the healing, and no later read of its key is right.
  */
+
 import { secondsToNs } from '../../harness/core/time.ts';
 import { count } from '../../harness/core/wording.ts';
 import type { Op } from '../../histories/op.ts';
@@ -11,8 +12,9 @@ import type { Key, TransactionOps } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { valueText } from '../models/texts.ts';
 import { healedAt } from '../nemesis.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, at, withAdvice } from '../violation.ts';
-import { finalPhaseOf, LATER, MORE_TIME, unknown } from './history.ts';
+import { finalPhaseOf, LATER, MORE_TIME } from './history.ts';
 import { byFirstWrite, lostCommits, provenOnKey, type Read, readsIn, storyOf, type WrongRead } from './lost-commits.ts';
 import { TransactionWrites } from './transaction-writes.ts';
 
@@ -116,7 +118,7 @@ function doubtOf(reads: readonly WrongRead[], history: History): Verdict | undef
 }
 
 function unreadOf(unread: readonly Key[], keys: number): Verdict {
-  if (keys === 0) return unknown('No transaction that writes was acknowledged, so none can be lost.');
+  if (keys === 0) return nothingToJudge('No transaction that writes was acknowledged, so none can be lost.');
   if (unread.length === 0) return { valid: true };
   return withAdvice(
     unknown(

@@ -1,11 +1,12 @@
 /** Maelstrom's echo test: every request gets its payload back. A timeout or an error is a failure, too. */
+
 import type { Op } from '../../histories/op.ts';
 import { canonical } from '../../histories/values.ts';
 import type { EchoOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { scalarText } from '../models/texts.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { invalid, operationAt, returned, shownWithCulprit } from '../violation.ts';
-import { unknown } from './history.ts';
 
 /** The checker `echo`, for answers that repeat their request. */
 export const echo: Checker<EchoOps> = {
@@ -38,7 +39,7 @@ export const echo: Checker<EchoOps> = {
     const [waiting] = open.keys();
     if (waiting !== undefined) return unknown(`The history ends before client ${waiting} got its answer.`);
     return echoes === 0
-      ? unknown('Nothing was sent: there is nothing to judge.')
+      ? nothingToJudge('Nothing was sent: there is nothing to judge.')
       : { valid: true, evidence: { echoes } };
   },
 };

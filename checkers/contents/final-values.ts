@@ -2,13 +2,14 @@
  * Checks that the writes of transactions reach all nodes in the end. Weak isolation levels allow any stale read, so nodes
  * that never talk to each other have them all.
  */
+
 import type { Op } from '../../histories/op.ts';
 import { canonical } from '../../histories/values.ts';
 import type { Key, TransactionOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { valueText } from '../models/texts.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { at } from '../violation.ts';
-import { unknown } from './history.ts';
 import { lostCommits, provenOnKey, type Read, readsIn, type WrongRead } from './lost-commits.ts';
 import { settledAtNs } from './settled.ts';
 import { TransactionWrites } from './transaction-writes.ts';
@@ -32,7 +33,9 @@ export const finalValues: Checker<TransactionOps> = {
     const lost = lostCommits(lacking, history, 'in the end');
     if (lost !== undefined) return lost;
     const last = history.findLast((op) => op.process !== 'nemesis' && op.type === 'ok');
-    return last === undefined || isWriting(last) ? unknown('No key was read after the last write.') : { valid: true };
+    return last === undefined || isWriting(last)
+      ? nothingToJudge('No key was read after the last write.')
+      : { valid: true };
   },
 };
 

@@ -12,6 +12,7 @@ import type { Verdict } from '../checker.ts';
 import type { Kind } from '../kinds.ts';
 import { scalarText } from '../models/texts.ts';
 import { healedAt, isCutShort } from '../nemesis.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { invalid, shownWithCulprit, together, type Violation } from '../violation.ts';
 
 export type { Violation };
@@ -40,15 +41,16 @@ export function judgeKeys<V extends KeyedOps>(
   judge: (operations: readonly Operation<V>[], key: Key | undefined) => Judgement,
 ): Verdict {
   const keys = byKey(history);
-  if (keys.size === 0) return unknown('No operation took effect: there is nothing to judge.');
+  if (keys.size === 0) return nothingToJudge('No operation took effect: there is nothing to judge.');
   const evidence: { [name: string]: number } = {};
   let undecided: Undecided | undefined;
   const violations: Violation[] = [];
   for (const [key, operations] of keys) {
     const { verdict, counts } = judge(operations, key);
     for (const [name, count] of Object.entries(counts)) evidence[name] = (evidence[name] ?? 0) + count;
-    if (verdict?.valid !== false) undecided ??= verdict;
-    else violations.push(verdict);
+    if (verdict?.valid === false) violations.push(verdict);
+    else if (undecided === undefined || (undecided.nothingToJudge && verdict?.nothingToJudge === false))
+      undecided = verdict;
     if (violations[0] !== undefined && violations[0].finding.affected === undefined) break;
   }
   const wrong = together(violations);
@@ -136,8 +138,6 @@ function shownAs<V extends Vocabulary>(operation: Operation<V>, text: string): J
 export const LATER = 'If your system may deliver even later, raise --recovery.';
 
 export const MORE_TIME = 'Give the clients more time (--recovery).';
-
-export const unknown = (because: string): Undecided => ({ valid: 'unknown', because });
 
 /** Values of failed writes, by key and value. They were certainly not written, so finding one is a violation. */
 export function failedValues<V extends Vocabulary>(

@@ -5,6 +5,7 @@
  *
  * An append of unknown outcome may appear at any later time or never. Once its record has been polled, it must stay.
  */
+
 import { addTo, countWhile } from '../../harness/core/lists.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
@@ -13,6 +14,7 @@ import type { Checker } from '../checker.ts';
 import { greatestBefore } from '../greatest-before.ts';
 import { exactSum } from '../models/counter.ts';
 import { describeElements, describeOperation, scalarText } from '../models/texts.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
@@ -26,7 +28,6 @@ import {
   ofKey,
   otherType,
   type Undecided,
-  unknown,
   type Violation,
   violation,
 } from './history.ts';
@@ -66,7 +67,7 @@ export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOpt
       ),
     );
     if (verdict.valid !== true || verdict.evidence?.polled !== 0) return verdict;
-    return { ...verdict, ...unknown('No poll returned a record, so nothing shows that the log keeps them.') };
+    return { ...verdict, ...nothingToJudge('No poll returned a record, so nothing shows that the log keeps them.') };
   },
 });
 
@@ -128,7 +129,9 @@ export function judgePartition(partition: Partition, rules: PartitionRules): Jud
     unorderedOffsets(partition, ahead) ??
     recordWithoutAppend(partition, known, ahead, duplicates) ??
     lostRecord(partition, known, knownBefore, unread ? undefined : final) ??
-    (acknowledged.length === 0 ? unknown(`No append${of} was acknowledged, so no record can be lost.`) : undefined);
+    (acknowledged.length === 0
+      ? nothingToJudge(`No append${of} was acknowledged, so no record can be lost.`)
+      : undefined);
   return { verdict: verdict?.valid === false ? withAffected(verdict, partition) : verdict, counts };
 }
 

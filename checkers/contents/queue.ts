@@ -5,6 +5,7 @@
  * An enqueue of unknown outcome may or may not have added its value. A dequeue of unknown outcome may have removed one
  * value that no client received. So values are lost only if more are missing than there are such dequeues.
  */
+
 import { nsToMs } from '../../harness/core/time.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
@@ -12,6 +13,7 @@ import type { Element, Key, QueueOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { describeQueueOperation } from '../models/queues.ts';
 import { scalarText } from '../models/texts.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
@@ -26,7 +28,6 @@ import {
   ofKey,
   otherType,
   type Undecided,
-  unknown,
   type Violation,
   violation,
 } from './history.ts';
@@ -202,7 +203,7 @@ function lossOf(
 ): Violation | Undecided | undefined {
   const { of, acknowledged, deliveries, empties, open } = queue;
   if (acknowledged.length === 0) {
-    return unknown(`No enqueue${of} was acknowledged, so no value can be lost.`);
+    return nothingToJudge(`No enqueue${of} was acknowledged, so no value can be lost.`);
   }
   const [first] = missing;
   if (first === undefined) return undefined;

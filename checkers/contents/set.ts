@@ -6,6 +6,7 @@
  * An add of unknown outcome may appear at any later time or never. Once a read has returned its element, the element
  * must stay.
  */
+
 import { addTo } from '../../harness/core/lists.ts';
 import { nsToMs } from '../../harness/core/time.ts';
 import { number } from '../../harness/core/wording.ts';
@@ -16,6 +17,7 @@ import type { Checker } from '../checker.ts';
 import { gSet } from '../models/sets.ts';
 import { scalarText } from '../models/texts.ts';
 import { outOfRange } from '../out-of-range.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned, withAdvice } from '../violation.ts';
 import {
   afterAll,
@@ -27,7 +29,6 @@ import {
   ofKey,
   otherType,
   type Undecided,
-  unknown,
   type Violation,
   violation,
 } from './history.ts';
@@ -96,7 +97,7 @@ function judge(set: ReadSet, mayBeFinal: (read: Read) => boolean): Judgement {
   const wrong = firstOf(set.reads, (read) => oddElementIn(set, read)) ?? lostIn(set, acknowledged, final);
   if (wrong !== undefined) return { verdict: wrong, counts };
   if (acknowledged.length === 0) {
-    return { verdict: unknown(`No add${set.of} was acknowledged, so no element can be lost.`), counts };
+    return { verdict: nothingToJudge(`No add${set.of} was acknowledged, so no element can be lost.`), counts };
   }
   if (final.length === 0) {
     const because = `The set${set.of} was not read at the end: no read that began after the last acknowledged add succeeded, or the run ended before its final reads.`;

@@ -8,8 +8,9 @@ import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import { type BarrierOps, type Key, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { judgeKeys, unknown, type Violation, violation } from '../contents/history.ts';
+import { judgeKeys, type Violation, violation } from '../contents/history.ts';
 import { scalarText } from '../models/texts.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
 
 type Enter = Operation<BarrierOps>;
@@ -33,7 +34,7 @@ export const barrierChecker: Checker<BarrierOps> = {
         counts: { passed: passes.length, waited: waiting.length },
       };
     });
-    return verdict.valid === true && passed === 0 ? unknown('Nobody has passed a barrier.') : verdict;
+    return verdict.valid === true && passed === 0 ? nothingToJudge('Nobody has passed a barrier.') : verdict;
   },
 };
 

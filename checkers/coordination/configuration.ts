@@ -2,12 +2,14 @@
  * Checks clients that follow a configuration: each one begins with the newest version, and then gets every change once
  * and in order. Changes may come late.
  */
+
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import { canonical } from '../../histories/values.ts';
 import type { ConfigurationOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { type Judgement, judgeKeys, unknown, type Violation, violation } from '../contents/history.ts';
+import { type Judgement, judgeKeys, type Violation, violation } from '../contents/history.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
 
 type ConfigurationOperation = Operation<ConfigurationOps>;
@@ -32,7 +34,7 @@ export const configurationChecker: Checker<ConfigurationOps> = {
       seen += judgement.counts.seen ?? 0;
       return judgement;
     });
-    return verdict.valid === true && seen === 0 ? unknown('Nobody has seen a change.') : verdict;
+    return verdict.valid === true && seen === 0 ? nothingToJudge('Nobody has seen a change.') : verdict;
   },
 };
 

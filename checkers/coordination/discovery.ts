@@ -2,12 +2,14 @@
  * Checks a directory of running instances: an instance that was announced, and whose time is not over, is found. It may
  * stay in the directory for longer, because a new leader of the store gives each lease its whole time again.
  */
+
 import { msToNs } from '../../harness/core/time.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import { type DiscoveryOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { type Judgement, judgeKeys, unknown, violation } from '../contents/history.ts';
+import { type Judgement, judgeKeys, violation } from '../contents/history.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
 
 type DiscoveryOperation = Operation<DiscoveryOps>;
@@ -26,7 +28,7 @@ export const discoveryChecker: Checker<DiscoveryOps> = {
       return judgement;
     });
     return verdict.valid === true && expected === 0
-      ? unknown('Nobody looked for an instance while it was announced.')
+      ? nothingToJudge('Nobody looked for an instance while it was announced.')
       : verdict;
   },
 };

@@ -1,4 +1,5 @@
 /** Turns the isolation levels of a history into a verdict about one of them. */
+
 import type { Json } from '../../harness/core/json.ts';
 import { number } from '../../harness/core/wording.ts';
 import { kindNamed } from '../../histories/finding.ts';
@@ -6,11 +7,12 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import type { Key, TransactionOps, TxnValue } from '../../histories/vocabularies.ts';
 import type { Verdict } from '../checker.ts';
-import { unknown, violation } from '../contents/history.ts';
+import { violation } from '../contents/history.ts';
 import { missingCommitOf } from '../contents/lost-commits.ts';
 import { describerOf, type Txn } from '../contents/transaction-texts.ts';
 import type { Kind } from '../kinds.ts';
 import { txnName } from '../models/transactions.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { invalid, withMore } from '../violation.ts';
 import type { Anomaly, IsolationResult } from './check.ts';
 import { contradictionOf } from './explanation.ts';
@@ -23,7 +25,10 @@ export function verdictOf(
   { levels, anomalies, committed, unknownBecause }: IsolationResult,
   level: LevelName,
 ): Verdict {
-  if (committed === 0) return unknown(unknownBecause ?? 'No transaction took effect: there is nothing to judge.');
+  if (committed === 0)
+    return unknownBecause
+      ? unknown(unknownBecause)
+      : nothingToJudge('No transaction took effect: there is nothing to judge.');
   if (levels[level] === true) return { valid: true };
   if (levels[level] === 'unknown') {
     return unknown(unknownBecause ?? `It is not known whether the transactions are ${level}: ${whyUnknown(level)}.`);

@@ -4,12 +4,14 @@
  * pairs the events of a history, loads the compiled core and builds the verdict. The decision itself is made in
  * `check.ts`.
  */
+
 import type { Json } from '../../harness/core/json.ts';
 import type { Op, Operation, Vocabulary } from '../../histories/op.ts';
 import { pairOperations } from '../../histories/operations.ts';
 import type { Checker, Evidence, Verdict } from '../checker.ts';
 import { assertModel } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { algorithms } from './algorithms/index.ts';
 import {
   type CheckOptions,
@@ -60,8 +62,7 @@ export function linearizable<V extends Vocabulary, S>(
     summary: `Operations took effect one at a time, between call and return, as a ${model.name} would.`,
     async check(history, signal) {
       const operations = pairOperations(history);
-      if (typeof operations === 'string')
-        return { valid: 'unknown', because: `The history cannot be paired: ${operations}.` };
+      if (typeof operations === 'string') return unknown(`The history cannot be paired: ${operations}.`);
       const { timeLimitMs = DEFAULT_TIME_LIMIT_MS } = options;
       const result = await checkEvents(history, operations, (ordered) =>
         checkLinearizable(ordered, model, { ...options, signal, timeLimitMs }),
@@ -121,10 +122,9 @@ function verdictOf<V extends Vocabulary>(
       evidence,
     };
   if (result.valid === 'unknown') {
-    return { valid: 'unknown', because: result.because, evidence: { ...evidence, progress: result.progress as Json } };
+    return { ...unknown(result.because), evidence: { ...evidence, progress: result.progress as Json } };
   }
   // A history without a completed operation is always linearizable, so "valid" would say nothing about the system.
-  if (completed === 0)
-    return { valid: 'unknown', because: 'No operation completed: there is nothing to judge.', evidence };
+  if (completed === 0) return { ...nothingToJudge('No operation completed: there is nothing to judge.'), evidence };
   return { valid: true, evidence };
 }

@@ -4,8 +4,10 @@
  * by its own clock before its lease can end. If clients do not do this, a lock with a time to live cannot guarantee
  * that there is only one holder.
  */
+
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { at, returned, type Violation } from '../violation.ts';
 import { type Attempt, attemptsOf, clients, proven, tokens } from './attempts.ts';
 import { byResource, holding, leasesOf, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
@@ -21,8 +23,7 @@ export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> =
   summary: 'At most one client at a time believes that it holds a lock.',
   async check(history) {
     const tenures = tenuresOf(attemptsOf(history));
-    if (tenures.length === 0)
-      return { valid: 'unknown', because: 'No lock was granted, so there is nothing to check.' };
+    if (tenures.length === 0) return nothingToJudge('No lock was granted, so there is nothing to check.');
     const endOfHistory = history.at(-1)?.time ?? 0;
     const spansOf = (tenure: Tenure) => beliefsOf(tenure, { areCareful }, endOfHistory);
     const overlaps = [...byResource(tenures).values()].flatMap((group) => overlapsIn(group.flatMap(spansOf)));

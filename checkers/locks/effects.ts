@@ -2,9 +2,11 @@
  * Checkers and a model for the resources that lock holders work on. `exactlyOnce`: each job has its effect once.
  * `lostUpdates`: each acknowledged increment counts. `fetchAndAdd`: the counter as a model.
  */
+
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import type { Model } from '../models/model.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { affecting, idsOf, returned, together, type Violation } from '../violation.ts';
 import { type AttemptOf, attemptsOf, clients, isBefore, isOk, proven, tokens } from './attempts.ts';
 import { byResource } from './tenures.ts';
@@ -33,7 +35,7 @@ export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
     const first = together(violations);
     if (first !== undefined) return { ...first, evidence };
     if (evidence.audited === 0) {
-      return { valid: 'unknown', because: 'No job was run and then read, so there is nothing to check.', evidence };
+      return { ...nothingToJudge('No job was run and then read, so there is nothing to check.'), evidence };
     }
     return { valid: true, evidence };
   },
@@ -107,7 +109,7 @@ export const lostUpdates: Checker<Pick<LockServiceOps, 'increment' | 'read'>> = 
     }
     const first = together(violations);
     if (first !== undefined) return { ...first, evidence };
-    if (ok.length === 0) return { valid: 'unknown', because: 'No increment succeeded.', evidence };
+    if (ok.length === 0) return { ...nothingToJudge('No increment succeeded.'), evidence };
     return { valid: true, evidence };
   },
 };

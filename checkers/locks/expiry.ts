@@ -2,6 +2,7 @@
  * Checks that leases last as long as promised, and not much longer. If a holder does not release its lock, another
  * client may get the lock only after the TTL. After the TTL, a healthy cluster must grant it to another client.
  */
+
 import { countWhile } from '../../harness/core/lists.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../harness/core/time.ts';
 import { outcomesIn, stepOf } from '../../histories/faults.ts';
@@ -9,6 +10,7 @@ import type { Op } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { healedAt } from '../nemesis.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { at, called, type Violation } from '../violation.ts';
 import { type Attempt, type AttemptOf, attemptsOf, isBefore, isOk, isRefusal, proven } from './attempts.ts';
 import {
@@ -37,7 +39,7 @@ export const expiryWith = (hasScriptedMessages: boolean): Checker<LockServiceOps
   async check(history) {
     const attempts = attemptsOf(history);
     const tenures = tenuresOf(attempts);
-    if (tenures.length === 0) return { valid: 'unknown', because: 'No lock was granted, so no lease could end.' };
+    if (tenures.length === 0) return nothingToJudge('No lock was granted, so no lease could end.');
     const successions = [...byResource(tenures).values()].flatMap(successionsIn);
     const evidence = evidenceOf(tenures, successions);
     const early = successions.find(({ before, after }) => after.granted.returnTime < promisedUntil(before));
@@ -46,13 +48,9 @@ export const expiryWith = (hasScriptedMessages: boolean): Checker<LockServiceOps
     const late = overdue(attempts, healthySince, isRefusal);
     if (late !== undefined) return { ...tooLate(late), evidence };
     const unclear = overdue(attempts, healthySince, failsForGood(tenures));
-    if (unclear !== undefined) return { valid: 'unknown', because: notGrantedAgain(unclear), evidence };
+    if (unclear !== undefined) return { ...nothingToJudge(notGrantedAgain(unclear)), evidence };
     if (successions.length > 0) return { valid: true, evidence };
-    return {
-      valid: 'unknown',
-      because: 'No lock was granted again without a release, so no lease had to end.',
-      evidence,
-    };
+    return { ...nothingToJudge('No lock was granted again without a release, so no lease had to end.'), evidence };
   },
 });
 

@@ -2,9 +2,11 @@
  * Checks a fence from the moment when a client has got a lock: from then on, no write with an older token may succeed.
  * A fence that only compares tokens does not promise that, because it learns of a new token when somebody comes with it.
  */
+
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { greatestBefore } from '../greatest-before.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
 import { type Attempt, type AttemptOf, attemptsOf, isOk, proven, spanOf } from './attempts.ts';
 import { byResource } from './tenures.ts';
@@ -26,7 +28,7 @@ export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>>
     const writes = attempts.filter((attempt) => attempt.f === 'store').filter(isOk);
     const refused = attempts.filter(isFencedOff).length;
     const evidence = { grants: grants.length, writes: writes.length, refused };
-    if (writes.length === 0) return { valid: 'unknown', because: 'No write under a lock succeeded.', evidence };
+    if (writes.length === 0) return { ...nothingToJudge('No write under a lock succeeded.'), evidence };
     const grantsOf = byResource(grants.map((grant) => ({ resource: grant.input.resource, grant })));
     for (const [resource, group] of byResource(writes.map((write) => ({ resource: write.input.resource, write })))) {
       const found = lateWrite(

@@ -3,12 +3,14 @@
  * the lock, crashed, or learned that the lock was lost. This is the view of the client; the service may have given the
  * lock to another client earlier.
  */
+
 import { groupedBy } from '../../harness/core/lists.ts';
 import { msToNs } from '../../harness/core/time.ts';
 import type { FindingOperation } from '../../histories/finding.ts';
 import { type LockServiceOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { greatestBefore } from '../greatest-before.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { returned, type Violation } from '../violation.ts';
 import { type Attempt, type AttemptOf, attemptsOf, clients, isOk, proven, spanOf } from './attempts.ts';
 
@@ -129,7 +131,7 @@ export const tokenOrder: Checker<LockServiceOps> = {
   summary: 'A later grant of a lock has a greater token, and no two have the same.',
   async check(history) {
     const tenures = tenuresOf(attemptsOf(history));
-    if (tenures.length === 0) return { valid: 'unknown', because: 'No lock was granted, so there are no tokens.' };
+    if (tenures.length === 0) return nothingToJudge('No lock was granted, so there are no tokens.');
     const evidence = { grants: tenures.length };
     for (const group of byResource(tenures).values()) {
       const wrong = repeated(group) ?? descending(group);

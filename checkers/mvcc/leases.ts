@@ -2,10 +2,12 @@
  * Checks that leases do not end early. A lease lives for its whole time after each renewal. The store begins to count
  * after the client has sent its request, so the client's time is a safe limit. Leases may last longer.
  */
+
 import { addTo } from '../../harness/core/lists.ts';
 import type { LeaseId } from '../../histories/mvcc.ts';
 import { SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
-import { unknown, type Violation } from '../contents/history.ts';
+import type { Violation } from '../contents/history.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
 import type { Expiry } from './execution.ts';
 import type { StoreOptions } from './moves.ts';
@@ -21,7 +23,8 @@ export const leasesWith = (options: StoreOptions): MvccChecker => ({
     const all = requestsOf(history);
     const renewals = renewalsOf(all.requests);
     const counted = { leases: renewals.size, expired: 0 };
-    if (renewals.size === 0) return verdictOf(unknown('No lease was granted: there is nothing to judge.'), counted);
+    if (renewals.size === 0)
+      return verdictOf(nothingToJudge('No lease was granted: there is nothing to judge.'), counted);
     const mayExpire = (expiry: Expiry) => earlyEnd(expiry, renewals) === undefined;
     const inTime = await explainAnswers(all, { ...options, mayExpire }, signal);
     if (inTime.valid === true) return { valid: true, evidence: { ...counted, expired: inTime.expiries.length } };

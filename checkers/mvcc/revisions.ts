@@ -2,9 +2,11 @@
  * Checks that a store with revisions is strictly serializable. A history is valid only if a sequential store was found
  * that gives all of its answers, in an order that follows real time. What watchers received is not judged here.
  */
+
 import { precedes } from '../../histories/operations.ts';
 import type { Evidence, Verdict } from '../checker.ts';
-import { unknown, type Violation } from '../contents/history.ts';
+import type { Violation } from '../contents/history.ts';
+import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
 import type { MoveOptions, StoreOptions } from './moves.ts';
 import { hasWritten, type MvccChecker, type Request, type Requests, requestsOf } from './requests.ts';
@@ -25,7 +27,10 @@ export const revisionsWith = (options: StoreOptions): MvccChecker => ({
     };
     const outcome = await explainAnswers(all, options, signal);
     const isIdle = outcome.valid === true && answers.length === 0;
-    return verdictOf(isIdle ? unknown('No answer named a revision: there is nothing to judge.') : outcome, evidence);
+    return verdictOf(
+      isIdle ? nothingToJudge('No answer named a revision: there is nothing to judge.') : outcome,
+      evidence,
+    );
   },
 });
 

@@ -3,7 +3,9 @@
  * only where no answer claims a revision, so the time is near linear for most histories. If it runs out of steps, the
  * result is unknown.
  */
-import { type Undecided, unknown, type Violation } from '../contents/history.ts';
+
+import type { Undecided, Violation } from '../contents/history.ts';
+import { unknown } from '../unknown.ts';
 import type { Mismatch } from './evidence.ts';
 import { Execution, type Expiry } from './execution.ts';
 import { type Move, type MoveOptions, Moves } from './moves.ts';

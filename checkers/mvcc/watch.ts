@@ -5,9 +5,11 @@
  *
  * A history is valid only if a sequential store was found that gives all answers and makes exactly these events.
  */
+
 import { countWhile } from '../../harness/core/lists.ts';
 import { precedes } from '../../histories/operations.ts';
-import { unknown, type Violation } from '../contents/history.ts';
+import type { Violation } from '../contents/history.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned, together } from '../violation.ts';
 import { lostChange } from './evidence.ts';
 import type { StoreOptions } from './moves.ts';
@@ -48,7 +50,10 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
       return verdictOf(unknown('Watches cannot be judged, because the answers contradict each other.'), evidence);
     }
     const isIdle = outcome.valid === true && watches.every((one) => spanOf(one).last === 0);
-    return verdictOf(isIdle ? unknown('No watcher received a change: there is nothing to judge.') : outcome, evidence);
+    return verdictOf(
+      isIdle ? nothingToJudge('No watcher received a change: there is nothing to judge.') : outcome,
+      evidence,
+    );
   },
 });
 

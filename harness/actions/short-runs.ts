@@ -1,15 +1,17 @@
 /**
- * Makes the short, varied runs of `harness test`, until one is invalid or their work is done. Work is counted in events of
+ * Makes the short, varied runs of `harness test`, until one changes the verdict or their work is done. Work is counted in events of
  * the simulation and in the order of the plans, so the result depends neither on the machine nor on its cores. Nothing is stored.
  */
+
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { isService, type Target } from '../../targets/target.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
-import { doubtsIn } from '../campaign/record.ts';
+import { doubtIn } from '../campaign/record.ts';
 import { shortPlans } from '../campaign/short-plans.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ShortRuns, TestResult } from '../runner/result.ts';
+import { overturns } from '../runner/verdict/checklist.ts';
 import { runMany, type Task } from '../search/engine.ts';
 import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 
@@ -55,10 +57,10 @@ export async function makeShortRuns(
       counts.runs++;
       counts.operations += outcome?.operations ?? 0;
       counts.faults += outcome?.faults ?? 0;
-      if (outcome?.result?.valid === false) return { shortRuns: counts, failure: outcome.result };
+      if (outcome?.result && overturns(outcome.result, first))
+        return { shortRuns: { ...counts, ...(outcome.valid !== false && { isLast: true }) }, failure: outcome.result };
       counts[outcome && outcomeWithAnyVictim(outcome).valid === true ? 'valid' : 'unknown']++;
-      const because =
-        outcome === undefined ? Object(finished.error).message : doubtsIn(outcome, { isSmall: true })[0]?.[1].because;
+      const because = outcome === undefined ? Object(finished.error).message : doubtIn(outcome)?.because;
       if (because !== undefined) counts.doubt ??= { because, replay: options.replayOf(task.plan) };
       work += outcome?.result === undefined ? budget / 4 : workOf(target, outcome.result);
       if (work >= budget) return { shortRuns: counts };

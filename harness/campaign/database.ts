@@ -368,7 +368,10 @@ export function toStoredCampaign(
     ({ outcome, bug }) => ['unknown', 'crashed'].includes(outcome) && bug === null,
   );
   const tested = entries.filter(
-    (entry) => testsCorrectSystem(entry) && !undecided.some(({ target }) => target === entry.target),
+    (entry, index) =>
+      testsCorrectSystem(entry) &&
+      !totals.parts.some((part) => part.entry === index && part.state === 'not judged') &&
+      !undecided.some(({ target }) => target === entry.target),
   );
   return {
     ...end,

@@ -298,6 +298,13 @@ const circumstances = object({
   others: listOf(cause),
   doubt: optional(text),
 });
+const item = object({
+  kind: text,
+  name: text,
+  state: oneOf({ broken: true, 'nothing to judge': true, undecided: true }),
+  because: optional(text),
+  attempts: optional(from0),
+});
 const isRecordShape = object({
   lane: oneOf({ simulated: true, real: true }),
   number: from0,
@@ -314,6 +321,9 @@ const isRecordShape = object({
   cpuMs: optional(number),
   faults: from0,
   bit: listOf(text),
+  workload: optional(text),
+  held: optional(texts),
+  notHeld: optional(listOf(item)),
   cause: orNull(cause),
   otherCode: optional(text),
   circumstances: optional(circumstances),

@@ -1,11 +1,13 @@
 /** Tests that merging shards is a union of sets: order, grouping and repetition do not change the result. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Campaign } from './campaign.ts';
 import { entriesOf } from './entries.ts';
 import { type MergedCampaign, mergeShards, type ShardResult } from './merge.ts';
 import type { Outcome, RunRecord } from './record.ts';
-import { totalsOf, verdictOf } from './totals.ts';
+import { totalsOf } from './totals.ts';
+import { verdictsOfNight } from './verdict.ts';
 
 const OF = 3;
 const RUNS = 12;
@@ -106,7 +108,11 @@ const anyShard = fc
 
 const resultOf = (merged: MergedCampaign) => {
   const totals = totalsOf(merged.campaign, merged.records, merged.missing);
-  return { merged, totals, verdict: verdictOf(totals) };
+  return {
+    merged,
+    totals,
+    verdict: verdictsOfNight({ ...merged, totals, bugs: [], unreadable: [], hasLostRun: false }).valid,
+  };
 };
 
 describe('the result does not depend on', () => {

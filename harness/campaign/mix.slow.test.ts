@@ -8,7 +8,6 @@ import { loadTargetFile } from '../definitions/loaded.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { survives } from '../plan/survived-faults.ts';
-import { type RunOutcome, unjudgedOutcome } from '../search/run-pool.ts';
 import { notebook } from '../testing/search/event-faults.ts';
 import { type DrawnRun, drawRun } from './campaign.ts';
 import { classicOf } from './classics.ts';
@@ -17,8 +16,7 @@ import { entriesOf } from './entries.ts';
 import { type Entry, isRealTime } from './entry.ts';
 import { FixedDraws } from './fixed-draws.ts';
 import type { EntryRequest } from './plan-file.ts';
-import { outcomeOf } from './record.ts';
-import { FIRST_WAY, SIMULATED_WAYS, type Way } from './ways.ts';
+import { SIMULATED_WAYS, type Way } from './ways.ts';
 
 const entriesFor = (request: EntryRequest, own?: Target) => entriesOf(request, () => '', own);
 
@@ -212,17 +210,12 @@ describe('named services', () => {
     return runs.flatMap(({ plan, way }) => (way?.onlyFault || classicOf(way?.name) ? [] : plan)).slice(0, length);
   };
 
-  test('begin with episodes unless there is one client, and leave a request without success to later runs', async () => {
+  test('begin with episodes unless there is one client', async () => {
     const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
     const target = await loadTargetFile(file, process.cwd());
     const firstOf = (concurrency = '6') => new FixedDraws(target, { env: 'sim', concurrency }).runs(1).next().value;
     expect([firstOf().plan.episodes, firstOf('1').plan.concurrency]).toEqual([500, 1]);
     expect(runsWith(target, { env: ['sim'], concurrency: '1' }, 1)[0]?.plan.concurrency).toBe(1);
-    const outcome: RunOutcome = {
-      ...unjudgedOutcome('requests', 'The request refund never succeeded.'),
-      ops: { order: { invoke: 100, ok: 100, fail: 0, info: 0 } },
-    };
-    expect([firstOf().way, firstOf('1').way].map((way) => outcomeOf(outcome, way))).toEqual(['idle', 'unknown']);
   });
 
   test.each(['kill', 'pause'])('get %s of a replica under load in any eight runs in a row', async (family) => {
@@ -328,21 +321,6 @@ describe('variants', () => {
     const refuse: Target['refuse'] = (_, { nodes }) => (nodes < 7 ? 'too few nodes' : undefined);
     expect(new Set(plansWith({ variants: [], refuse }, 10).map(({ nodes }) => nodes))).toEqual(new Set([7]));
   });
-});
-
-test.each([
-  ['tokens', 'No lock was granted, so there are no tokens.', 100, 'idle'],
-  ['own', 'The queue was never empty.', 3, 'idle'],
-  ['own', 'The queue was never empty.', 100, 'unknown'],
-  ['own', 'The checker own threw: TypeError', 3, 'unknown'],
-  ['liveness', 'No operation was tried after all faults were healed.', 3, 'unknown'],
-])('a tiny run in which %s says "%s" after %i successes is %s', (checker, because, ok, expected) => {
-  const outcome: RunOutcome = {
-    ...unjudgedOutcome(checker, because),
-    ops: { read: { invoke: ok, ok, fail: 0, info: 0 } },
-  };
-  expect(outcomeOf(outcome, SIMULATED_WAYS[0])).toBe(expected);
-  expect(outcomeOf(outcome, FIRST_WAY)).toBe('unknown');
 });
 
 test.each(['sim', 'local'])('a scenario is drawn alone in %s, with its nodes and the time for a round', async (env) => {

@@ -2,11 +2,11 @@
  * Follows the bugs through one campaign or merge. Before the drawn runs it replays the known bugs. Afterwards it tells the
  * failures apart, gives each bug its state, and adds the night to the history.
  */
+
 import { resolve } from 'node:path';
-import type { Validity } from '../../checkers/checker.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { discard } from '../search/kept-runs.ts';
-import { type Bug, verdictOnBugs } from './bugs/bug.ts';
+import type { Bug } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
 import { examine } from './bugs/examine.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
@@ -30,7 +30,8 @@ import {
 } from './findings.ts';
 import type { KeptByShard } from './merge.ts';
 import type { RunRecord } from './record.ts';
-import { hasViolation, type Totals, totalsOf, verdictOf, verdictOfRest } from './totals.ts';
+import { type Totals, totalsOf } from './totals.ts';
+import { type NightVerdicts, verdictsOfNight } from './verdict.ts';
 
 export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'mostKept' | 'effort' | 'onShrinking'> {
   readonly campaign: Campaign;
@@ -55,11 +56,7 @@ export interface DrawnRuns {
   readonly keptByShard?: KeptByShard;
 }
 
-export interface NightResult extends Pick<KnownBugs, 'notReplayed'>, Pick<Regressions, 'unreadable'> {
-  /** An accepted bug is a violation, too. */
-  readonly valid: Validity | 'crash';
-  /** The verdict without the accepted bugs, which gives the exit code. */
-  readonly rest: Validity | 'crash';
+export interface NightResult extends NightVerdicts, Pick<KnownBugs, 'notReplayed'>, Pick<Regressions, 'unreadable'> {
   readonly totals: Totals;
   readonly findings: readonly Finding[];
   readonly causes: readonly KnownCause[];
@@ -145,7 +142,14 @@ export class NightOfCampaign {
       ...(problem === undefined ? [] : [`the bugs of earlier nights: ${problem}`]),
     ];
     return {
-      ...this.#verdicts(totals, bugs, records),
+      ...verdictsOfNight({
+        campaign,
+        records,
+        totals,
+        bugs,
+        unreadable: regressions.unreadable,
+        hasLostRun: this.#hasLostRun,
+      }),
       totals,
       findings,
       causes,
@@ -180,16 +184,6 @@ export class NightOfCampaign {
         return before === undefined ? null : nightOf(before);
       },
     });
-  }
-
-  #verdicts(totals: Totals, bugs: readonly Bug[], records: readonly RunRecord[]): Pick<NightResult, 'valid' | 'rest'> {
-    const ofBugs = verdictOnBugs(bugs, this.#options.regressions.unreadable);
-    // Beside its accepted races, a run may have left another one undecided.
-    const best = ofBugs === true && records.some(({ circumstances }) => circumstances?.doubt) ? 'unknown' : ofBugs;
-    const atBest = (verdict: Validity | 'crash') => (verdict === true ? best : verdict);
-    const isAccepted = !this.#hasLostRun && ofBugs !== false;
-    const valid = atBest(verdictOf(totals));
-    return { valid, rest: hasViolation(totals) && isAccepted ? atBest(verdictOfRest(totals)) : valid };
   }
 }
 

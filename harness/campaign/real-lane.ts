@@ -17,7 +17,7 @@ import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { trialAlone } from '../search/real-runs.ts';
-import { outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
+import { itemsIn, outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
 import { type Campaign, type DrawnRun, drawRun } from './campaign.ts';
 import { drawsVictims, type Entry } from './entry.ts';
@@ -142,6 +142,7 @@ export class RealLane {
     const both = {
       ...trialsAndWarningsIn([outcome, again]),
       nemesis: outcome.nemesis,
+      checklist: itemsIn(outcome),
       faults: outcome.faults + again.faults,
       operations: outcome.operations + again.operations,
     };
@@ -167,15 +168,16 @@ export class RealLane {
     const because =
       `A run failed beside others while ${overload}, and ${alone ? 'not when it was alone' : 'was not repeated alone'}: ` +
       `replay it, or use --jobs 1. ${Object.values(outcome.problems)[0]?.because}`;
-    const { valid, problems } = unjudgedOutcome('machines', because);
-    const result = outcome.result && { result: { ...outcome.result, valid, checkers: problems } };
-    return { task: first.task, outcome: { ...outcome, valid, problems, ...result }, cpuMs: 0 };
+    const unjudged = unjudgedOutcome('machines', because);
+    const [{ valid, problems }, checklist] = [unjudged, itemsIn(unjudged)];
+    const result = outcome.result && { result: { ...outcome.result, valid, checkers: problems, checklist } };
+    return { task: first.task, outcome: { ...outcome, valid, problems, checklist, ...result }, cpuMs: 0 };
   }
 }
 
 function mayBeDisturbed(finished: Finished<RealTask>, { hadCompany, overload }: Seat): boolean {
   if (finished.outcome === undefined) return hadCompany && finished.error instanceof StartFailure;
-  return overload !== undefined && ['invalid', 'unknown'].includes(kindOf(finished.outcome, finished.task.drawn.way));
+  return overload !== undefined && ['invalid', 'unknown'].includes(kindOf(finished.outcome));
 }
 
 interface RealRunOptions extends Pick<RunOptions, 'target'> {

@@ -4,18 +4,18 @@
  * indexes.
  */
 
+import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decision.ts';
-import { WITHOUT_RULES } from '../episodes/serial/verdict.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
 import { failureOf } from '../runner/failure.ts';
-import { hasMissedLeader } from '../runner/missed-leader.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
-import { LOST_WORKER, type RunOutcome } from '../search/run-pool.ts';
+import { firstWith } from '../runner/verdict/decide.ts';
+import type { RunOutcome } from '../search/run-pool.ts';
+import { itemsIn } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
-import type { Way } from './ways.ts';
 
 /**
  * `idle`: no violation, but some checkers had nothing to judge, for example because no fault had an effect. This is
@@ -42,6 +42,11 @@ export interface RunRecord extends RunNumber {
   readonly faults: number;
   /** Families of nemeses whose faults had an effect. */
   readonly bit: readonly string[];
+  /** This and the checklist are left out in campaigns of 0.4.0 and earlier. */
+  readonly workload?: string;
+  /** The items of its checklist that held, each as its kind and its name: `checker linearizable`. */
+  readonly held?: readonly string[];
+  readonly notHeld?: readonly Item[];
   /** What the environment could not test, in short clauses. */
   readonly notReached?: readonly string[];
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
@@ -91,11 +96,12 @@ function sharedName(name: string): string {
 
 /** Replaces the names that most records repeat by one copy of each. It changes the record, because a spread would need more memory. */
 export function shareNames(record: RunRecord): RunRecord {
-  const { target, way, under, notReached } = record;
+  const { target, way, under, notReached, held } = record;
   return Object.assign(
     record,
     { target: sharedName(target), under: under.map(sharedName) },
     way && { way: sharedName(way) },
+    held && { held: held.map(sharedName) },
     notReached && { notReached: notReached.map(sharedName) },
   );
 }
@@ -107,7 +113,7 @@ export interface FinishedRun extends RunNumber {
 }
 
 export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): RunRecord {
-  const { plan, way } = drawn;
+  const { plan } = drawn;
   const { circumstances = outcome.valid === false && storedCircumstances(done.run) } = outcome;
   const names = Object.keys(targetIn(plan).situations);
   const reached = Object.entries(outcome.situations).flatMap(([name, { under }]) => {
@@ -116,18 +122,19 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
   });
   return {
     ...commonFields(done, drawn),
-    outcome: outcomeOf(outcome, way),
+    outcome: outcomeOf(outcome),
     operations: outcome.operations,
     virtualMs: Math.round(outcome.virtualMs),
     wallMs: Math.round(outcome.wallMs),
     ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
-    bit: effectiveFamilies(outcome),
+    workload: plan.workload,
+    ...checklistFields(itemsIn(outcome)),
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
-    cause: causeOf(outcome, doubtsIn(outcome, way)),
+    cause: causeOf(outcome),
     ...(circumstances && { circumstances }),
     reached: reached.map(({ index }) => index),
     under: reached.flatMap(({ index, families }) => families.map((family) => `${index}/${family}`)),
@@ -163,68 +170,44 @@ function commonFields({ lane, number, run, atMs }: Omit<FinishedRun, 'drawn'>, {
   };
 }
 
-export function outcomeOf(outcome: RunOutcome, way?: Way): Outcome {
+/** The first item that makes a campaign with this run unknown, whatever its other runs show. */
+export const doubtIn = (outcome: RunOutcome): Item | undefined =>
+  firstWith('doubt', { role: 'drawn', items: itemsIn(outcome) });
+
+export function outcomeOf(outcome: RunOutcome): Outcome {
   if (outcome.valid === true) return 'valid';
   if (outcome.valid === false) return 'invalid';
-  return doubtsIn(outcome, way).length === 0 ? 'idle' : 'unknown';
+  return doubtIn(outcome) === undefined ? 'idle' : 'unknown';
 }
 
-/**
- * Checkers that are `unknown` if the situation that they judge never came up: no fault had an effect, a function never
- * succeeded, or no lease expired. The totals show whether it came up in any run.
- */
-const MAY_LACK_OCCASION = new Set(['nemesis', 'stats', 'expiry']);
-
-/** These doubts are about the run itself, so a larger run would not remove them. */
-const OF_THE_RUN = new Set([
-  'exceptions',
-  'liveness',
-  'majority',
-  'simulation',
-  'machines',
-  'nodes',
-  'logs',
-  'start',
-  'lockstep',
-  LOST_WORKER,
-]);
-/** How the built-in checkers say that they had nothing to judge: "No lock was granted", "Nobody has passed a barrier". */
-const NOTHING_TO_JUDGE = /^(No|Nobody|Nothing) /;
-/** With fewer successful operations, any checker of a workload may have had nothing to judge. */
-const FEW_SUCCESSES = 20;
-
-type Doubts = readonly (readonly [checker: string, verdict: { readonly because: string }])[];
-
-/**
- * The verdicts that need the user's attention. A run is not to blame for what never came up because it was small or had
- * faults. Long runs without faults show a checker that never has anything to judge.
- */
-export function doubtsIn(
-  { problems, ops, faults }: RunOutcome,
-  way: Pick<Way, 'isSmall' | 'episodes'> | undefined,
-): Doubts {
-  const isSmall = way?.isSmall === true;
-  const hasFewSuccesses = isSmall && Object.values(ops).reduce((sum, { ok }) => sum + ok, 0) < FEW_SUCCESSES;
-  const mayBeIdle = isSmall || (way !== undefined && faults > 0);
-  // Episodes send few values, to fresh objects. The random runs after them show a request that never succeeds.
-  const mayLackSuccess = way?.episodes === undefined ? undefined : 'requests';
-  const isIdle = (checker: string, because: string): boolean =>
-    !OF_THE_RUN.has(checker) &&
-    !because.startsWith(`The checker ${checker} threw`) &&
-    (hasFewSuccesses || checker === mayLackSuccess || (mayBeIdle && NOTHING_TO_JUDGE.test(because)));
-  return Object.entries(problems).filter(
-    ([checker, { because }]) =>
-      !MAY_LACK_OCCASION.has(checker) && !isIdle(checker, because) && !because.startsWith(WITHOUT_RULES),
-  );
+function causeOf(outcome: RunOutcome): Cause | null {
+  if (outcome.valid === false) return failureOf(outcome.problems) ?? null;
+  const doubt = doubtIn(outcome);
+  return doubt === undefined ? null : { checker: doubt.name, shape: 'unknown', because: doubt.because ?? '' };
 }
 
-function causeOf({ valid, problems }: RunOutcome, [doubt]: Doubts): Cause | null {
-  if (valid === false) return failureOf(problems) ?? null;
-  return doubt === undefined ? null : { checker: doubt[0], shape: 'unknown', because: doubt[1].because };
+function checklistFields(items: readonly Item[]): Pick<RunRecord, 'bit' | 'held' | 'notHeld'> {
+  const [held, notHeld] = [
+    items.filter(({ state }) => state === 'held'),
+    items.filter(({ state }) => state !== 'held'),
+  ];
+  return {
+    bit: [...new Set(held.flatMap(({ kind, name }) => (kind === 'nemesis' ? familyOf(name) : [])))],
+    held: held.map(({ kind, name }) => `${kind} ${name}`),
+    ...(notHeld.length > 0 && { notHeld }),
+  };
 }
 
-function effectiveFamilies({ nemesis, problems }: RunOutcome): readonly string[] {
-  if (hasMissedLeader(problems.nemesis)) return [];
-  const effective = Object.entries(nemesis).filter(([, { bites }]) => bites > 0);
-  return [...new Set(effective.map(([name]) => familyOf(name)))];
+const heldItems = new Map<string, Item>();
+
+/** The item for an element of `held`. All records share it. */
+export function heldItem(text: string): Item {
+  const space = text.indexOf(' ');
+  const item = heldItems.get(text) ?? {
+    kind: text.slice(0, space) as Item['kind'],
+    name: text.slice(space + 1),
+    state: 'held',
+  };
+  heldItems.set(text, item);
+  return item;
 }

@@ -2,19 +2,24 @@
  * Adds up the runs of a campaign. Totals depend only on the records, so interruptions do not change them, and the
  * totals of all shards together are those of one campaign.
  */
-import type { Validity } from '../../checkers/checker.ts';
+
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
+import { replayLine } from '../plan/replay-line.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
+import { decide } from '../runner/verdict/decide.ts';
+import type { Part } from '../runner/verdict/parts.ts';
 import { symptomKey, symptomOf } from './bugs/identity.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
-import { isFixed, isRealTime } from './entry.ts';
+import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
+import { isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
+import { planOfRecord } from './real-lane.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
 export interface Totals {
@@ -47,8 +52,10 @@ export interface Totals {
   readonly trials?: TrialCounts;
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
-  /** The same as `notTried`, once there are so many runs that this makes the verdict unknown. */
+  /** Those of `notTried` that make the verdict unknown. */
   readonly toothless: readonly string[];
+  /** What some or all runs of an entry have not judged. */
+  readonly parts: readonly CampaignPart[];
   /** Failures by their cause, the most frequent first. */
   readonly failures: readonly FailureGroup[];
   /** The invalid runs among the replays of earlier failures. All other fields count only the drawn runs. */
@@ -57,6 +64,11 @@ export interface Totals {
   readonly coverage: CoverageTotals;
   /** For a merged campaign: one sentence for each shard that is missing, unfinished or damaged. */
   readonly missing: readonly string[];
+}
+
+export interface CampaignPart extends Part {
+  /** The command that repeats a run which has not judged it. */
+  readonly replay?: string;
 }
 
 interface TargetTotals {
@@ -103,10 +115,9 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
   const outcomes = { valid: 0, invalid: 0, unknown: 0, crashed: 0, idle: 0 };
   for (const { outcome } of records) outcomes[outcome]++;
   const environments = countBy(records, ({ env }) => env);
-  const ineffective = ineffectiveNemeses(campaign, records);
-  // `compound` pauses nodes, too.
-  const families = [...new Set(records.flatMap(({ bit }) => bit))];
-  const asParts = families.flatMap((family) => traitsOf(family).tries?.([], false) ?? []);
+  const { parts } = decide(checklistsOf(campaign, records, 'drawn'), demandsOf(campaign, records.length));
+  const unjudged = parts.filter(({ kind, state }) => kind === 'nemesis' && state === 'not judged');
+  const toothless = [...new Set(unjudged.map(({ name }) => familyOf(name)))];
   return {
     runs: records.length,
     outcomes,
@@ -120,11 +131,12 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     episodes: episodesIn(records),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
-    notTried: records.length < MIN_RUNS ? ineffective.filter((family) => !asParts.includes(family)) : ineffective,
+    notTried: untriedFamilies(campaign, records, toothless),
     notReached: notReachedIn(records),
     ...changedMeaningsIn(records),
     ...trialsAndWarningsIn(records),
-    toothless: records.length < MIN_RUNS ? [] : ineffective,
+    toothless,
+    parts: parts.map((part) => withReplay(part, campaign, records)),
     failures: failuresIn(records),
     failedReplays: [],
     planted: plantedIn(campaign, records),
@@ -158,33 +170,6 @@ function episodesIn(records: readonly RunRecord[]): readonly string[] {
 export const hasViolation = ({ failures, failedReplays }: Totals): boolean =>
   failedReplays.length > 0 || failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
 
-/** The verdict of the whole campaign. Finding a planted bug is a success; any other violation is a failure. */
-export function verdictOf(totals: Totals): Validity | 'crash' {
-  const { outcomes, failures, planted, idleEnvironments, toothless: ineffective, runs, missing } = totals;
-  // If a shard is missing, it may have found the bugs that the others did not find.
-  const hasMissedBug = missing.length === 0 && planted.some(({ found }) => found === 0);
-  if (hasViolation(totals) || hasMissedBug) return false;
-  if (outcomes.crashed > 0) return 'crash';
-  if (missing.length > 0) return 'unknown';
-  // Idle runs are fine if other runs were valid, because these judged what the idle ones could not.
-  if (outcomes.valid === 0 && planted.length === 0) return 'unknown';
-  // An unknown run with a planted bug does not matter, because other runs found the bug.
-  const hasUnknown = failures.some(({ outcome, bug }) => outcome === 'unknown' && bug === null);
-  if (hasUnknown || idleEnvironments.length > 0 || ineffective.length > 0 || runs === 0) return 'unknown';
-  return true;
-}
-
-/** The verdict on all but the violations, for a campaign in which each of them is accepted. */
-export function verdictOfRest(totals: Totals): Validity | 'crash' {
-  const { outcomes, failures } = totals;
-  return verdictOf({
-    ...totals,
-    outcomes: { ...outcomes, valid: outcomes.valid + outcomes.invalid },
-    failures: failures.filter(({ outcome }) => outcome !== 'invalid'),
-    failedReplays: [],
-  });
-}
-
 /** Records are almost in the order of their ends, so the end of the campaign is among the latest ones. */
 const latest = (records: readonly RunRecord[]) => records.slice(-64);
 
@@ -216,21 +201,22 @@ function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: 
   return [...new Set(wanted)].filter((env) => (done[env] ?? 0) === 0);
 }
 
-/** With fewer runs, most families may not have been drawn at all. */
-const MIN_RUNS = 200;
+/** `compound` pauses nodes, too. */
+function untriedFamilies(
+  { entries }: Campaign,
+  records: readonly RunRecord[],
+  toothless: readonly string[],
+): readonly string[] {
+  const effective = [...new Set(records.flatMap(({ bit }) => bit))];
+  const tried = effective.flatMap((family) => [family, ...(traitsOf(family).tries?.([], false) ?? [])]);
+  const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
+  return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
+}
 
-function ineffectiveNemeses({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
-  const families = new Set(
-    entries.flatMap((entry) => {
-      const { nemeses, nodes } = entry;
-      const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
-      // A single node has no links, so their faults are missed only if the user has named them.
-      const isExcused = isAlone && !isFixed(entry, 'nemeses');
-      return nemeses.map(familyOf).filter((family) => !(isExcused && traitsOf(family).hitsOnlyMessages));
-    }),
-  );
-  for (const { bit } of records) for (const family of bit) families.delete(family);
-  return [...families];
+function withReplay(part: Part, campaign: Campaign, records: readonly RunRecord[]): CampaignPart {
+  const { entry, run, state } = part;
+  const record = state === 'not judged' && records.find((one) => one.entry === entry && one.number === run);
+  return record ? { ...part, replay: replayLine(planOfRecord(campaign, record)) } : part;
 }
 
 /** Groups runs by their symptom alone. The end of a campaign replaces the groups of invalid runs by its bugs. */

@@ -46,7 +46,7 @@ export interface Way {
   readonly trials?: 'in order' | 'shuffled';
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
-  /** Its runs may be too small for a checker to have anything to judge. */
+  /** Its runs are meant to be cheap. */
   readonly isSmall?: true;
 }
 

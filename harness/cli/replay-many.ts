@@ -1,8 +1,9 @@
 /** `harness replay` with several files or a folder. It treats them as the beginning of a campaign does. */
+
 import { resolve } from 'node:path';
 import { mergeValidity } from '../../checkers/checker.ts';
 import { addReport } from '../actions/test.ts';
-import { type Bug, isFailing, verdictOnBugs } from '../campaign/bugs/bug.ts';
+import { type Bug, isFailing, itemsOfBugs } from '../campaign/bugs/bug.ts';
 import { readRegressions } from '../campaign/bugs/bug-file.ts';
 import type { KnownBug } from '../campaign/bugs/known-bugs.ts';
 import { type Replayed, type ReplayOptions, replayBug } from '../campaign/bugs/replays.ts';
@@ -17,6 +18,7 @@ import { bugCounts } from '../report/campaign/bug-text.ts';
 import { bugCase, bugsMarkdown, unreadableCase } from '../report/campaign/ci.ts';
 import { bugsLines, campaignWord, colouredWord } from '../report/campaign/summary.ts';
 import { escaped } from '../report/formats/markdown.ts';
+import { validityOf } from '../runner/verdict/checklist.ts';
 import { MAX_STORED } from './campaign-outcome.ts';
 import { CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Input, type Session } from './command.ts';
@@ -44,7 +46,7 @@ export async function replayMany(
   const startedMs = performance.now();
   const options = { store: writableStoreOf(values), signal, warn, tries, isExact: values.isOn('exact') };
   const bugs = await replayAll(known, { ...options, mostKept: values.isOn('no-shrink') ? 0 : MAX_STORED }, session);
-  const rest = verdictOnBugs(bugs, unreadable);
+  const rest = validityOf(itemsOfBugs(bugs, unreadable));
   const valid = mergeValidity([rest, ...bugs.map((bug) => !isFailing(bug) && (bug.state === 'repaired' || 'unknown'))]);
   const result = { valid, passed: rest === true, validWithoutAccepted: rest, bugs, unreadable };
   const counts = [bugCounts(bugs), unreadable.length > 0 && `${unreadable.length} unreadable`].filter(Boolean);

@@ -1,6 +1,6 @@
 /** Runs one plan with several consecutive seeds (`--test-count`). Valid runs are counted, but do not stay in the store. */
 
-import type { Validity } from '../../checkers/checker.ts';
+import type { Item } from '../../checkers/checker.ts';
 import type { CauseFinder } from '../actions/explain.ts';
 import { runAndReport } from '../actions/test.ts';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
@@ -14,11 +14,14 @@ import { planText } from '../report/summary.ts';
 import { rowLines, serverRows, testedRows, warningLines } from '../report/tested.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { addTested } from '../runner/tested.ts';
+import { checklistOf, crashed, undecided } from '../runner/verdict/checklist.ts';
+import { type Checklist, decide } from '../runner/verdict/decide.ts';
 import { type Finished, outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { isCutShort, keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, type RunPool, runPool } from '../search/run-pool.ts';
 import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.ts';
 import type { Session } from './command.ts';
+import { exitCodeOf } from './command.ts';
 import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
 import { Progress } from './progress.ts';
@@ -53,6 +56,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   const counts: Series['counts'] = { valid: 0, invalid: 0, unknown: 0, crashed: 0 };
   const failures: SeriesFailure[] = [];
   const runs: SeriesRun[] = [];
+  const lists: Checklist[] = [];
   let virtualMs = 0;
   let sums: Pick<Series, 'tested' | 'servers'> = {};
   let searchingMs = 0;
@@ -73,6 +77,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
     virtualMs += one.result?.virtualMs ?? 0;
     if (one.result !== undefined) sums = withRun(sums, one.result);
     runs.push({ seed: finished.task.plan.seed, seconds: (finished.outcome?.wallMs ?? 0) / 1000, failure: one.failure });
+    lists.push({ role: 'requested', items: one.items });
     const outcome = one.failure?.outcome ?? 'valid';
     counts[outcome] = (counts[outcome] ?? 0) + 1;
     showProgress();
@@ -90,7 +95,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   progress.end();
   const wallMs = performance.now() - startedAt - searchingMs;
   const { seed } = plan;
-  const valid = validityOf(counts);
+  const { valid, hasCrashed } = decide(lists);
   const series = {
     valid,
     seed,
@@ -105,7 +110,8 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   session.print(seriesSummary(series, plan, session));
   session.printJson(series as unknown as Json);
   await outputs?.writeSeries(series, plan, runs);
-  return outputs?.exitCode(exitCode(counts)) ?? exitCode(counts);
+  const exitCode = hasCrashed ? EXIT.crash : exitCodeOf(valid);
+  return outputs?.exitCode(exitCode) ?? exitCode;
 }
 
 function withRun(sums: Pick<Series, 'tested' | 'servers'>, { tested, madeWith }: TestResult): typeof sums {
@@ -145,23 +151,23 @@ async function runInRealTime(one: OneRun, store: string | null): Promise<RunOutc
 async function judged(
   finished: Finished<OneRun>,
   failureStore: FailureStore,
-): Promise<{ failure?: SeriesFailure; result?: TestResult }> {
+): Promise<{ items: readonly Item[]; failure?: SeriesFailure; result?: TestResult }> {
   const { task } = finished;
   const { plan, replay } = task;
   try {
     const { result: first, problems } = outcomeOrThrow(finished);
-    if (first?.valid === true) return { result: first };
+    if (first?.valid === true) return { items: checklistOf(first), result: first };
     const result = first && (await failureStore.save(first, task));
     const [checker, verdict] = notValid(result?.checkers ?? problems)[0] ?? [null, undefined];
     const outcome: SeriesFailure['outcome'] = result?.valid === false ? 'invalid' : 'unknown';
     const run = result?.run ?? null;
     const failure = { seed: plan.seed, outcome, checker, because: verdict?.because ?? '', run, replay };
-    return { ...(result && { result }), failure };
+    return { items: checklistOf(result ?? { checkers: problems }), ...(result && { result }), failure };
   } catch (error) {
     const outcome = unjudgedOutcome(error);
     const because = error instanceof UserError ? error.message : crashReport(error);
     const failure: SeriesFailure = { seed: plan.seed, outcome, checker: null, because, run: null, replay };
-    return { failure };
+    return { items: [outcome === 'crashed' ? crashed(because) : undecided(outcome, because)], failure };
   }
 }
 
@@ -213,18 +219,6 @@ class FailureStore {
       return result;
     }
   }
-}
-
-/** A violation counts more than a bug of the harness, which counts more than an unknown verdict. */
-function exitCode({ valid, invalid, unknown, crashed, notStarted = 0 }: Series['counts']): number {
-  if (invalid > 0) return EXIT.invalid;
-  if (crashed > 0) return EXIT.crash;
-  return unknown + notStarted > 0 || valid === 0 ? EXIT.unknown : EXIT.valid;
-}
-
-function validityOf({ valid, invalid, unknown, crashed, notStarted = 0 }: Series['counts']): Validity {
-  if (invalid > 0) return false;
-  return crashed + unknown + notStarted > 0 || valid === 0 ? 'unknown' : true;
 }
 
 export function failureLines({ seed, outcome, checker, because, run, replay }: SeriesFailure, canvas: Canvas): string {

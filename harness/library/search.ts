@@ -3,16 +3,24 @@
  * those of the default campaign. Unlike a campaign, it ends at the first violation and keeps no journal.
  */
 
+import { parseNemeses } from '../../nemesis/index.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { addReport } from '../actions/test.ts';
+import { wantedNemeses, withWantedNames } from '../campaign/checklists.ts';
+import { type Entry, isRealTime } from '../campaign/entry.ts';
 import { FixedDraws } from '../campaign/fixed-draws.ts';
 import type { MixedPlan } from '../campaign/mix.ts';
 import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
+import { nemesesOf } from '../definitions/names.ts';
 import { DEFAULTS } from '../plan/plan.ts';
+import { partText } from '../report/campaign/parts.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
+import { checklistOf, withDoubt } from '../runner/verdict/checklist.ts';
+import { type Checklist, type Decision, decide } from '../runner/verdict/decide.ts';
+import type { Demands, Part } from '../runner/verdict/parts.ts';
 import { type EngineOptions, type Finished, outcomeOrThrow, runMany } from '../search/engine.ts';
 import { outcomeWithAnyVictim, runPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
@@ -42,6 +50,8 @@ export interface SearchOptions extends Omit<TestOptions, 'seeds'> {
 export interface SearchResult extends TestResult {
   /** How many runs were made, and how many of them were valid. */
   readonly searched: { readonly runs: number; readonly valid: number };
+  /** What some or all runs have not judged. */
+  readonly parts?: readonly Part[];
 }
 
 const KNOWN = {
@@ -51,9 +61,8 @@ const KNOWN = {
 
 /**
  * Runs a target with varied clusters, loads and faults, on all cores. Resolves with the first invalid run, or else with
- * the first unknown one; both are stored. Otherwise it resolves with the last valid run. The result is unknown if no
- * run was valid, if no fault had an effect, or if a run was unknown although it had something to judge. Rejects as `run`
- * does.
+ * the first unknown one; both are stored. Otherwise it resolves with the last valid run. As in a campaign, the result
+ * is unknown if a run could not decide, or if a part that was really tried was never judged. Rejects as `run` does.
  */
 export async function search(target: AnyDefinition | string, options: SearchOptions): Promise<SearchResult> {
   const { seconds, runs, seed = 1, bug, store = './store', jobs, signal, ...fixed } = checked(options);
@@ -64,12 +73,16 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   refuseObjectOnRealNodes(definedTarget, first);
   const storing = { store, target: definedTarget, signal: signal ?? new AbortController().signal };
   const pool = runPool(jobs);
-  const tally = new Tally();
+  const named = fixed.nemesis === undefined ? undefined : parseNemeses(first.nemesis, nemesesOf(definedTarget));
+  const searched = new SearchedRuns(
+    draws.entry,
+    named?.map(({ name }) => name),
+  );
   const found = new AbortController();
   const add = (finished: Finished<MixedPlan>): void => {
     const judged = outcomeOrThrow(finished);
     const outcome = fixed.nemesis === undefined ? outcomeWithAnyVictim(judged) : judged;
-    tally.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome, finished.task.way));
+    searched.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome));
     if (outcome.valid === false) found.abort();
   };
   // A nemesis that the user has named is never left out.
@@ -94,13 +107,16 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   } finally {
     await pool.close();
   }
+  const { valid, parts, shown } = searched.conclude();
   const result =
-    tally.result ??
+    shown ??
     resultOf(
       carrying(first, definedTarget),
       unjudgedOutcome('search', 'The search was aborted before a run had ended.'),
     );
-  return { ...(await storedIfNotValid(result, storing)), searched: tally.counts };
+  const stored = { ...(await storedIfNotValid(result, storing)), searched: searched.counts, parts };
+  const unjudged = parts.filter(({ state }) => state === 'not judged');
+  return stored.valid === valid ? stored : withDoubt(stored, 'search', unjudged.map(partText).join(' '));
 }
 
 function runInRealTime<T extends RealTask>(
@@ -142,33 +158,40 @@ function checked(options: SearchOptions = {}): SearchOptions {
   return rest;
 }
 
-/** Chooses the run that stands for a search. */
-class Tally {
+/** The runs of a search, of which one stands for its verdict. */
+class SearchedRuns {
   readonly counts = { runs: 0, valid: 0 };
-  #failure: TestResult | undefined;
-  #valid: TestResult | undefined;
-  /** The first run in which a checker had nothing to judge. Random runs often are like that. */
-  #idle: TestResult | undefined;
-  #hasIdleFaults = false;
-  #hasValidFaults = false;
+  readonly #demands: Demands;
+  readonly #lists: Checklist[] = [];
+  /** The last valid run, and the first of each other outcome. */
+  readonly #byOutcome = new Map<Outcome, TestResult>();
+  /** The runs that have not judged all, by their numbers. */
+  readonly #incomplete = new Map<number | null, TestResult>();
 
-  add(result: TestResult, kind: Outcome): void {
-    const hasFaults = result.plan.nemesis !== 'none';
-    this.counts.runs++;
-    if (kind === 'valid') {
-      this.counts.valid++;
-      this.#valid = result;
-      this.#hasValidFaults ||= hasFaults;
-    } else if (kind === 'idle') {
-      this.#idle ??= result;
-      this.#hasIdleFaults ||= hasFaults;
-    } else if (this.#failure === undefined || (kind === 'invalid' && this.#failure.valid !== false))
-      this.#failure = result;
+  constructor(entry: Entry, named: readonly string[] | undefined) {
+    this.#demands = {
+      workloads: entry.workloads,
+      nemeses: named ?? wantedNemeses(entry),
+      needsEffects: named !== undefined,
+      needsCompleteRun: 'with faults',
+      isRealTime: isRealTime(entry),
+    };
   }
 
-  /** Valid runs without faults do not make up for faults that never had an effect. */
-  get result(): TestResult | undefined {
-    const isTested = this.#hasValidFaults || !this.#hasIdleFaults;
-    return this.#failure ?? (isTested ? this.#valid : undefined) ?? this.#idle;
+  add(result: TestResult, outcome: Outcome): void {
+    const drawn = { entry: 0, number: this.counts.runs++, workload: result.plan.workload };
+    this.#lists.push({ role: 'drawn', items: withWantedNames(checklistOf(result), this.#demands.nemeses), drawn });
+    if (outcome === 'valid') this.counts.valid++;
+    if (outcome === 'idle') this.#incomplete.set(drawn.number, result);
+    if (outcome === 'valid' || !this.#byOutcome.has(outcome)) this.#byOutcome.set(outcome, result);
+  }
+
+  conclude(): Decision & { readonly shown: TestResult | undefined } {
+    const decision = decide(this.#lists, [this.#demands]);
+    const unjudged = decision.parts.find(({ state }) => state === 'not judged');
+    const [invalid, unknown, valid, idle] = (['invalid', 'unknown', 'valid', 'idle'] as const).map((one) =>
+      this.#byOutcome.get(one),
+    );
+    return { ...decision, shown: invalid ?? unknown ?? this.#incomplete.get(unjudged?.run ?? null) ?? valid ?? idle };
   }
 }

@@ -136,7 +136,7 @@ function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas
   const work = `${count(operations, 'operations')} and ${count(faults, 'faults')}`;
   const undecided = unknown === 0 ? '' : `, ${number(unknown)} unknown and not counted`;
   const text =
-    verdict === false
+    verdict === false || shortRuns.isLast
       ? `the first run showed no violation; this is short run ${number(runs)} after it`
       : runs === 0
         ? 'none'

@@ -34,9 +34,7 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
   const culprit = operations.findLast(({ role }) => role === 'culprit');
   const tookNs = culprit?.toNs === undefined ? 0 : culprit.toNs - culprit.fromNs;
-  // Episodes send few values, so the random runs after them judge whether each request can succeed.
-  const [undecided] =
-    Object.entries(checkers).find(([name, { valid }]) => valid === 'unknown' && name !== 'requests') ?? [];
+  const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   return {
     before: since(0),

@@ -3,6 +3,7 @@
  * on the real values, and only what is stored or printed comes from here. A secret may be an ordinary word, such as
  * `read` or the name of a node, so only what the system has said is hidden, and never what the run has chosen itself.
  */
+
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
 import type { NodeId } from '../../targets/runtime.ts';
@@ -11,6 +12,7 @@ import type { Json } from '../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import type { JudgedRun } from './judge.ts';
+import { checklistOf } from './verdict/checklist.ts';
 
 /** Checkers read the kind of an error from its beginning. */
 const ERROR_KIND = /^(?:crash: |unexplained: )?/;
@@ -85,7 +87,7 @@ export async function judgeAndHide(
   const history = hiddenHistory(real.history, nodes);
   const report = hideSecretsIn(real.report, new Set(nodes));
   if (history === real.history && report === real.report) return { ...real, judged, judgedWithSecrets: [] };
-  const { checkers: worded } = await judge({ history, report });
+  const { checkers: worded, checklist: wordedItems = [] } = await judge({ history, report });
   const judgedWithSecrets: string[] = [];
   const checkers = Object.entries(judged.checkers).map(([name, verdict]) => {
     const other = worded[name];
@@ -93,7 +95,19 @@ export async function judgeAndHide(
     judgedWithSecrets.push(name);
     return [name, hiddenVerdict(verdict, nodes)];
   });
-  return { history, report, judged: { ...judged, checkers: Object.fromEntries(checkers) }, judgedWithSecrets };
+  const checklist = checklistOf(judged).map((item) => {
+    if (item.because === undefined) return item;
+    const other = wordedItems.find(
+      ({ kind, name, state }) => kind === item.kind && name === item.name && state === item.state,
+    );
+    return { ...item, because: other?.because ?? hideSecrets(item.because) };
+  });
+  return {
+    history,
+    report,
+    judged: { ...judged, checkers: Object.fromEntries(checkers), checklist },
+    judgedWithSecrets,
+  };
 }
 
 export function hiddenHistory(history: readonly Op[], nodes: readonly NodeId[]): readonly Op[] {

@@ -4,7 +4,14 @@
  */
 
 import { availabilityWith } from '../../checkers/availability.ts';
-import { type AnyChecker, checkAll, mergeValidity, type Validity, type Verdict } from '../../checkers/checker.ts';
+import {
+  type AnyChecker,
+  checkSafely,
+  type Item,
+  mayBeNamed,
+  type Validity,
+  type Verdict,
+} from '../../checkers/checker.ts';
 import { exceptions } from '../../checkers/exceptions.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import { checkHistory, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
@@ -13,7 +20,7 @@ import { modelFor } from '../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
 import { type Outcomes, withOutcomes } from '../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
-import { withAdvice } from '../../checkers/violation.ts';
+import { nothingToJudge } from '../../checkers/unknown.ts';
 import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
 import { assertUnderstood } from '../../histories/misfit.ts';
@@ -23,7 +30,6 @@ import { withSharedValues } from '../../histories/values.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
-import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
 import { SERIAL, serialChecker } from '../episodes/serial/verdict.ts';
@@ -34,17 +40,21 @@ import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts
 import { contactOf, homeOf } from './contacts.ts';
 import { withExtents } from './extent.ts';
 import { needsFinalReads } from './failure.ts';
+import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
-import { missedLeader } from './missed-leader.ts';
-import { standInAdvice, unansweredVerdicts } from './outside-calls.ts';
-import { withHintAtPromises } from './promises/verdict.ts';
-import { type NemesisCounts, notValid, type OpCounts, type Verdicts } from './result.ts';
+import { withMissedLeader } from './missed-leader.ts';
+import { unansweredVerdicts } from './outside-calls.ts';
+import { PROMISE_CHECKERS } from './promises/verdict.ts';
+import type { NemesisCounts, OpCounts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
+import { checkedBy, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
 export interface JudgedRun {
   readonly valid: Validity;
   readonly checkers: { readonly [name: string]: Verdict };
+  /** All that the run had to check. */
+  readonly checklist?: readonly Item[];
   readonly ops: { readonly [f: string]: OpCounts };
   readonly nemesis: { readonly [name: string]: NemesisCounts };
   readonly operations: number;
@@ -61,56 +71,43 @@ export async function judgeRun(
   signal: AbortSignal,
   { only, ...bounds }: CheckingOptions = {},
 ): Promise<JudgedRun> {
-  const { plan, workload, nemeses } = test;
+  const { plan, nemeses } = test;
   const undecided = report && undecidedVerdicts(report);
   if (undecided !== undefined) return undecidedRun(history, undecided);
-  const workloadCheckers = workload.checkers({ ...plan, ...levelOf(test), bounds });
-  const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
-  const adjusted = general.map((checker) => workload.adjust?.(checker, plan) ?? checker);
-  const isSerial = workload.serial?.decides || plan.reproduction?.failure.checker === SERIAL;
-  const all = [...workloadCheckers, ...(isSerial ? [serialChecker] : []), ...adjusted].filter(
-    ({ name }) => only === undefined || name === only,
-  );
   const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
   const stormNs = report?.stormNs;
   const beforeStorm = stormNs === undefined ? history : asStopped(history.filter(({ time }) => time < stormNs));
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, beforeStorm));
-  const { verdicts: allVerdicts } = await checkAll(all, judged, signal);
-  const verdicts =
-    plan.reproduction === undefined ? allVerdicts : withoutUndecided(allVerdicts, plan.reproduction.failure.checker);
+  const ofCheckers: NamedVerdict[] = [];
+  for (const { checker, ...item } of checkersOf(test, bounds)) {
+    if (only === undefined || mayBeNamed(checker.name, only))
+      ofCheckers.push({ ...item, name: checker.name, verdict: await checkSafely(checker, judged, signal) });
+  }
+  const verdicts = plan.reproduction ? withOptionalUnknowns(ofCheckers, plan.reproduction.failure.checker) : ofCheckers;
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
-  const found = {
-    ...(stormNs !== undefined && { simulation: STORM }),
-    ...ofCluster,
-    ...withRecoveryDoubts(
-      withHintAtNodes(test, withHintAtPromises(test, verdicts, history), workloadCheckers),
-      report?.recoveryDoubts,
-    ),
-    ...unansweredVerdicts(history),
-    ...withLikelyReasons(verdicts, report),
-    ...(report === undefined || plan.limits === undefined || stormNs !== undefined
-      ? {}
-      : {
-          limits: judgeLimits(plan.limits, {
-            plan,
-            counts: report.counts,
-            durations: report.durations,
-            ops,
-            operations,
-            checkers: verdicts,
-            availability: verdicts.availability ?? (await availabilityOf(test).check(history, signal)),
-          }),
-        }),
-  };
-  const checkers = { ...found, ...(report?.isLeaderless && missedLeader(test, found)) };
-  const valid = mergeValidity(Object.values(checkers).map((verdict) => verdict.valid));
+  const found = [
+    ...ofHarness(stormNs === undefined ? {} : { simulation: STORM }),
+    ...withPromises(ofHarness(ofCluster), report),
+    ...withHints(verdicts, { test, history, report }),
+    ...ofHarness(unansweredVerdicts(history)),
+  ];
+  if (report !== undefined && plan.limits !== undefined && stormNs === undefined) {
+    const measured = verdicts.find(({ kind, name }) => kind === 'check' && name === 'availability');
+    const availability = measured?.verdict ?? (await availabilityOf(test).check(history, signal));
+    const [{ counts, durations }, { checkers }] = [report, checkedBy(verdicts)];
+    const limits = judgeLimits(plan.limits, { plan, counts, durations, ops, operations, checkers, availability });
+    found.push(...ofHarness({ limits }));
+  }
+  const all = report?.isLeaderless ? withMissedLeader(test, found) : found;
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
-  const isStopped = stopsEarly && valid === false && hasEndedEarly(test, history);
+  const isStopped = stopsEarly && all.some(({ verdict }) => verdict.valid === false) && hasEndedEarly(test, history);
+  const { valid, checkers, checklist } = checkedBy(isStopped ? withOptionalUnknowns(all, exceptions.name) : all);
   return {
     valid,
-    checkers: withExtents(isStopped ? withoutUndecided(checkers, exceptions.name) : checkers, history, nodeNames(plan)),
+    checkers: withExtents(checkers, history, nodeNames(plan)),
+    checklist,
     ops,
     nemesis: Object.fromEntries(
       withSteps(nemeses).map(({ name, bites }) => [name, nemesisCounts(history, name, bites)]),
@@ -118,6 +115,41 @@ export async function judgeRun(
     operations,
   };
 }
+
+type Planned = Pick<NamedVerdict, 'kind' | 'attempts'> & { readonly checker: AnyChecker };
+
+function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly Planned[] {
+  const { plan, workload } = test;
+  const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
+  const isSerial = workload.serial?.decides || plan.reproduction?.failure.checker === SERIAL;
+  const serial: Planned = { kind: 'check', checker: serialChecker, ...(!hasEpisodes(plan) && { attempts: 0 }) };
+  return [
+    ...workload
+      .checkers({ ...plan, ...levelOf(test), bounds })
+      .map((checker): Planned => ({ kind: 'checker', checker })),
+    ...(isSerial ? [serial] : []),
+    ...general.map((checker): Planned => ({ kind: 'check', checker: workload.adjust?.(checker, plan) ?? checker })),
+  ];
+}
+
+/** Names the verdicts on promises as the target does, and adds the promises that the run had no occasion to check. */
+function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport | undefined): readonly NamedVerdict[] {
+  const judged = ofCluster.map((one): NamedVerdict => {
+    const [promise] = Object.entries(PROMISE_CHECKERS).find(([, key]) => key === one.name) ?? [];
+    return promise === undefined ? one : { ...one, kind: 'promise', name: promise, key: one.name };
+  });
+  const untried = (report?.untriedPromises ?? []).map(
+    ({ promise, because }): NamedVerdict => ({
+      kind: 'promise',
+      name: promise,
+      verdict: nothingToJudge(because),
+      ...NOT_TRIED,
+    }),
+  );
+  return [...judged, ...untried];
+}
+
+const NOT_TRIED = { isOptional: true, attempts: 0 } as const;
 
 const STORM: Verdict = {
   valid: 'unknown',
@@ -135,35 +167,6 @@ function historyToJudge({ plan: { reproduction, protocol } }: Test, history: rea
 function hasEndedEarly({ plan }: Test, history: readonly Op[]): boolean {
   const healedNs = history[healedAt(history) ?? -1]?.time ?? 0;
   return !isRecoveryOver(history) || healedNs < (loadOverNs(history) ?? secondsToNs(plan.timeLimitSeconds));
-}
-
-/** Several copies of a single server break every promise. The verdict stays, because they may share a database. */
-function withHintAtNodes({ plan, target }: Test, verdicts: Verdicts, ofWorkload: readonly AnyChecker[]): Verdicts {
-  if (!target.areNodesApart || plan.nodes === 1 || plan.env === 'existing') return verdicts;
-  const [name, verdict] = notValid(verdicts)[0] ?? [];
-  if (verdict?.valid !== false || !ofWorkload.some((checker) => checker.name === name)) return verdicts;
-  const hint = `Nothing in the target connects its ${plan.nodes} nodes: if it is a single server, run it with --nodes 1.`;
-  return { ...verdicts, [String(name)]: withAdvice(verdict, hint) };
-}
-
-function withRecoveryDoubts(verdicts: Verdicts, doubts: readonly string[] = []): Verdicts {
-  const { liveness: recovery } = verdicts;
-  if (recovery?.valid !== false) return verdicts;
-  return { ...verdicts, liveness: { ...recovery, because: [recovery.because, ...doubts].join(' ') } };
-}
-
-const SHOWN_ERRORS = 2;
-
-/** An answer such as 500 does not say why a request never succeeds. A log often does, or a host outside of the run. */
-function withLikelyReasons({ requests }: Verdicts, report: ClusterReport | undefined): Verdicts {
-  if (requests?.valid !== 'unknown') return {};
-  const { unknownHosts: hosts = [], loggedErrors = [] } = report ?? {};
-  const errors = loggedErrors
-    .slice(0, SHOWN_ERRORS)
-    .map(({ node, text, count }) => printable(`${node} logged "${text}"${count > 1 ? ` (${count} such lines)` : ''}.`));
-  const advice = `A service looked up ${hosts.join(', ')} in vain. If the request needs such a host, ${standInAdvice(hosts[0] ?? '')}.`;
-  const because = [requests.because, ...errors, ...(hosts.length > 0 ? [advice] : [])].join(' ');
-  return { requests: { ...requests, because } };
 }
 
 export function levelOf({ plan, target }: Test): { readonly level?: LevelName } {
@@ -185,8 +188,7 @@ function undecidedVerdicts({ undecided = [], lostMachines = [] }: ClusterReport)
 
 function undecidedRun(history: readonly Op[], checkers: JudgedRun['checkers']): JudgedRun {
   return {
-    valid: 'unknown',
-    checkers,
+    ...checkedBy(ofHarness(checkers)),
     ops: Object.fromEntries(countsToJudge(history)),
     nemesis: {},
     operations: history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length,
@@ -228,14 +230,13 @@ function reproductionCheckers(test: Test): readonly AnyChecker[] {
   return [exceptions, ...(test.plan.reproduction?.healAtMs === undefined ? [] : [livenessOf(test)])];
 }
 
-/**
- * Drops `unknown` verdicts of a run that is too short for most checkers, such as a reproduction. Keeps the verdict of
- * the wanted checker.
- */
-function withoutUndecided(verdicts: { readonly [name: string]: Verdict }, wanted: string): { [name: string]: Verdict } {
-  return Object.fromEntries(
-    Object.entries(verdicts).filter(([name, { valid }]) => valid !== 'unknown' || name === wanted),
-  );
+/** For a run that is too short for most checkers, such as a reproduction. Only the wanted checker has to decide. */
+function withOptionalUnknowns(verdicts: readonly NamedVerdict[], wanted: string): readonly NamedVerdict[] {
+  return verdicts.map((one) => {
+    const { name, verdict } = one;
+    const isExcused = verdict.valid === 'unknown' && !verdict.isMalformed && !mayBeNamed(name, wanted);
+    return isExcused ? { ...one, ...NOT_TRIED } : one;
+  });
 }
 
 function nemesisCounts(history: readonly Op[], name: string, noun: string): NemesisCounts {

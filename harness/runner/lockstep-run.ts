@@ -1,10 +1,12 @@
 /** What a run needs in addition if its nodes are in lockstep: it ends at a mistake of the program, and is confirmed in new processes. */
+
 import type { Target } from '../../targets/target.ts';
 import type { InLockstep, LockstepRun } from '../environments/lockstep/run.ts';
 import type { Test } from '../plan/test.ts';
 import { failureOf } from './failure.ts';
 import type { JudgedRun } from './judge.ts';
 import type { LiveOptions } from './run-options.ts';
+import { withDoubt } from './verdict/checklist.ts';
 
 /** Other targets run as they are. */
 export async function withLockstep<T>(
@@ -60,7 +62,7 @@ export function withLockstepDoubt(
 ): JudgedRun {
   const because = mistake ?? (unconfirmed && `${UNCONFIRMED} The failure was: ${unconfirmed.because}`);
   if (because === undefined || judged.valid === false) return judged;
-  return { ...judged, valid: 'unknown', checkers: { lockstep: { valid: 'unknown', because }, ...judged.checkers } };
+  return withDoubt(judged, 'lockstep', because);
 }
 
 const UNCONFIRMED =

@@ -1,6 +1,6 @@
 /** The result of a run, as results.json stores it and reports read it. */
 
-import type { Validity, Verdict } from '../../checkers/checker.ts';
+import type { Item, Validity, Verdict } from '../../checkers/checker.ts';
 import type { TriedEpisodes } from '../../histories/episodes.ts';
 import type { NodeStatus } from '../../targets/target.ts';
 import type { Durations } from '../core/durations.ts';
@@ -46,6 +46,8 @@ export interface TestResult {
   readonly replay: string;
   /** The verdict of each checker, by its name. */
   readonly checkers: { readonly [name: string]: Verdict };
+  /** All that the run had to check, from which its verdict follows. Results of 0.4.0 and earlier do not have it. */
+  readonly checklist?: readonly Item[];
   /**
    * Operations before the faults were healed. A function that was used only in the recovery phase has its counts from
    * there.
@@ -145,6 +147,8 @@ export interface ShortRuns {
   readonly faults: number;
   /** The first one that was unknown for another reason than its size, such as an error of a client or a failed start. */
   readonly doubt?: { readonly because: string; readonly replay: string };
+  /** The result is that of the last one, in which a checker returned no verdict. */
+  readonly isLast?: true;
   /** The user has ended them early. */
   readonly interrupted?: true;
 }

@@ -5,7 +5,7 @@
  */
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
-import { mergeValidity, type Verdict } from '../../checkers/checker.ts';
+import type { Verdict } from '../../checkers/checker.ts';
 import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
@@ -33,6 +33,7 @@ import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-option
 import { RunWriter } from './run-writer.ts';
 import { collisionIn, START } from './start-collision.ts';
 import { testedBy } from './tested.ts';
+import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
 
 export const warnByNode = (text: string): void => process.emitWarning(text);
 
@@ -143,6 +144,7 @@ async function runAndJudge(
       run: writer.path,
       replay: options.replay ?? replayLine(plan),
       checkers: plan.env === DEFAULTS.env ? judged.checkers : withLostWrite(judged.checkers, records),
+      checklist: checklistOf(judged),
       ops: judged.ops,
       nemesis: judged.nemesis,
       tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges, warnings }),
@@ -206,14 +208,15 @@ function resultOfStart(
   verdict: Verdict,
   { plan, options, writer, startedAt }: { plan: TestPlan; options: LiveOptions; writer: RunWriter; startedAt: number },
 ): TestResult {
-  const checkers = { [START]: verdict };
+  const { valid, checkers, checklist } = checkedBy(ofHarness({ [START]: verdict }));
   const result: TestResult = {
     version: plan.version,
-    valid: verdict.valid,
+    valid,
     seed: plan.seed,
     run: writer.path,
     replay: options.replay ?? replayLine(plan),
     checkers,
+    checklist,
     ops: {},
     nemesis: {},
     counts: {},
@@ -236,8 +239,7 @@ function endedByMemory(judged: JudgedRun, elapsedMs: number): JudgedRun {
   const because =
     `The run ended after ${Math.round(elapsedMs / 1_000)} s, because memory ran out: ` +
     `lower --time-limit or --rate, or ${moreMemoryAdvice()}.`;
-  const checkers = { memory: { valid: 'unknown', because } as const, ...judged.checkers };
-  return { ...judged, valid: mergeValidity([judged.valid, 'unknown']), checkers };
+  return withDoubt(judged, 'memory', because);
 }
 
 /**

@@ -3,12 +3,13 @@
  * same seed draws the same faults at the same times. A nemesis that aims at leaders hits those of each target.
  */
 
-import { mergeValidity, type Validity } from '../../checkers/checker.ts';
+import type { Validity } from '../../checkers/checker.ts';
 import { median, merged } from '../core/lists.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import type { BadVerdict, NemesisCounts, OpCounts } from '../runner/result.ts';
-import { outcomeWithAnyVictim, type RunOutcome } from './run-pool.ts';
+import { validityOf } from '../runner/verdict/checklist.ts';
+import { itemsIn, outcomeWithAnyVictim, type RunOutcome } from './run-pool.ts';
 import { type JudgedSeed, runSeeds, type SeedsOptions } from './seeds.ts';
 
 /** One row of a comparison. */
@@ -71,7 +72,7 @@ function comparedTarget({ name, plan }: Candidate, judged: readonly JudgedSeed[]
   return {
     name,
     plan,
-    valid: mergeValidity(outcomes.map(({ valid }) => valid)),
+    valid: validityOf(outcomes.flatMap(itemsIn)),
     runs: { valid: count(true), invalid: count(false), unknown: count('unknown') },
     ops: merged(
       outcomes.map(({ ops }) => ops),

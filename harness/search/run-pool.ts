@@ -5,7 +5,7 @@
 
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { mergeValidity, type Validity } from '../../checkers/checker.ts';
+import type { Item, Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import type { Op } from '../../histories/op.ts';
@@ -16,7 +16,7 @@ import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts'
 import type { Situations } from '../runner/coverage.ts';
 import { measuresOf } from '../runner/limits.ts';
 import { moreMemoryAdvice } from '../runner/memory-watch.ts';
-import { lacksLeader, withAnyVictim } from '../runner/missed-leader.ts';
+import { withAnyVictim } from '../runner/missed-leader.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type BadVerdict, notValid } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
@@ -24,6 +24,7 @@ import type { RunOptions } from '../runner/run-options.ts';
 import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
+import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -31,6 +32,8 @@ export interface RunOutcome {
   readonly valid: Validity;
   /** The verdicts that are not valid, by checker; invalid ones come first. */
   readonly problems: { readonly [checker: string]: BadVerdict };
+  /** All that the run had to check. */
+  readonly checklist?: readonly Item[];
   /** The consistency levels that held, if a checker looked for them. */
   readonly levels?: readonly LevelName[];
   readonly operations: number;
@@ -157,7 +160,7 @@ function workerPool(file: string, requested: number | undefined): RunPool {
 }
 
 /** The name of the problem of a run that ended its worker. Repeating such a run would end this process. */
-export const LOST_WORKER = 'worker';
+const LOST_WORKER = 'worker';
 
 const deathOf = ({ isOutOfMemory, message }: WorkerDied): string =>
   isOutOfMemory
@@ -170,6 +173,7 @@ export function unjudgedOutcome(checker: string, because: string): RunOutcome {
   return {
     valid: 'unknown',
     problems: { [checker]: { valid: 'unknown', because } },
+    checklist: [undecided(checker, because)],
     ...nothing,
     virtualMs: 0,
     wallMs: 0,
@@ -215,6 +219,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
   return {
     valid,
     problems,
+    checklist: checklistOf(result),
     ...(levels && { levels }),
     ...(episodes && { episodes: episodeLines(episodes) }),
     ...summary,
@@ -226,11 +231,19 @@ export const outcomeWith = (result: TestResult): RunOutcome => ({ ...outcomeOf(r
 
 /** `withAnyVictim` for an outcome. */
 export function outcomeWithAnyVictim(outcome: RunOutcome): RunOutcome {
-  const { nemesis, ...problems } = outcome.problems;
-  if (!lacksLeader(nemesis)) return outcome;
-  const valid = mergeValidity(Object.values(problems).map((problem) => problem.valid));
-  return { ...outcome, valid, problems, ...(outcome.result && { result: withAnyVictim(outcome.result) }) };
+  const { checkers, ...judged } = withAnyVictim({
+    valid: outcome.valid,
+    checkers: outcome.problems,
+    checklist: itemsIn(outcome),
+  });
+  if (judged.checklist === outcome.checklist) return outcome;
+  const problems = Object.fromEntries(notValid(checkers));
+  return { ...outcome, ...judged, problems, ...(outcome.result && { result: withAnyVictim(outcome.result) }) };
 }
+
+/** The checklist of an outcome. A pool that a program has written for an earlier release gives only the verdicts. */
+export const itemsIn = ({ checklist, valid, problems }: RunOutcome): readonly Item[] =>
+  checklist ?? checklistOf({ checkers: valid === true ? { run: { valid } } : problems });
 
 const isAborted = (signal: AbortSignal | undefined): boolean => signal?.aborted === true;
 

@@ -3,6 +3,7 @@
  * compares the results with what the claim expects. It runs all seeds, even after a violation, because the result
  * includes how often the violation happens.
  */
+
 import { type LevelName, strongestAmong } from '../../checkers/consistency/levels.ts';
 import type { Claim } from '../../targets/target.ts';
 import { targetNamed } from '../definitions/names.ts';
@@ -11,7 +12,8 @@ import { planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
 import type { BadVerdict } from '../runner/result.ts';
-import { type RunOutcome, unjudgedOutcome } from './run-pool.ts';
+import { validityOf } from '../runner/verdict/checklist.ts';
+import { itemsIn, type RunOutcome, unjudgedOutcome } from './run-pool.ts';
 import { type JudgedSeed, runSeeds, type SeedsOptions } from './seeds.ts';
 
 export interface TargetClaim {
@@ -93,7 +95,8 @@ function triedClaim({ target, claim }: TargetClaim, firstSeed: number, judged: r
   const violation = judged.find(({ outcome }) => violationIn(outcome, checker) !== undefined);
   const shown = violation ?? judged.find(({ outcome }) => outcome.valid !== true);
   const problem = shown && (violationIn(shown.outcome, checker) ?? Object.entries(shown.outcome.problems)[0]);
-  const observed = verdictOn({ ...counts, isViolated: violation !== undefined, runs: judged.length });
+  const valid = validityOf(judged.flatMap(({ outcome }) => itemsIn(outcome)));
+  const observed = violation === undefined ? CLAIM_VERDICTS[`${valid}`] : 'violated';
   return {
     name,
     target,
@@ -128,9 +131,4 @@ function commonLevels([first, ...others]: readonly RunOutcome[]): readonly Level
   return strongestAmong(first.levels.filter((name) => others.every(({ levels }) => levels?.includes(name))));
 }
 
-/** A claim holds only if every run is valid; a single unknown run leaves it unknown. */
-function verdictOn(of: { runs: number; valid: number; invalid: number; isViolated: boolean }): ClaimVerdict {
-  if (of.isViolated) return 'violated';
-  if (of.invalid > 0) return 'otherwise';
-  return of.runs > 0 && of.valid === of.runs ? 'holds' : 'unknown';
-}
+const CLAIM_VERDICTS = { true: 'holds', false: 'otherwise', unknown: 'unknown' } as const;

@@ -1,6 +1,8 @@
 /** Recognizes violations of registers that come from how a client handles a key without a value. */
+
 import type { Checker } from '../../checkers/checker.ts';
 import type { ReadWriteOps } from '../../checkers/models/registers.ts';
+import { unknown } from '../../checkers/unknown.ts';
 import type { Op } from '../../histories/op.ts';
 import type { RegisterKey, RegisterOps } from '../../histories/vocabularies.ts';
 
@@ -50,7 +52,7 @@ export function withHintAtEmpty<V extends ReadWriteOps>(checker: Checker<V>): Ch
       const because =
         `Key ${key} was read as "" before anybody wrote it. If that means no value, add empty to ` +
         'operations.read.absent, or let your client return null.';
-      return { ...verdict, valid: 'unknown', because };
+      return { ...verdict, ...unknown(because) };
     },
   };
 }

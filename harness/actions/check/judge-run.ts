@@ -2,8 +2,9 @@
  * Judges a stored run again for `harness check`, by the promise that its target made then. What the history does not
  * show, such as broken invariants and crashed nodes, comes from the stored results. So the verdict is that of the run.
  */
+
 import { join } from 'node:path';
-import { mergeValidity, type Verdict } from '../../../checkers/checker.ts';
+import type { Item, Verdict } from '../../../checkers/checker.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
 import { type OpenedRun, planFile } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -20,7 +21,9 @@ import { resolve, type Test } from '../../plan/test.ts';
 import { beforeLostNode } from '../../runner/cluster-verdicts.ts';
 import { judgeRun } from '../../runner/judge.ts';
 import { withLostWrite } from '../../runner/lost-write.ts';
+import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
+import { checklistOf, validityOf } from '../../runner/verdict/checklist.ts';
 import type { Judgement } from './judgement.ts';
 
 interface Context {
@@ -43,14 +46,14 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     ? withLostWrite(judged.checkers, { history, states: readRecords(run).states ?? [] })
     : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
-  const again = without(named, listOf(objectOf(run.results).judgedWithSecrets));
+  const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const checkers = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
   const [, problem] = notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
   return {
     source: run.path,
-    valid: mergeValidity(Object.values(checkers).map(({ valid }) => valid)),
+    valid: validityOf(checklistOf({ checkers })),
     model: test.workload.model ?? null,
     algorithm: typeof algorithm === 'string' ? algorithm : 'none',
     operations: judged.operations,
@@ -109,6 +112,15 @@ function withoutGuesses(judged: Verdicts, stored: Verdicts, { plan, workload }: 
   const because =
     'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';
   return { workload: { valid: 'unknown', because }, ...others };
+}
+
+/** A checker of the user may have the name of a verdict that only the run could give, and must not replace it. */
+function sharedNames(results: Json | undefined): readonly string[] {
+  const items = listOf(objectOf(results).checklist).map(objectOf);
+  const namesOf = (wanted: Item['kind']): readonly string[] =>
+    items.flatMap(({ kind, name }) => (kind === wanted ? String(name) : []));
+  const ofHarness = [...namesOf('check'), ...(namesOf('promise').length > 0 ? Object.values(PROMISE_CHECKERS) : [])];
+  return namesOf('checker').filter((name) => ofHarness.includes(name));
 }
 
 const without = (verdicts: Verdicts, names: readonly Json[]): Verdicts =>

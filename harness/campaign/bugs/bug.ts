@@ -1,7 +1,8 @@
 /** What a campaign reports about each bug: in its summary, on its page, and in the history of campaigns. */
 
-import type { Validity } from '../../../checkers/checker.ts';
+import type { Item } from '../../../checkers/checker.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
+import { undecided } from '../../runner/verdict/checklist.ts';
 import type { Identity } from './identity.ts';
 
 /** In the order of the reports. `not seen` proves nothing, and is all that real processes can show of a repair. */
@@ -68,8 +69,12 @@ export interface OtherRun {
 
 export const isFailing = ({ state }: Pick<Bug, 'state'>): boolean => state !== 'not seen' && state !== 'repaired';
 
-/** What these bugs do to an exit code. One that is accepted, or was tried and not seen, lets it pass. */
-export function verdictOnBugs(bugs: readonly Bug[], unreadable: readonly string[]): Validity {
-  if (bugs.some((bug) => isFailing(bug) && bug.accepted === null)) return false;
-  return unreadable.length > 0 || bugs.some(({ isUnjudged }) => isUnjudged) ? 'unknown' : true;
+/** These bugs as a checklist. One that is accepted, or was tried and not seen, lets an exit code pass. */
+export function itemsOfBugs(bugs: readonly Bug[], unreadable: readonly string[]): readonly Item[] {
+  const stateOf = (bug: Bug): Item['state'] =>
+    isFailing(bug) && bug.accepted === null ? 'broken' : bug.isUnjudged ? 'undecided' : 'held';
+  return [
+    ...bugs.map((bug): Item => ({ kind: 'check', name: bug.name, state: stateOf(bug) })),
+    ...unreadable.map((because) => undecided('regressions', because)),
+  ];
 }

@@ -13,6 +13,7 @@ import { causeText } from '../../report/cause.ts';
 import { detailsText, endingText, verdictText } from '../../report/summary.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
+import { overturns } from '../../runner/verdict/checklist.ts';
 import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
@@ -139,9 +140,10 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
   const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
   try {
     const second = await runAndStore({ ...run, plan, replay }, session);
-    if (second.valid === false) keepOrDrop(first, keeping);
+    const isShown = overturns(second, first);
+    if (isShown) keepOrDrop(first, keeping);
     else discard(second, keeping);
-    return { ...(second.valid === false ? second : first), episodeRun: episodeRunOf(second) };
+    return { ...(isShown ? second : first), episodeRun: episodeRunOf(second) };
   } catch (error) {
     // A system may not start behind the gate. The first run stands.
     if (!(error instanceof StartFailure)) throw error;

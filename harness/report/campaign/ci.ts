@@ -13,6 +13,7 @@ import { shrunkCauseLines } from '../cause.ts';
 import type { JUnitCase, JUnitSuite } from '../formats/junit.ts';
 import { causeMarkdown, escaped, fenced, versionsMarkdown } from '../formats/markdown.ts';
 import { bugCommands, bugCounts, bugFacts, bugStateText, bugTitle } from './bug-text.ts';
+import { partText, unjudgedParts, untriedParts } from './parts.ts';
 import { CAMPAIGN_PAGE, type CampaignReport, campaignWord, testedRows, untestedRows } from './summary.ts';
 
 export function campaignSuite(report: CampaignReport): JUnitSuite {
@@ -47,6 +48,7 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
       ...idle,
       ...missing,
       ...bugs,
+      ...partCases(report, className),
       ...unplanted(findings).map((finding) => failureCase(finding, className)),
       ...report.bugs.map((bug) => bugCase(bug, className)),
       ...report.notReplayed.map((name): JUnitCase => ({ className, name, valid: 'skipped', message: name })),
@@ -56,6 +58,16 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
         .map(({ target, because }) => ({ className, name: `${target}: a replay`, valid: false, message: because })),
     ],
   };
+}
+
+function partCases(report: CampaignReport, className: string): readonly JUnitCase[] {
+  const unjudged = unjudgedParts(report).map(({ name, text: message, replay }): JUnitCase => {
+    return { className, name, valid: 'unknown', message, text: `${message}\n${replay ? `\nReplay: ${replay}\n` : ''}` };
+  });
+  const untried = untriedParts(report, []).map(([entry, parts]): JUnitCase => {
+    return { className, name: `${entry}: not tried`, valid: 'skipped', message: parts.map(partText).join('\n') };
+  });
+  return [...unjudged, ...untried];
 }
 
 const unplanted = (findings: readonly Finding[]) =>
@@ -111,6 +123,9 @@ export function campaignMarkdown(report: CampaignReport): string {
     '',
     ...bugsMarkdown(bugs),
     ...unplanted(findings).flatMap(failureMarkdown),
+    ...unjudgedParts(report).flatMap(({ name, text, replay }) =>
+      [`### ${escaped(name)}`, escaped(text), ...(replay ? [fenced(replay)] : [])].flatMap((block) => [block, '']),
+    ),
     '### What was tested',
     '',
     versionsMarkdown(campaign.madeWith ?? harnessVersions()),

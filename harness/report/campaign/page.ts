@@ -2,6 +2,7 @@
  * Writes the `report.html` of a campaign from its summary: one file that needs no server. Its links to runs and
  * regression files are relative, so they still work in a downloaded store.
  */
+
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { writeFileAtomically } from '../../../histories/runs/json-file.ts';
@@ -17,6 +18,7 @@ import { shrunkCauseLines, stepText } from '../cause.ts';
 import { template } from '../html/template.ts';
 import { bugCommands, bugCounts, bugFacts, bugStateText, shortCommit } from './bug-text.ts';
 import type { CampaignPage, PageFinding, Rows, Tone } from './page-data.ts';
+import { type UnjudgedPart, unjudgedParts } from './parts.ts';
 import { openCampaign } from './stored.ts';
 import { type CampaignReport, campaignWord, testedRows, untestedRows } from './summary.ts';
 
@@ -78,6 +80,7 @@ function pageOf(report: CampaignReport, links: Links): CampaignPage {
     groups: [
       { title: `Bugs: ${bugCounts(bugs)}`, findings: bugs.toSorted(byUrgency).map((bug) => ofBug(bug, links)) },
       { title: bugs.length === 0 ? 'Findings' : 'Other findings', findings: others },
+      { title: 'Not judged', findings: unjudgedParts(report).map((part) => ofPart(part, links)) },
       { title: 'Planted bugs', findings: planted.map((finding) => ofFinding(finding, links)) },
     ].filter(({ findings }) => findings.length > 0),
     tested: testedRows(report),
@@ -136,6 +139,19 @@ function ofFinding(finding: Finding, links: Links): PageFinding {
     commands: [['Replay', finding.replay]],
     otherRuns: null,
     ...evidenceOf(finding, [...rowIf('Details', rest.join('\n')), ...rowIf('Shrunk', finding.shrunk)], links),
+  };
+}
+
+function ofPart({ name, runs, text, replay }: UnjudgedPart, links: Links): PageFinding {
+  return {
+    name,
+    state: 'unknown',
+    tone: 'unknown',
+    times: runs === 0 ? '' : count(runs, 'runs'),
+    headline: text,
+    commands: rowIf('Replay', replay ?? null),
+    otherRuns: null,
+    ...evidenceOf({ run: null, regression: null }, [], links),
   };
 }
 

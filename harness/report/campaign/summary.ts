@@ -18,6 +18,7 @@ import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
 import { episodeRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
+import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
 export interface CampaignReport extends Omit<NightResult, 'rest'> {
   readonly campaign: Campaign;
@@ -44,6 +45,7 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     ...(bugs.length === 0 ? [] : [labelled('Findings', bugCounts(bugs), canvas)]),
     ...bugsLines(bugs, canvas),
     ...failures(report, canvas),
+    ...unjudgedParts(report).flatMap((part) => unjudgedLines(part, canvas)),
     '',
     labelledPath('Stored', directory, canvas),
     labelledPath('Report', `${directory}/${CAMPAIGN_PAGE}`, canvas),
@@ -65,12 +67,14 @@ export function testedRows({ totals, campaign }: CampaignReport): readonly Row[]
   ]);
 }
 
-export function untestedRows(
-  { totals, refusals, unreadable, notReplayed }: CampaignReport,
-  list = listed,
-): readonly Row[] {
+export function untestedRows(report: CampaignReport, list = listed): readonly Row[] {
+  const { totals, refusals, unreadable, notReplayed } = report;
   const { runs, toothless, notTried, notReached, changedMeanings, missing, coverage, failedReplays } = totals;
-  const hasIdleNemeses = notTried.length > 0 && toothless.length === 0;
+  const idleNemeses = notTried.filter((family) => !toothless.includes(family));
+  const hasIdleNemeses = idleNemeses.length > 0;
+  const untried = untriedParts(report, idleNemeses).flatMap(([entry, parts]) =>
+    parts.map((part) => `${partName(part)}${report.campaign.entries.length === 1 ? '' : ` (${entry})`}`),
+  );
   const why = runs === 0 ? '' : ' (not drawn, or without effect)';
   const unreached = coverage.situations
     .filter((one) => one.runs === 0)
@@ -94,7 +98,9 @@ export function untestedRows(
       'No effect',
       list(toothless) && `${list(toothless)}, so the campaign cannot be valid: choose other faults with --nemesis`,
     ],
-    ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(notTried)}${why}`] : []), ...notReached].join('; ')],
+    ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached].join('; ')],
+    ['Not tried', list(untried)],
+    ...each('Partly', partlyJudgedTexts(report)),
     [
       'Not tried',
       runs > 0 && totals.outcomes.invalid === runs && !hasRace && 'a whole run, because each one ended at a violation',
@@ -147,12 +153,12 @@ function headline(report: CampaignReport, { style, width }: Canvas): string {
 function runsText({ outcomes, environments, targets, idleEnvironments }: Totals): string {
   const { idle, ...others } = outcomes;
   const parts = Object.entries(others).flatMap(([outcome, n]) => (n === 0 ? [] : [`${number(n)} ${outcome}`]));
-  const partlyChecked = idle === 0 ? '' : `, ${number(idle)} only partly checked (for example, no fault had an effect)`;
+  if (idle > 0) parts.push(`${number(idle)} only partly checked`);
   const where = Object.entries(environments).map(([env, n]) => `${number(n)} in ${env}`);
   const idleTexts = idleEnvironments.map((env) => `no runs in ${env}`);
   const what = Object.entries(targets).map(([target, { runs }]) => `${target} ${number(runs)}`);
   const groups = [[...where, ...idleTexts], what].map((group) => group.join(', ')).filter((group) => group !== '');
-  return [`${parts.join(', ') || 'none'}${partlyChecked}`, ...groups].join('; ');
+  return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
 function waysRows({ ways, trials }: Totals): readonly Row[] {
@@ -217,6 +223,15 @@ function failures({ findings: all, directory }: CampaignReport, canvas: Canvas):
     ...shown.flatMap((finding) => ['', ...findingLines(finding, canvas)]),
     ...(rest > 0 ? ['', paragraph(`${number(rest)} more causes are in ${directory}/${SUMMARY}.`, canvas.width)] : []),
     ...(planted.length === 0 ? [] : ['', plantedTable(planted, canvas)]),
+  ];
+}
+
+function unjudgedLines({ name, text, replay }: UnjudgedPart, canvas: Canvas): readonly string[] {
+  return [
+    '',
+    paragraph(`${colouredWord('UNKNOWN', canvas.style)}  ${printable(name)}`, canvas.width),
+    paragraph(printable(text), canvas.width, 2),
+    ...(replay === undefined ? [] : [labelledCommand('  Replay', replay, canvas)]),
   ];
 }
 

@@ -3,6 +3,7 @@
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { valueText } from '../../../checkers/models/texts.ts';
+import { nothingToJudge, unknown } from '../../../checkers/unknown.ts';
 import { at, invalid, operationAt, shownAs, withAdvice } from '../../../checkers/violation.ts';
 import { answerText, type RequestOps, requestDetails, requestLabel } from '../../../histories/api-requests.ts';
 import { failedIn } from '../../../histories/episodes.ts';
@@ -32,7 +33,7 @@ export function ruleChecker(rule: string, shapes: readonly RequestShape[]): AnyC
       const found = resultOf(history, rule);
       if (found !== undefined) return ruleVerdict(found, history, shapes);
       const because = `Rule "${rule}" was not checked to the end: the run ended early, or did not have this rule. Run the test again.`;
-      return { valid: 'unknown', because };
+      return unknown(because);
     },
   };
 }
@@ -53,23 +54,20 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
   if ('error' in result) {
     const advice = result.advice === undefined ? `. ${ADVICE[result.outcome]}` : `: ${result.advice}.`;
     const because = `Rule "${rule}" (${result.where}) could not be evaluated${WHEN[result.outcome](waited)}: ${result.error}${advice}`;
-    return { valid: 'unknown', because: printable(because), evidence };
+    return { ...unknown(printable(because)), evidence };
   }
   const rows = count(result.count, 'rows');
   if (result.outcome === 'catching-up') {
     const because = `Rule "${rule}" still found ${rows} after waiting ${waited}, but fewer and fewer: the system has a backlog.`;
-    return withAdvice(
-      { valid: 'unknown' as const, because, evidence },
-      'Lower --rate or --time-limit, or raise --recovery.',
-    );
+    return withAdvice({ ...unknown(because), evidence }, 'Lower --rate or --time-limit, or raise --recovery.');
   }
   if (result.outcome === 'missed' && callsIn(history).some(({ name }) => name === null)) {
     const because = `Rule "${rule}" still found ${rows} after waiting ${waited}, but the system may wait for a call that no stand-in could answer.`;
-    return { valid: 'unknown', because, evidence };
+    return { ...unknown(because), evidence };
   }
   if (result.readsRequests && doubtAboutPages(history) !== undefined) {
     const because = `Rule "${rule}" found ${rows}, but it may have counted refused requests as successes.`;
-    return { valid: 'unknown', because, evidence };
+    return { ...unknown(because), evidence };
   }
   const [row = null] = result.rows;
   const { requests } = new Ledger(history);
@@ -186,10 +184,9 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
       const unseen = [...guesses].map((guess) => `other values where ${guess}`);
       const evidence = { answers: answerForms(history), ...(unseen.length > 0 && { unseen }) };
       const wrong = wrongPaths(history, shapes);
-      if (wrong.length > 0)
-        return { valid: 'unknown', because: wrong.map(({ because }) => because).join(' '), evidence };
+      if (wrong.length > 0) return { ...unknown(wrong.map(({ because }) => because).join(' ')), evidence };
       const doubt = doubtAboutPages(history);
-      if (doubt !== undefined) return { valid: 'unknown', because: doubt, evidence };
+      if (doubt !== undefined) return { ...unknown(doubt), evidence };
       const working = succeededIn(history);
       const broken = shapes.find(({ name }) => !working.has(name));
       if (broken === undefined) return { valid: true, evidence };
@@ -206,7 +203,7 @@ export function requestsChecker(shapes: readonly RequestShape[]): AnyChecker {
         own.length === 0
           ? `The request ${broken.name} was never sent, so the rules say nothing about it. Let the run last longer.`
           : `The request ${broken.name} never succeeded, so the rules say nothing about it.${mostFrequentError(own)} ${advice}`;
-      return { valid: 'unknown', because, evidence };
+      return { ...nothingToJudge(because), evidence };
     },
   };
 }

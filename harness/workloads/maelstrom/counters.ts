@@ -1,9 +1,11 @@
 /** The workloads `g-counter` and `pn-counter`: clients add to one counter, which every node must have right in the end. */
+
 import type { Checker, Verdict } from '../../../checkers/checker.ts';
 import { finalCount, possibleSums } from '../../../checkers/contents/counter.ts';
 import { violation } from '../../../checkers/contents/history.ts';
 import { NOT_SETTLED, QUIET_SECONDS, settledAtNs } from '../../../checkers/contents/settled.ts';
 import { counter } from '../../../checkers/models/counter.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { returned } from '../../../checkers/violation.ts';
 import type { Invocation, Op, Operation } from '../../../histories/op.ts';
 import { operationsOf } from '../../../histories/operations.ts';
@@ -51,7 +53,7 @@ async function completed(
     return passes ? stricter(verdict, 'lets an add count even after a definite error') : verdict;
   }
   const [first] = final;
-  if (first === undefined) return { valid: 'unknown', because: NOT_SETTLED };
+  if (first === undefined) return nothingToJudge(NOT_SETTLED);
   const other = final.find(({ output }) => output.value !== first.output.value);
   if (other === undefined) return verdict;
   const because =

@@ -1,8 +1,10 @@
 /** The workloads `echo` and `unique-ids`, whose nodes need not talk to each other. */
+
 import type { Checker } from '../../../checkers/checker.ts';
 import { echo as echoes } from '../../../checkers/contents/echo.ts';
 import { linearizable } from '../../../checkers/linearizable/index.ts';
 import { uniqueIds as model } from '../../../checkers/models/unique-ids.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { faultEventOf, fieldsIn } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { canonical, withSharedValues } from '../../../histories/values.ts';
@@ -24,7 +26,7 @@ const everyEcho: Checker<EchoOps> = {
     const judged = withoutExcused(history);
     if (judged.length === history.length || judged.some(({ type }) => type === 'invoke'))
       return echoes.check(judged, signal);
-    return { valid: 'unknown', because: 'No request got an echo.' };
+    return nothingToJudge('No request got an echo.');
   },
 };
 

@@ -2,10 +2,11 @@
 
 import type { Checker, Verdict } from '../../../checkers/checker.ts';
 import { type ConsumerOps, isSend, partitionsOf } from '../../../checkers/contents/consumers.ts';
-import { failedValues, type Undecided, unknown, type Violation } from '../../../checkers/contents/history.ts';
+import { failedValues, type Undecided, type Violation } from '../../../checkers/contents/history.ts';
 import { compareOffsets, judgePartition, type Poll, partitionOf } from '../../../checkers/contents/log.ts';
 import { settledAtNs } from '../../../checkers/contents/settled.ts';
 import { exactSum } from '../../../checkers/models/counter.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { withMore } from '../../../checkers/violation.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { operationsOf } from '../../../histories/operations.ts';
@@ -40,7 +41,7 @@ export const kafkaLogs: Checker<ConsumerOps> = {
       if (anomaly !== undefined) anomalies.add(anomaly);
       wrong ??= withRequestName(named(verdict, anomaly), 'append', 'send');
     }
-    const valid = polled > 0 ? { valid: true as const } : unknown('No poll returned a record.');
+    const valid = polled > 0 ? { valid: true as const } : nothingToJudge('No poll returned a record.');
     const figures = { polledCount: polled, worstRealtimeLagMs: worstLagMs(operations, partitions) };
     return withEvidence(wrong ?? undecided ?? valid, { errorTypes: [...anomalies].sort(), figures });
   },

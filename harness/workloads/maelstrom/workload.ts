@@ -2,7 +2,8 @@
  * What the workloads of Maelstrom share: their contract, the checkers of answers and availability, their ends, and the
  * sentence for a violation that Maelstrom lets pass.
  */
-import type { AnyChecker, Checker, Verdict } from '../../../checkers/checker.ts';
+
+import type { AnyChecker, Checker, Item, Verdict } from '../../../checkers/checker.ts';
 import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
 import { withEveryKind } from '../../../checkers/each-kind.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
@@ -124,7 +125,10 @@ function withSilentNodes(nemesis: AnyChecker): AnyChecker {
       const haveAllBegun = Object.entries(counts).every(
         ([name, { faults, bites }]) => bites > 0 || (faults > 0 && traitsOf(name).hitsOnlyMessages),
       );
-      return verdict.valid !== true && haveAllBegun ? nemesisBites([]).check(history, signal) : verdict;
+      if (verdict.valid === true || !haveAllBegun) return verdict;
+      const lenient = await nemesisBites([]).check(history, signal);
+      const checklist = Object.keys(counts).map((name): Item => ({ kind: 'nemesis', name, state: 'held' }));
+      return lenient.valid === true ? { ...lenient, checklist } : lenient;
     },
   };
 }

@@ -1,0 +1,74 @@
+/** Prepares a campaign for `decide`: the checklist of each recorded run, and what each entry demands. It decides nothing. */
+import type { Item } from '../../checkers/checker.ts';
+import { familyOf } from '../../nemesis/decision.ts';
+import { traitsOf } from '../../nemesis/index.ts';
+import { crashed, undecided } from '../runner/verdict/checklist.ts';
+import type { Checklist } from '../runner/verdict/decide.ts';
+import { type Demands, MANY_RUNS } from '../runner/verdict/parts.ts';
+import type { Campaign } from './campaign.ts';
+import { type Entry, isFixed, isRealTime, testsCorrectSystem } from './entry.ts';
+import { heldItem, type RunRecord } from './record.ts';
+
+/** A system may have no disk or no clock. So a nemesis that the user has not named counts only in a long campaign. */
+export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly Demands[] =>
+  entries.map((entry) => ({
+    workloads: testsCorrectSystem(entry) ? entry.workloads : [],
+    nemeses: testsCorrectSystem(entry) ? wantedNemeses(entry) : [],
+    needsEffects: isFixed(entry, 'nemeses') || runs >= MANY_RUNS,
+    needsCompleteRun: shard.of > 1 ? 'in any entry' : 'in this entry',
+    isRealTime: isRealTime(entry),
+  }));
+
+/** The nemeses that the user has named, or else the families to draw from. A single node has no links to disturb. */
+export function wantedNemeses(entry: Entry): readonly string[] {
+  const { nemeses, nodes } = entry;
+  if (isFixed(entry, 'nemeses')) return nemeses;
+  const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
+  return [...new Set(nemeses.map(familyOf))].filter((family) => !(isAlone && traitsOf(family).hitsOnlyMessages));
+}
+
+/** `ofInvalid` is the role of the runs with a violation. */
+export function checklistsOf(
+  { entries }: Campaign,
+  records: readonly RunRecord[],
+  ofInvalid: 'drawn' | 'accepted',
+): readonly Checklist[] {
+  const wanted = entries.map(wantedNemeses);
+  return records.map((record) => {
+    const { entry, number, workload, bug, outcome } = record;
+    const items = withWantedNames(itemsOf(record), wanted[entry] ?? []);
+    if (bug !== null) return { role: 'planted', items };
+    return { role: outcome === 'invalid' ? ofInvalid : 'drawn', items, drawn: { entry, number, workload } };
+  });
+}
+
+function itemsOf({ held, notHeld = [], outcome, cause, bit }: RunRecord): readonly Item[] {
+  if (held !== undefined) return [...held.map(heldItem), ...notHeld];
+  // A crashed run has no checklist, and neither has a run of 0.4.0 or earlier.
+  const { checker: name = 'run', because = 'A checker had nothing to judge.' } = cause ?? {};
+  const whole: { readonly [one in typeof outcome]: Item } = {
+    valid: { kind: 'check', name, state: 'held' },
+    invalid: { kind: 'check', name, state: 'broken' },
+    idle: { kind: 'check', name, state: 'nothing to judge', because, attempts: 0 },
+    unknown: undecided(name, because),
+    crashed: crashed(because),
+  };
+  return [whole[outcome], ...bit.map((family): Item => ({ kind: 'nemesis', name: family, state: 'held' }))];
+}
+
+/** Lists each nemesis of a run under the wanted names for which it was drawn. */
+export const withWantedNames = (items: readonly Item[], wanted: readonly string[]): readonly Item[] =>
+  items.flatMap((item) => {
+    const names = item.kind === 'nemesis' ? wantedNamesOf(item.name, wanted) : [];
+    return names.length === 0 ? item : names.map((name) => ({ ...item, name }));
+  });
+
+/** `partition:ring` is drawn for `partition`, `crash:kill` for `kill`, and `adversary:kill+steps=900` for `adversary:kill`. */
+function wantedNamesOf(name: string, wanted: readonly string[]): readonly string[] {
+  const family = familyOf(name);
+  const { sharpens, lastsWholeRun } = traitsOf(name);
+  const ordinary = lastsWholeRun ? undefined : sharpens?.[name.slice(family.length + 1)];
+  const names = [name, family, ordinary, ordinary && familyOf(ordinary)];
+  const direct = wanted.filter((one) => names.includes(one));
+  return direct.length > 0 ? direct : wanted.filter((one) => familyOf(one) === family);
+}
