@@ -9,7 +9,7 @@ import { stackOf } from './stack.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'harness-stack-'));
+  folder = mkdtempSync(join(tmpdir(), 'harness stack-'));
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 

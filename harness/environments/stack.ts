@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** A place in a stack trace: `(file:///a/b.js:1:2)`, also without parentheses or as a plain path. */
-const PLACE = /((?:file:\/\/)?\/[^\s():]+\.js|[A-Za-z]:\\[^():]+\.js):(\d+):(\d+)/g;
+/** A place in a stack trace: `(file:///a/b.js:1:2)`, also without parentheses or as a plain path, which may have spaces. */
+const PLACE = /((?:file:\/\/)?\/[^\n():]+\.js|[A-Za-z]:\\[^():]+\.js):(\d+):(\d+)/g;
 
 /** Returns the stack of an error, or any other thrown value as text. Places without a source map stay as they are. */
 export function stackOf(thrown: unknown): string {

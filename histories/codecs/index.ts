@@ -3,6 +3,7 @@
  * add a format, write a decoder in this folder, and add it to `decoders` and to `detectFormat`.
  */
 import { excerptOf, UserError } from '../../harness/core/errors.ts';
+import { shellWord } from '../../harness/core/wording.ts';
 import type { Op } from '../op.ts';
 import { suggestModel } from '../shapes.ts';
 import { type Decoded, malformed } from './decoded.ts';
@@ -187,7 +188,7 @@ function refuseOtherFiles(text: string, file: string): void {
   }
   if (/^\s*\{\s*"version"\s*:/.test(start)) {
     throw /"reproduction"\s*:/.test(text)
-      ? new UserError(`${file}: this is a reproduction, not a history; run it with: harness replay ${file}`)
+      ? new UserError(`${file}: this is a reproduction, not a history; run it with: harness replay ${shellWord(file)}`)
       : new UserError(
           `${file}: this is the plan or the result of a run, not a history; use history.jsonl in the same folder`,
         );
