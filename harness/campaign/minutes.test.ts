@@ -1,5 +1,5 @@
 /** How a campaign spends its minutes on runs in real time. The runs are fake, and each takes 5 s more than its plan. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -107,8 +107,18 @@ test.each([
 });
 
 test('episodes that have begun are not aborted, also if they are not the first run', async () => {
-  const file = './examples/jobs/target.ts';
-  await loadTargetFile(file, process.cwd());
+  // A stand-in allows episodes, as a database does, and needs no server on this machine.
+  const shop = `export default {
+    name: 'shop',
+    services: { api: { command: 'node api.mjs', port: 8080 } },
+    outside: { 'mail.example.com': 'mail' },
+    requests: { order: { request: 'POST /orders' } },
+    rules: { 'no order': { when: 'in the end', never: ({ ok }) => ok.order } },
+  };`;
+  const file = join(folder, 'target.mjs');
+  writeFileSync(file, shop);
+  writeFileSync(join(folder, 'api.mjs'), '');
+  await loadTargetFile(file, folder);
   create({ target: ['raft', file], env: ['sim'] });
   const { run } = pool;
   let isAborted: boolean | undefined;

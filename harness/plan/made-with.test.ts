@@ -16,7 +16,7 @@ settings: { kind: [api] }
 local:
   command:
     web: node --env-file={{folder}}/shop.env {{folder}}/{{settings.kind}}.ts --data {{directory}}
-    worker: env python3 {{folder}}/jobs/main.py
+    worker: /usr/bin/env python3 {{folder}}/jobs/main.py
 operations:
   read: { request: "GET /{{key}}" }
   write: { request: "PUT /{{key}}", body: "{{value}}" }`,

@@ -6,8 +6,9 @@ import { once } from 'node:events';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Readable, Writable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { Io, Output } from '../cli/io.ts';
 import { main } from '../cli/main.ts';
@@ -63,11 +64,11 @@ export class Sandbox {
     return this.path(name);
   }
 
-  /** Runs the words after `harness`. A string is split at spaces. */
+  /** Runs the words after `harness`. A string is split by `splitLine`. */
   async run(typed: string | readonly string[], options: SandboxOptions = {}): Promise<CommandResult> {
     const { env = {}, stdin = '', columns, bar, isStoreConfigured = false, isExplained = false } = options;
     const { interrupted = new AbortController().signal } = options;
-    const given = typeof typed === 'string' ? typed.split(' ').filter((word) => word !== '') : typed;
+    const given = typeof typed === 'string' ? splitLine(typed) : typed;
     const words = given[0] === 'test' && !isExplained ? ['test', '--no-shrink', ...given.slice(1)] : given;
     const needsStore = ['test', 'check', 'replay'].includes(words[0] ?? '') && !words.includes('--store');
     const [stdout, stderr] = [new Written(columns), new Written(undefined)];
@@ -90,6 +91,21 @@ export class Sandbox {
     expect(err).toBe('');
     return { code, result: JSON.parse(out) as Result };
   }
+}
+
+/** The paths that the machine chooses, and that tests put into command lines. */
+const MACHINE_PATHS = [
+  resolve(fileURLToPath(import.meta.url), '../../..'),
+  tmpdir(),
+  realpathSync(tmpdir()),
+  process.execPath,
+];
+
+/** Splits a command line at the spaces that the test wrote, and not at those within `paths`. Quotes mean nothing. */
+export function splitLine(line: string, paths: readonly string[] = MACHINE_PATHS): string[] {
+  const longestFirst = paths.toSorted((a, b) => b.length - a.length);
+  const patterns = longestFirst.map((path) => path.replaceAll(/\W/g, '\\$&'));
+  return line.match(new RegExp(`(?:${[...patterns, '[^ ]'].join('|')})+`, 'g')) ?? [];
 }
 
 class Written implements Output {

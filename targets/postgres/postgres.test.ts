@@ -84,7 +84,7 @@ test('the server is the one on the PATH, and its tools are those beside it, also
   symlinkSync(join(root, 'chosen', 'postgres'), join(root, 'links', 'postgres'));
   const choice = SUPERVISOR.slice(0, SUPERVISOR.indexOf('export ')).replace('{{directory}}', root);
   for (const folder of ['chosen', 'links']) {
-    const env = { PATH: `${join(root, folder)}:${process.env.PATH}` };
+    const env = { PATH: `${join(root, folder)}:${process.env.PATH}:/usr/bin:/bin` };
     const found = execFileSync('sh', ['-c', `${choice}command -v postgres; command -v initdb`, 'sh', 'postgres'], {
       env,
     });

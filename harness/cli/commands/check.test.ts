@@ -153,7 +153,7 @@ describe('harness check', () => {
     // The rest is one write, which shows nothing.
     expect(code).toBe(2);
     expect(JSON.parse(out).outcomes).toEqual({ ok: 1, fail: 0, info: 0 });
-    expect(err).toMatch(/^\S+torn-last-line\.jsonl:3: ignored the incomplete last line/);
+    expect(err).toMatch(/^.+torn-last-line\.jsonl:3: ignored the incomplete last line/);
   });
 
   test('checks a stored run with all checkers of its plan', async () => {

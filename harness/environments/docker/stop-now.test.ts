@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { stopNow } from './stop-now.ts';
 
 test.skipIf(process.platform !== 'linux')('stops a process only if it is in the container', async () => {
-  const child = spawn('cat');
+  const child = spawn('/bin/cat');
   try {
     const pid = Number(child.pid);
     stopNow(pid, 'another-container');

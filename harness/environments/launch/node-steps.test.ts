@@ -59,7 +59,7 @@ test.each([
   ['npm start', { start: 'nodemon --cwd api' }, 'whose script start uses nodemon, which has the option --cwd'],
   ['nodemon --config b.env', {}, 'which cannot read b.env as JSON'],
   ['nodemon --config again.json', {}, 'which starts itself'],
-  ['npm start', { ...around, prestart: 'rm -r a' }, 'whose script prestart uses rm, which is no Node.js program'],
+  ['npm start', { ...around, prestart: 'sh a' }, 'whose script prestart uses sh, which is no Node.js program'],
   ['npm start', { start: 'npm start' }, 'whose script start uses the script start, which calls itself'],
   ['npm start -w api', {}, 'which has the option -w (local.workingDirectory can name the package)'],
 ])('%s with %j', (command, scripts, expected) => {

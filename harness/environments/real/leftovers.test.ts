@@ -52,7 +52,7 @@ async function startRun(run: string): Promise<{ owner: ChildProcess; pid: number
 const left = (): readonly string[] => (existsSync(registry) ? readdirSync(registry) : []);
 
 function unrelatedProcess(): number {
-  const child = spawn('sleep', ['600'], { stdio: 'ignore' });
+  const child = spawn('/bin/sleep', ['600'], { stdio: 'ignore' });
   children.push(child);
   return child.pid ?? 0;
 }
@@ -198,7 +198,9 @@ describe('keeps', () => {
 
 test('a zombie does not count as a process', async () => {
   // The shell becomes `sleep`, which does not wait for its child. So the child stays a zombie.
-  const parent = spawn('sh', ['-c', 'sleep 0.1 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const parent = spawn('sh', ['-c', '/bin/sleep 0.1 & echo $!; exec /bin/sleep 600'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   children.push(parent);
   const [pid] = await once(parent.stdout, 'data');
   await vi.waitFor(() => expect(identityOf(Number(pid))).toBeUndefined(), 10_000);
