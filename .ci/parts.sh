@@ -48,10 +48,7 @@ ends_with() {
   ((code == wanted)) || { printf 'expected exit code %d, got %d\n' "$wanted" "$code" && return 1; }
 }
 
-part_readme() {
-  step 'first command of the README' npx --no-install harness test --nemesis partition --store "$work/store"
-  lane=$(size '' quick) step 'npm test' counted npm test --
-}
+part_readme() { lane=$(size '' quick) step 'the commands of the README, as a newcomer' readme_commands; }
 
 part_package() {
   lane=lint step 'lint and types' npm run check
