@@ -191,6 +191,8 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate, sp
   };
 }
 
+export const isOperatorRequest = ({ f }: Pick<FaultOp, 'f'>): boolean => f === 'operator';
+
 /** Takes any decision. */
 export function isChangeOfMembers({ f, value }: FaultOp): boolean {
   const task = String(fieldsIn(value)?.task);

@@ -460,7 +460,10 @@ const statusBy =
     }
     const role = valueIn(check.role) ?? undefined;
     if (role === undefined) return undefined;
-    const term = check.term === undefined ? Number.NaN : Number(valueIn(check.term));
+    const found = check.term === undefined ? undefined : valueIn(check.term);
+    // `Number` would turn null, false and an empty text into the term 0.
+    const isNumeric = typeof found === 'string' ? found.trim() !== '' : ['number', 'bigint'].includes(typeof found);
+    const term = isNumeric ? Number(found) : Number.NaN;
     return {
       role: String(role),
       primary: String(role) === check.primary,

@@ -99,6 +99,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
+  /** @internal Receives each step of a protocol. Only the simulation reports them. */
+  readonly onStep?: ((step: ProtocolStep) => void) | undefined;
   /** Receives the situations that nodes and clients report. Only the simulation reports them. */
   readonly reached?: ((situation: string) => void) | undefined;
   /** Receives the durations that programs report, and those of their syncs under the name `sync`. */
@@ -275,6 +277,8 @@ export interface ClusterReport {
    * of the kernel`. The summary shows them after "Not tried". They do not change the verdict.
    */
   readonly notReached?: readonly string[];
+  /** @internal The promises that the run had no occasion to check, each with a clause. The runner adds this. */
+  readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[];
   /** @internal Where 0.2.0 would have made this run in another way. */
   readonly changedMeanings?: readonly ChangedMeaning[];
   /** @internal What would break a promise that the target has not made, by its kind. The runner adds this. */
@@ -297,6 +301,22 @@ export interface ClusterReport {
   readonly recoveryDoubts?: readonly string[];
   /** Verdicts on what the nodes logged, by the names of their checkers. */
   readonly logs?: { readonly [checker: string]: Verdict };
+}
+
+/** A node of a simulated protocol, after it has started or handled an event. */
+export interface ProtocolStep {
+  readonly node: NodeId;
+  readonly timeNs: number;
+  readonly status: NodeStatus;
+  /** The number of other nodes. */
+  readonly peers: number;
+  /** How often the node has started, and how often a fault has damaged its files. */
+  readonly starts: number;
+  readonly damages: number;
+  /** Whether it has sent a message to another node in this step. For a single node, one to a client counts. */
+  readonly hasSent: boolean;
+  /** Whether all its writes are durable. */
+  readonly isSynced: boolean;
 }
 
 /**

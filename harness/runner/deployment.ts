@@ -14,7 +14,7 @@ import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
 import { refuseImpossible } from './impossible.ts';
@@ -71,14 +71,16 @@ export async function deploy<T>(
   const durations = new DurationRecorder((node, text) => writer.warnOf(node, text));
   const reached = (situation: string) => coverage.reached(situation);
   const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
-  const findings = new PromiseFindings(target.promises);
+  const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker);
   const terms =
     findings.isWatched('risingTerms') || findings.isWatched('oneLeaderPerTerm')
       ? new ReportedTerms(findings)
       : undefined;
   const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
-  const needsStatus = waits.length > 0 || target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
+  const promisesTerms = target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
+  const seesSteps = promisesTerms && plan.env === DEFAULTS.env && program.kind === 'program';
+  const needsStatus = waits.length > 0 || promisesTerms;
   const polled = new Map<NodeId, NodeStatus>();
   let cluster: Cluster | undefined;
   const onStatus = (node: NodeId, status: NodeStatus): void => {
@@ -86,7 +88,7 @@ export async function deploy<T>(
     // The status of a service is repeated until its next poll is answered.
     const isNew = program.kind !== 'service' || polled.get(node) !== status;
     polled.set(node, status);
-    if (cluster !== undefined && isNew) terms?.see(node, status, cluster.clock.now());
+    if (cluster !== undefined && isNew && !seesSteps) terms?.see(node, status, cluster.clock.now());
     if (status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
   };
   const deployment = environment.deploy({
@@ -118,6 +120,7 @@ export async function deploy<T>(
     },
     // Searches do not show the count, and the simulation would ask for the status after each event.
     onStatus: options.isTrial && !needsStatus ? undefined : onStatus,
+    onStep: seesSteps ? (step) => terms?.step(step) : undefined,
     observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
     inTurn: options.inTurn,

@@ -40,8 +40,8 @@ import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { ClusterProgress } from './progress.ts';
 import { probeFormerVictims } from './promises/final-probe.ts';
-import { MajorityService } from './promises/majority.ts';
-import type { PromiseFindings } from './promises/verdict.ts';
+import { MajorityService, obstacleToMajority } from './promises/majority.ts';
+import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
 import { Recovery } from './recovery.ts';
@@ -75,6 +75,7 @@ export class LiveRun {
   readonly #durations: DurationRecorder;
   readonly #logs: NodeLogs;
   readonly #findings: PromiseFindings;
+  readonly #terms: Deployment['terms'];
   readonly #isSilent: RunContext['isSilent'];
   readonly #majority: MajorityService | undefined;
   #phase: RunProgress['phase'] = 'running';
@@ -112,6 +113,7 @@ export class LiveRun {
     this.#durations = durations;
     this.#logs = logs;
     this.#findings = findings;
+    this.#terms = terms;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
     // Episodes end at their first violation by themselves.
@@ -131,11 +133,13 @@ export class LiveRun {
       isReadBack: () => !this.#readBack?.due.length,
       hasLeaders: () => leaders.count !== undefined,
     };
-    const progress = hasScenario ? new ClusterProgress(sources) : undefined;
+    const judgesGaps = judgesWriteGaps(test);
+    const progress = hasScenario || judgesGaps ? new ClusterProgress(sources) : undefined;
     this.#majority =
-      findings.isWatched('majorityServes') && !target.services && (hasScenario || plan.env !== DEFAULTS.env)
+      findings.isWatched('majorityServes') && !target.services && (progress || plan.env !== DEFAULTS.env)
         ? new MajorityService({
             findings,
+            history: judgesGaps ? progress : undefined,
             cluster,
             contacts: contactsOf(test),
             latenessMs: () => nsToMs(this.#latenessNs),
@@ -193,7 +197,7 @@ export class LiveRun {
         : faults,
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
-      progress,
+      progress: hasScenario ? progress : undefined,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
       startNs: clock.now(),
@@ -282,12 +286,18 @@ export class LiveRun {
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
-      const { verdicts, warnings, unchecked } = this.#findings;
+      this.#findings.conclude({
+        ...this.#terms?.obstacles({ needsLeader: this.#script === undefined }),
+        majorityServes: obstacleToMajority(this.#test),
+      });
+      const { verdicts, warnings, untried } = this.#findings;
+      const unchecked = untried.map(({ promise, because }) => `the promise ${promise}, because ${because}`);
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
       const notReached = [...(report.notReached ?? []), ...unchecked];
       return {
         ...report,
         notReached,
+        untriedPromises: untried,
         warnings: { ...report.warnings, ...warnings },
         lostMachines,
         logs,
@@ -491,6 +501,13 @@ export class LiveRun {
       this.#tick();
     });
   }
+}
+
+/** Episodes hold requests, and the reproduction of another failure may drop messages, both with no fault in the history. */
+function judgesWriteGaps(test: Test): boolean {
+  const { plan, target } = test;
+  if (!target.promises?.majorityServes || hasEpisodes(plan) || obstacleToMajority(test) !== undefined) return false;
+  return plan.reproduction === undefined || plan.reproduction.failure.checker === PROMISE_CHECKERS.majorityServes;
 }
 
 function recoveryOf(test: Test, cluster: Cluster): Recovery {

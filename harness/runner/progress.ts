@@ -32,7 +32,7 @@ interface Sources {
 
 export class ClusterProgress implements Progress {
   readonly #sources: Sources;
-  readonly #invokedMs = new Map<number, number>();
+  readonly #open = new Map<number, Pick<Answer, 'invokedMs' | 'isWrite'>>();
   readonly #servers = new Map<number, NodeId>();
   readonly #answers: Answer[] = [];
   readonly #nextVisitMs = new Map<NodeId, number>();
@@ -65,18 +65,26 @@ export class ClusterProgress implements Progress {
   record({ process, type, time, f }: Op): void {
     if (process === 'nemesis') return;
     const [{ test }, endedMs] = [this.#sources, nsToMs(time)];
+    const isWrite = !test.workload.independent?.reads.includes(f);
     if (type === 'invoke') {
-      this.#invokedMs.set(process, endedMs);
+      this.#open.set(process, { invokedMs: endedMs, isWrite });
       return;
     }
-    const [invokedMs = endedMs, isWrite] = [
-      this.#invokedMs.get(process),
-      !test.workload.independent?.reads.includes(f),
-    ];
-    this.#invokedMs.delete(process);
+    const invokedMs = this.#open.get(process)?.invokedMs ?? endedMs;
+    this.#open.delete(process);
     const [node, server] = [this.#sources.contactOf(process), this.#servers.get(process)];
     this.#servers.delete(process);
     this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite });
+  }
+
+  get latestAnswer(): Answer | undefined {
+    return this.#answers.at(-1);
+  }
+
+  get openWrites(): readonly Pick<Answer, 'node' | 'invokedMs'>[] {
+    return [...this.#open]
+      .filter(([, { isWrite }]) => isWrite)
+      .map(([process, { invokedMs }]) => ({ node: this.#sources.contactOf(process), invokedMs }));
   }
 
   termOf(node: NodeId): number | undefined {
@@ -97,7 +105,11 @@ export class ClusterProgress implements Progress {
   /** Whether this node was sent an operation in that time, which did not succeed, or was open for its whole second half. */
   hasFailedBetween(fromMs: number, toMs: number, node: NodeId): boolean {
     const isEarly = (atMs: number): boolean => atMs >= fromMs && atMs <= (fromMs + toMs) / 2;
-    if ([...this.#invokedMs].some(([process, atMs]) => isEarly(atMs) && this.#sources.contactOf(process) === node))
+    if (
+      [...this.#open].some(
+        ([process, { invokedMs }]) => isEarly(invokedMs) && this.#sources.contactOf(process) === node,
+      )
+    )
       return true;
     return this.#since(fromMs).some(
       (answer) =>

@@ -102,7 +102,11 @@ export class SimCluster implements Cluster {
       if (this.#hosts.has(id)) throw new Error(`duplicate node name: ${id}`);
       const peers = this.nodes.filter((other) => other !== id);
       const options = { start, peers, invariants: this.#invariants, states, onStatus, crashes: this.#crashes };
-      const host = new NodeHost(this.#context, id, this.#hosts.size, { ...options, supervisor });
+      const host = new NodeHost(this.#context, id, this.#hosts.size, {
+        ...options,
+        supervisor,
+        onStep: request.onStep,
+      });
       this.#hosts.set(id, host);
       network.attach(host);
     }

@@ -30,6 +30,7 @@ interface NodeHostOptions {
   readonly peers: readonly NodeId[];
   readonly invariants: Invariants | undefined;
   readonly onStatus: DeployRequest['onStatus'];
+  readonly onStep: DeployRequest['onStep'];
   readonly states: StateReporter | undefined;
   readonly crashes: Crash[];
   /** Only for services. */
@@ -46,8 +47,10 @@ export class NodeHost extends Host {
   /** Runs under the same name, see `TwinFaults`. */
   #copy: NodeHost | undefined;
   #incarnations = 0;
-  /** Whether its files were damaged, so that it is right to end. */
-  #isDamaged = false;
+  /** See `ProtocolStep`. */
+  #hasSent = false;
+  /** How often its files were damaged. After that, it is right to end. */
+  #damages = 0;
   /** Whether it has ended for this reason since its last start. */
   hasEndedAfterDamage = false;
   /** Set from a SIGTERM until the process has ended. */
@@ -72,6 +75,7 @@ export class NodeHost extends Host {
     if (this.incarnation !== undefined || this.#options.supervisor?.mayStart(this.id) === false) return false;
     this.context.counts.starts++;
     this.hasEndedAfterDamage = false;
+    this.#hasSent = false;
     this.disk.hadErrors = this.disk.hasErrors;
     const { peers, invariants } = this.#options;
     const label = `node/${this.id}/${++this.#incarnations}`;
@@ -128,7 +132,7 @@ export class NodeHost extends Host {
   corrupt(damage: FileDamage, seed: number, files?: string): string | undefined {
     if (this.kill('kill') === undefined) return undefined;
     const what = this.disk.corrupt(damage, randomOf(seed).fork(this.id), files);
-    this.#isDamaged ||= what !== undefined;
+    if (what !== undefined) this.#damages++;
     if (what !== undefined) this.#options.invariants?.damaged(this.id);
     return what;
   }
@@ -139,7 +143,7 @@ export class NodeHost extends Host {
     const isUp = this.up;
     this.stop();
     this.#loseUnsynced('kill');
-    this.#options = { ...this.#options, invariants: undefined, crashes: [] };
+    this.#options = { ...this.#options, invariants: undefined, onStep: undefined, crashes: [] };
     const context = { ...this.context, random: this.context.random.fork(`copy/${this.id}`) };
     this.#copy = new NodeHost(context, this.id, this.index + COPY_INDEX, { ...this.#options, states: undefined });
     this.#copy.disk.copyFrom(this.disk);
@@ -161,6 +165,12 @@ export class NodeHost extends Host {
   stopWithCopy(): void {
     this.#copy?.stop();
     this.stop();
+  }
+
+  override send(to: NodeId, message: Uint8Array, sendingNs?: number): void {
+    const { onStep, peers } = this.#options;
+    if (onStep !== undefined) this.#hasSent ||= peers.length === 0 || peers.includes(to);
+    super.send(to, message, sendingNs);
   }
 
   override pause(): boolean {
@@ -200,7 +210,25 @@ export class NodeHost extends Host {
     return false;
   }
 
+  /** Not if a fault has halted the process within the step: its code ran on, but its writes and messages were dropped. */
+  #reportStep(): void {
+    const { onStep, peers } = this.#options;
+    if (onStep === undefined || this.incarnation?.node === undefined || this.incarnation.retired) return;
+    onStep({
+      node: this.id,
+      timeNs: this.context.scheduler.now,
+      status: this.incarnation.node.status(),
+      peers: peers.length,
+      starts: this.#incarnations,
+      damages: this.#damages,
+      hasSent: this.#hasSent,
+      isSynced: !this.disk.hasUnsyncedWrites,
+    });
+    this.#hasSent = false;
+  }
+
   #finishStep(event: HostEvent | 'start'): void {
+    this.#reportStep();
     const { steps } = this.context.events;
     if (!steps.isWatched) return;
     const status = this.incarnation?.retired === false ? this.incarnation.node?.status() : undefined;
@@ -244,9 +272,9 @@ export class NodeHost extends Host {
       return;
     }
     if (error instanceof ProcessEnded && this.#endAsExpected(error)) return;
-    this.hasEndedAfterDamage = this.#isDamaged;
+    this.hasEndedAfterDamage = this.#damages > 0;
     const crash = { node: this.id, timeNs: this.context.scheduler.now, error: stackOf(error) };
-    if (!this.#isDamaged) this.#options.crashes.push(crash);
+    if (!this.hasEndedAfterDamage) this.#options.crashes.push(crash);
     this.stop();
     this.#loseUnsynced('kill');
   }

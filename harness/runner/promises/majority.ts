@@ -1,8 +1,8 @@
 /**
- * Judges the waits of scenarios: a connected majority must accept a write within the time for recovery. It blames the system
- * only if the faults stayed the same, left that majority alone, and each of its nodes was asked late in that time.
+ * Judges the waits of scenarios and the gaps of a history: a connected majority must accept a write within the time for
+ * recovery. It blames the system only if the faults left that majority alone, and each of its nodes was asked late enough.
  */
-import { at, invalid } from '../../../checkers/violation.ts';
+import { at, invalid, type Violation } from '../../../checkers/violation.ts';
 import { FaultTimeline, faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { waitOf } from '../../../histories/trials.ts';
@@ -15,8 +15,10 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { duration, joinNames } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
+import type { Test } from '../../plan/test.ts';
 import type { ClusterProgress } from '../progress.ts';
 import type { PromiseFindings } from './verdict.ts';
+import { cleanlyOut, type WriteGap, WriteGaps } from './write-gaps.ts';
 
 /** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
 const MOST_LATENESS_MS = 1_000;
@@ -25,7 +27,9 @@ const SILENCE_MS = 1_000;
 
 interface MajorityOptions {
   readonly findings: PromiseFindings;
-  readonly cluster: Pick<Cluster, 'view'>;
+  readonly cluster: Pick<Cluster, 'view' | 'nodes'>;
+  /** Set if the whole history is judged, and not only the waits. */
+  readonly history: ClusterProgress | undefined;
   readonly contacts: readonly NodeId[];
   latenessMs(): number;
   hadStorm(): boolean;
@@ -45,21 +49,38 @@ export class MajorityService {
   readonly #timeline = new FaultTimeline();
   /** The nodes that a fault has taken out, and that have not been needed since. */
   readonly unproven = new Set<NodeId>();
+  readonly #gaps: WriteGaps | undefined;
   #latestVictims: readonly NodeId[] = [];
   #faultMs = 0;
+  /** Of all phases so far, because the last gap ends when the healing has begun. */
+  #mostLatenessMs = 0;
   #hasServed = false;
   #hasDamage = false;
   #membersChangedMs: number | undefined;
 
   constructor(options: MajorityOptions) {
     this.#options = options;
+    const { history, cluster, findings } = options;
+    this.#gaps =
+      history &&
+      new WriteGaps({
+        nodes: cluster.nodes,
+        timeline: this.#timeline,
+        progress: history,
+        onServed: (out) => {
+          if (out.length > 0 && this.#majorityWithout(out) !== undefined) findings.checked('majorityServes');
+        },
+        onGap: (gap) => this.#judgeGap(gap, history.limitMs),
+      });
   }
 
   /** Call this for each event of the history. `progress` is set in runs with scenarios. */
   record(op: Op, progress: Silence['progress'] | undefined): void {
     this.#hasServed ||= op.type === 'ok';
+    if (op.process === 'nemesis') this.#timeline.record(op);
+    this.#mostLatenessMs = Math.max(this.#mostLatenessMs, this.#options.latenessMs());
+    this.#gaps?.record(op);
     if (op.process !== 'nemesis') return;
-    this.#timeline.record(op);
     const event = faultEventOf(op);
     if (event !== undefined) this.#faultMs = nsToMs(op.time);
     if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
@@ -75,19 +96,10 @@ export class MajorityService {
 
   /** Whether a connected majority has accepted no write lately, or none since the faults last changed. */
   isSilent(progress: Silence['progress']): boolean {
-    const out = this.#cleanlyOut();
+    const out = cleanlyOut(this.#timeline, this.#options.cluster.nodes);
     if (out === undefined || this.#majorityWithout(out) === undefined) return false;
     const writtenMs = progress.writesSince(this.#faultMs, out).at(-1);
     return writtenMs === undefined || progress.nowMs - writtenMs > SILENCE_MS;
-  }
-
-  /** Undefined if a fault also disturbs the other nodes. */
-  #cleanlyOut(): readonly NodeId[] | undefined {
-    const { nodes } = this.#options.cluster.view();
-    const outages = this.#timeline.active.map(({ event: { f, decision = null } }) =>
-      outageOf({ f, value: decision }, nodes),
-    );
-    return outages.every(({ isClean }) => isClean) ? outages.flatMap(({ out }) => out) : undefined;
   }
 
   #majorityWithout(out: readonly NodeId[]): readonly NodeId[] | undefined {
@@ -97,7 +109,10 @@ export class MajorityService {
   }
 
   #judgeWait(progress: Silence['progress'], waitedMs: number): void {
-    const [faults, out] = [this.#timeline.active.map(({ event }) => event), this.#cleanlyOut()];
+    const [faults, out] = [
+      this.#timeline.active.map(({ event }) => event),
+      cleanlyOut(this.#timeline, this.#options.cluster.nodes),
+    ];
     if (out === undefined) return;
     const isProbe = faults.length === 1 && faults[0]?.nemesis === PROBE_FAULT;
     const sinceMs = Math.max(this.#faultMs, progress.nowMs - waitedMs - 1);
@@ -126,40 +141,80 @@ export class MajorityService {
     }
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
-    const silence = `${joinNames(majority)} accepted no write for ${duration(ms)} from ${at(msToNs(sinceMs))} on`;
-    // The next fault of a scenario can begin at the very end of the silence.
-    const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(untilMs - 1)) };
-    const without =
-      out.length === 0
-        ? 'no fault was active'
-        : `they were a connected majority without ${joinNames([...new Set(out)])}`;
-    const violation =
-      probed.length > 0
-        ? invalid(
-            'replica-left-behind',
-            `A former victim does not count again: the fault of ${joinNames(probed)} was healed, but with ${joinNames(out)} paused, ${silence}.`,
-            parts,
-          )
-        : invalid('standstill', `Standstill: ${silence}, although ${without}.`, parts);
-    const doubt = this.#doubtAbout(progress, { sinceMs, untilMs }, asked);
-    if (doubt === undefined) findings.broken('majorityServes', violation);
-    else findings.undecided('majorityServes', violation, `That proves nothing, because ${doubt}.`);
+    const violation = violationOf({ sinceMs, untilMs }, { majority, out, probed });
+    const unasked = asked.find((node) => !progress.hasFailedBetween((sinceMs + untilMs) / 2, untilMs, node));
+    const because =
+      this.#disturbance(this.#options.latenessMs()) ??
+      this.#excuse(sinceMs, progress.limitMs) ??
+      (unasked &&
+        `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`);
+    if (because === undefined) findings.broken('majorityServes', violation);
+    else findings.undecided('majorityServes', violation, { doubt: noProof(because), nothingToJudge: false });
     this.unproven.clear();
   }
 
-  #doubtAbout(progress: Silence['progress'], { sinceMs, untilMs }: Gap, nodes: readonly NodeId[]): string | undefined {
-    const [{ cluster, latenessMs }, changedMs] = [this.#options, this.#membersChangedMs];
-    if (this.#options.hadStorm()) return 'the network has lost a storm of messages';
-    if (this.#hasDamage) return 'a disk was damaged';
-    if (changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < progress.limitMs))
-      return 'a change of members may not have been finished';
-    if (latenessMs() > MOST_LATENESS_MS) return 'this machine was too busy';
-    const unasked = nodes.find((node) => !progress.hasFailedBetween((sinceMs + untilMs) / 2, untilMs, node));
-    return (
-      unasked &&
-      `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`
-    );
+  /** Outside of a wait, no visitor asks idle nodes. All clients may still wait for requests that the fault has lost. */
+  #judgeGap({ out, failedAfterMs, isOver, ...gap }: WriteGap, limitMs: number): void {
+    const [{ findings, cluster, contacts }, majority] = [this.#options, this.#majorityWithout(out)];
+    if (!majority?.some((node) => contacts.includes(node))) return;
+    const overdue = majority.filter((node) => (failedAfterMs.get(node) ?? 0) >= limitMs);
+    // Followers may refuse by design. Unless the leader has failed, any node that was not asked may have served.
+    const leaders = cluster.view().primaries.filter((node) => majority.includes(node));
+    const hasLeaderFailed = leaders.length > 0 && leaders.every((node) => overdue.includes(node));
+    const isUnasked = (node: NodeId): boolean => overdue.length === 0 || (failedAfterMs.get(node) ?? 0) < limitMs / 2;
+    const unasked = hasLeaderFailed ? undefined : majority.find((node) => contacts.includes(node) && isUnasked(node));
+    const disturbance = this.#disturbance(this.#mostLatenessMs);
+    const because =
+      disturbance ??
+      this.#excuse(gap.sinceMs, limitMs) ??
+      (unasked &&
+        `no write to ${unasked} began and failed late enough: raise --rate or --concurrency, or lower --op-timeout`);
+    if (because !== undefined && !isOver) return;
+    const [violation, doubt] = [violationOf(gap, { majority, out, probed: [] }), because && noProof(because)];
+    if (doubt === undefined || overdue.length === 0) findings.broken('majorityServes', violation, doubt);
+    else findings.undecided('majorityServes', violation, { doubt, nothingToJudge: disturbance === undefined });
   }
+
+  /** What has happened to the run outside of its plan. */
+  #disturbance(latenessMs: number): string | undefined {
+    if (this.#options.hadStorm()) return 'the network has lost a storm of messages';
+    return latenessMs > MOST_LATENESS_MS ? 'this machine was too busy' : undefined;
+  }
+
+  /** An earlier fault after which a correct system may stand still. */
+  #excuse(sinceMs: number, limitMs: number): string | undefined {
+    const [{ cluster }, changedMs] = [this.#options, this.#membersChangedMs];
+    if (this.#hasDamage) return 'a disk was damaged';
+    const isChanging =
+      changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < limitMs);
+    return isChanging ? 'a change of members may not have been finished' : undefined;
+  }
+}
+
+/** Why no run of this target in this environment can show that a majority serves, and what to change. */
+export function obstacleToMajority({ plan, target, environment }: Test): string | undefined {
+  if (target.services) return 'the nodes of a target with services form no majority: remove the promise';
+  if ((['network', 'process', 'pause'] as const).some((fault) => environment.offers.has(fault))) return undefined;
+  return `--env ${plan.env} cannot take a node out: use another environment, or remove the promise`;
+}
+
+const noProof = (because: string): string => `That proves nothing, because ${because}.`;
+
+function violationOf(
+  { sinceMs, untilMs }: Gap,
+  { majority, out, probed }: Pick<Silence, 'out' | 'probed'> & { readonly majority: readonly NodeId[] },
+): Violation {
+  const silence = `${joinNames(majority)} accepted no write for ${duration(Math.round(untilMs - sinceMs))} from ${at(msToNs(sinceMs))} on`;
+  // The next fault of a scenario can begin at the very end of the silence.
+  const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(untilMs - 1)) };
+  const without = out.length === 0 ? 'no fault was active' : `they were a connected majority without ${joinNames(out)}`;
+  return probed.length > 0
+    ? invalid(
+        'replica-left-behind',
+        `A former victim does not count again: the fault of ${joinNames(probed)} was healed, but with ${joinNames(out)} paused, ${silence}.`,
+        parts,
+      )
+    : invalid('standstill', `Standstill: ${silence}, although ${without}.`, parts);
 }
 
 type Gap = { readonly sinceMs: number; readonly untilMs: number };

@@ -47,6 +47,6 @@ test('without a promise both are warnings, and false turns them off', () => {
 });
 
 test('a promise without any report is not called valid', () => {
-  const { verdicts, unchecked } = new PromiseFindings(BOTH);
-  expect([verdicts, unchecked.length]).toEqual([{}, 2]);
+  const { verdicts, untried } = new PromiseFindings(BOTH);
+  expect([verdicts, untried.length]).toEqual([{}, 2]);
 });

@@ -1,8 +1,9 @@
 /**
- * Judges the terms that nodes report. A status is weaker evidence than a message: it may show a term before its sync, a
- * default while the node starts, or a role and a term from two moments. So a report counts only when it has lasted.
+ * Judges the terms that nodes report. A polled status may show a default while the node starts, or a role and a term from
+ * two moments, so it counts only when it has lasted (`see`). That of a simulated protocol counts at once (`step`). Both may
+ * show a term before its sync.
  */
-import { at, invalid } from '../../../checkers/violation.ts';
+import { at, invalid, type Violation } from '../../../checkers/violation.ts';
 import { FaultTimeline, faultEventOf, fieldsIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
@@ -10,6 +11,7 @@ import { isChangeOfMembers } from '../../../nemesis/operator.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { msToNs } from '../../core/time.ts';
+import type { ProtocolStep } from '../../environments/environment.ts';
 import type { PromiseFindings } from './verdict.ts';
 
 /** Longer than two polls. */
@@ -17,10 +19,20 @@ const STEADY_NS = msToNs(250);
 /** After this time without a fault, a term is on the disk. */
 const STORED_NS = msToNs(1_000);
 
-interface Report {
+interface Shown {
   readonly term: number;
-  readonly primary: boolean;
   readonly sinceNs: number;
+}
+
+interface Report extends Shown {
+  readonly primary: boolean;
+}
+
+/** What the steps of a node have shown since its term last changed, or its process started. */
+interface Tenure extends Shown {
+  last: ProtocolStep;
+  /** Whether the writes of earlier terms are synced. Until then, the node may send messages that it has held for them. */
+  isPastSynced: boolean;
 }
 
 export class ReportedTerms {
@@ -28,7 +40,7 @@ export class ReportedTerms {
   readonly #timeline = new FaultTimeline();
   readonly #latest = new Map<NodeId, Report>();
   /** The highest term that each node must remember. */
-  readonly #stored = new Map<NodeId, Report>();
+  readonly #stored = new Map<NodeId, Shown>();
   /** The nodes that have reported a lower term than that, and not yet caught up. */
   readonly #fallen = new Map<NodeId, Report>();
   readonly #leaders = new Map<number, { readonly node: NodeId; readonly sinceNs: number }>();
@@ -36,6 +48,10 @@ export class ReportedTerms {
   #faultNs = 0;
   /** A removed member comes back without its data, and a damaged disk may lose a term. That excuses one fall. */
   readonly #emptied = new Set<NodeId>();
+  readonly #tenures = new Map<NodeId, Tenure>();
+  /** Up to this term, such a node may have forgotten its vote, and elect a second leader. */
+  #forgottenTerm = Number.NEGATIVE_INFINITY;
+  readonly #seen = { term: false, leader: false, termOfLeader: false };
 
   constructor(findings: PromiseFindings) {
     this.#findings = findings;
@@ -50,13 +66,48 @@ export class ReportedTerms {
     this.#faultNs = op.time;
     const fault = { f, value: decision ?? null };
     const { nodes } = fieldsIn(decision) ?? {};
+    for (const node of this.#tenures.keys()) if (isChangeOfMembers(fault)) this.#emptied.add(node);
     for (const node of this.#latest.keys()) {
       const isNamed = Array.isArray(nodes) && nodes.includes(node);
       if (isNamed ? classOf(fault) === FAULTY_DISK : isChangeOfMembers(fault)) this.#emptied.add(node);
     }
   }
 
-  see(node: NodeId, { term, primary }: NodeStatus, nowNs: number): void {
+  /** Why the statuses so far cannot show a broken promise, and what to change. A repaired reproduction may elect nobody. */
+  obstacles({ needsLeader }: { readonly needsLeader: boolean }): Parameters<PromiseFindings['conclude']>[0] {
+    const { term, leader, termOfLeader } = this.#seen;
+    if (!term) return { risingTerms: NO_TERM, oneLeaderPerTerm: NO_TERM };
+    if (!leader) return needsLeader ? { oneLeaderPerTerm: NO_LEADER } : {};
+    return termOfLeader ? {} : { oneLeaderPerTerm: NO_TERM_OF_LEADER };
+  }
+
+  /** Takes each step of a simulated protocol. Within one process, any fall counts. After a restart, one below the stored term does. */
+  step(step: ProtocolStep): void {
+    const [{ node, status, timeNs }, term] = [step, this.#termIn(step.status)];
+    if (term === undefined) return;
+    const known = this.#tenures.get(node);
+    const running = known?.last.starts === step.starts ? known : undefined;
+    const tenure =
+      running?.term === term
+        ? running
+        : { term, sinceNs: timeNs, last: step, isPastSynced: running?.last.isSynced ?? true };
+    const floor = running ?? this.#stored.get(node);
+    const hasFallen = floor !== undefined && term < floor.term;
+    if (known !== undefined && (known.last.damages < step.damages || (hasFallen && this.#emptied.delete(node)))) {
+      this.#forgottenTerm = Math.max(this.#forgottenTerm, known.term);
+      this.#stored.delete(node);
+    } else if (hasFallen) this.#findings.broken('risingTerms', fallOf(node, floor, tenure, running ? '' : RESTARTED));
+    this.#findings.checked('risingTerms');
+    if (status.primary) this.#seeLeader(node, { term, sinceNs: timeNs });
+    if (this.#stored.get(node)?.term !== term && (reliesOnTerm(step, tenure) || this.#isCalm(tenure, timeNs)))
+      this.#stored.set(node, tenure);
+    tenure.last = step;
+    tenure.isPastSynced ||= step.isSynced;
+    this.#tenures.set(node, tenure);
+  }
+
+  see(node: NodeId, status: NodeStatus, nowNs: number): void {
+    const [{ primary }, term] = [status, this.#termIn(status)];
     if (term === undefined) return;
     const last = this.#latest.get(node);
     const report = last?.term === term && last.primary === primary ? last : { term, primary, sinceNs: nowNs };
@@ -64,19 +115,35 @@ export class ReportedTerms {
     const leads = primary && nowNs - report.sinceNs >= STEADY_NS;
     if (leads) this.#seeLeader(node, report);
     if (leads && report.sinceNs > (this.#newestLeader?.sinceNs ?? -1)) this.#newestLeader = report;
-    const isCalm = nowNs - Math.max(report.sinceNs, this.#faultNs) >= STORED_NS && this.#timeline.active.length === 0;
     if (term < (this.#stored.get(node)?.term ?? term) && this.#emptied.delete(node)) this.#stored.delete(node);
-    this.#seeTerm(node, report, leads || isCalm);
+    this.#seeTerm(node, report, leads || this.#isCalm(report, nowNs));
   }
 
-  #seeLeader(node: NodeId, { term, sinceNs }: Report): void {
+  /** The status of a target in JavaScript can have anything as its term. */
+  #termIn({ term, primary }: NodeStatus): number | undefined {
+    const isNumber = Number.isFinite(term) || typeof term === 'bigint';
+    this.#seen.term ||= isNumber;
+    this.#seen.leader ||= primary;
+    this.#seen.termOfLeader ||= isNumber && primary;
+    return isNumber ? term : undefined;
+  }
+
+  #isCalm({ sinceNs }: Shown, nowNs: number): boolean {
+    return nowNs - Math.max(sinceNs, this.#faultNs) >= STORED_NS && this.#timeline.active.length === 0;
+  }
+
+  #seeLeader(node: NodeId, { term, sinceNs }: Shown): void {
     const first = this.#leaders.get(term) ?? { node, sinceNs };
     this.#leaders.set(term, first);
     this.#findings.checked('oneLeaderPerTerm');
     if (first.node === node) return;
     const headline = `Two leaders in one term: ${first.node} reported at ${at(first.sinceNs)} that it leads in term ${term}, and ${node} at ${at(sinceNs)}.`;
     const parts = { nodes: [first.node, node], timeNs: sinceNs, facts: { term } };
-    this.#findings.broken('oneLeaderPerTerm', invalid('election-safety', headline, parts));
+    this.#findings.broken(
+      'oneLeaderPerTerm',
+      invalid('election-safety', headline, parts),
+      term <= this.#forgottenTerm ? FORGOTTEN : undefined,
+    );
   }
 
   #seeTerm(node: NodeId, report: Report, isSettled: boolean): void {
@@ -94,11 +161,29 @@ export class ReportedTerms {
     const hasNewLeader = this.#newestLeader?.term === term && this.#newestLeader.sinceNs > fall.sinceNs;
     const isProven = (isSettled && primary) || ((isSettled || hasNewLeader) && term < stored.term && term > 0);
     const then = isProven && primary ? ` Then it led in term ${term}.` : '';
-    const headline = `A term fell: ${node} reported term ${stored.term} at ${at(stored.sinceNs)}, and term ${fall.term} at ${at(fall.sinceNs)}.${then}`;
-    const violation = invalid('term-never-falls', headline, { nodes: [node], timeNs: fall.sinceNs });
-    this.#findings.broken('risingTerms', violation, isProven ? undefined : STARTING);
+    this.#findings.broken('risingTerms', fallOf(node, stored, fall, then), isProven ? undefined : STARTING);
     if (term === stored.term && isSettled) this.#fallen.delete(node);
   }
 }
 
+/**
+ * Whether the node must remember its term from this step on. One sign alone is not enough: a correct node may write its term
+ * in a later step, or send older messages while it syncs. The only member needs no vote, so it may lead before its sync.
+ */
+function reliesOnTerm({ status, peers, hasSent, isSynced }: ProtocolStep, { isPastSynced }: Tenure): boolean {
+  const isElected = status.primary && (status.members?.length ?? peers + 1) > 1;
+  return isElected ? hasSent || isSynced : hasSent && isSynced && isPastSynced;
+}
+
+function fallOf(node: NodeId, from: Shown, to: Shown, then: string): Violation {
+  const headline = `A term fell: ${node} reported term ${from.term} at ${at(from.sinceNs)}, and term ${to.term} at ${at(to.sinceNs)}.${then}`;
+  return invalid('term-never-falls', headline, { nodes: [node], timeNs: to.sinceNs });
+}
+
+const NO_TERM =
+  'no node reported a number as its term: add or correct term in the status of the target, or remove the promise';
+const NO_LEADER = 'no node reported that it leads: correct primary in the status of the target, or raise --time-limit';
+const NO_TERM_OF_LEADER = 'no leader reported a number as its term: correct term in the status of the target';
+const RESTARTED = ' It restarted in between.';
+const FORGOTTEN = 'This is only a warning, because a node may have lost its vote with its data.';
 const STARTING = 'This is only a warning, because the node may have answered before it had read its disk.';

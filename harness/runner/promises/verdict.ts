@@ -11,6 +11,7 @@ import type { Op } from '../../../histories/op.ts';
 import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import type { Promises } from '../../../targets/target.ts';
+import type { ClusterReport } from '../../environments/environment.ts';
 import { DEFAULTS, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { notValid, type Verdicts } from '../result.ts';
@@ -23,6 +24,12 @@ export const PROMISE_CHECKERS = {
 } as const;
 type Checked = keyof typeof PROMISE_CHECKERS;
 
+const NO_OCCASION: { readonly [promise in Checked]: string } = {
+  risingTerms: 'no node reported a term for long enough',
+  oneLeaderPerTerm: 'no leader reported a term for long enough',
+  majorityServes: 'no fault left a connected majority alone for long enough',
+};
+
 /** Sentences, by the kind of their finding. */
 export type Warnings = { readonly [kind: string]: string };
 
@@ -30,10 +37,13 @@ export class PromiseFindings {
   readonly #promises: Promises;
   readonly #checked = new Set<Checked>();
   readonly #violations = new Map<Checked, Violation>();
-  readonly #unknown = new Map<Checked, Verdict>();
+  readonly #unknown = new Map<Checked, Verdict & { readonly valid: 'unknown' }>();
   readonly #warnings = new Map<string, string>();
+  readonly #reproduced: string | undefined;
 
-  constructor(promises: Promises = {}) {
+  /** `reproduced` is the checker whose failure the run repeats, if it follows a reproduction. */
+  constructor(promises: Promises = {}, reproduced?: string) {
+    this.#reproduced = reproduced;
     this.#promises = promises;
   }
 
@@ -58,10 +68,27 @@ export class PromiseFindings {
   }
 
   /** As a doubt, but a promise that was made cannot be called kept. */
-  undecided(promise: Checked, violation: Violation, doubt: string): void {
-    if (this.#promises[promise])
-      this.#unknown.set(promise, { valid: 'unknown', because: `${violation.because} ${doubt}` });
-    else this.broken(promise, violation, doubt);
+  undecided(
+    promise: Checked,
+    violation: Violation,
+    { doubt, nothingToJudge }: { readonly doubt: string; readonly nothingToJudge: boolean },
+  ): void {
+    if (!this.#promises[promise]) this.broken(promise, violation, doubt);
+    else if (this.#unknown.get(promise)?.nothingToJudge !== false)
+      this.#unknown.set(promise, { valid: 'unknown', because: `${violation.because} ${doubt}`, nothingToJudge });
+  }
+
+  /**
+   * Call this at the end of the run, with what has kept it from checking each promise. A reproduction only has to check the
+   * promise that it broke.
+   */
+  conclude(obstacles: { readonly [promise in Checked]?: string | undefined }): void {
+    for (const promise of this.#made) {
+      const isAsked = this.#reproduced === undefined || this.#reproduced === PROMISE_CHECKERS[promise];
+      if (obstacles[promise] === undefined || this.#isJudged(promise) || !isAsked) continue;
+      const because = `The promise ${promise} could not be checked, because ${obstacles[promise]}.`;
+      this.#unknown.set(promise, { valid: 'unknown', because, nothingToJudge: true });
+    }
   }
 
   get verdicts(): Verdicts {
@@ -78,14 +105,10 @@ export class PromiseFindings {
     return Object.fromEntries(this.#warnings);
   }
 
-  /** Clauses for "Not tried". */
-  get unchecked(): readonly string[] {
+  get untried(): NonNullable<ClusterReport['untriedPromises']> {
     return this.#made
       .filter((promise) => !this.#isJudged(promise))
-      .map(
-        (promise) =>
-          `the promise ${promise}, because ${promise === 'majorityServes' ? 'no trial or probe got that far' : 'no leader reported a term for long enough (check primary and term in status)'}`,
-      );
+      .map((promise) => ({ promise, because: NO_OCCASION[promise] }));
   }
 
   get #made(): readonly Checked[] {
