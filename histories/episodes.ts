@@ -78,6 +78,8 @@ export type ComparedEpisodes = {
   readonly episodes: number;
   /** Why the comparison has decided nothing, as a clause. */
   readonly doubt?: string;
+  /** With `doubt`: no episode was played, or no request succeeded in any. */
+  readonly nothingToJudge?: boolean;
   /** The tables and patterns of keys whose changes were compared. */
   readonly compared: readonly string[];
   /** Those whose changes differ between two runs of one serial order. */
@@ -92,14 +94,29 @@ export type ComparedEpisodes = {
   readonly unknownTables?: readonly string[];
   /** Each distinct one, those that damage data first. */
   readonly races: readonly SerialRace[];
-  /** The races of the kinds `intermediate` and `record`, which are never violations. */
+  /** The races that version 0.4.0 took for harmless. Later runs have them in `races`. */
   readonly warnings?: readonly SerialRace[];
+  /** What would allow all differences of this run. */
+  readonly offered?: {
+    readonly entries: readonly OfferedEntry[];
+    /** The target's own `ignore` with these entries. */
+    readonly ignore: { readonly [list in IgnoreEntry['list']]?: readonly string[] | undefined };
+  };
 };
+
+/** A name in one of the lists under a target's `ignore`. */
+export type IgnoreEntry = {
+  readonly list: 'tables' | 'fields' | 'keys' | 'calls' | 'statuses' | 'pending' | 'extraRows' | 'missing';
+  readonly name: string;
+};
+
+/** An entry of `ignore`, with a difference that it would allow, and the group of requests that has shown it. */
+export type OfferedEntry = IgnoreEntry & { readonly group: string; readonly difference: SerialDifference };
 
 /**
  * `data`: rows, keys or calls differ. `error`: only the race gives this error or deadlock. `answer`: only an answer differs.
- * `intermediate`: an answer shows a state that a request also passes through alone. `record`: only a record of how the
- * requests went differs, such as the row of a refusal, or a cache.
+ * `intermediate`: an answer shows a state that a request also passes through alone. `record`, only in runs of 0.4.0: a
+ * difference that looked like the trace of a refusal, a retry or a cache.
  */
 export type RaceKind = 'data' | 'error' | 'answer' | 'intermediate' | 'record';
 
@@ -123,6 +140,8 @@ export type SerialRace = {
   readonly key?: string;
   /** The episode of `requests`. */
   readonly episode?: RecordedEpisode;
+  /** Together, these entries of `ignore` allow its differences. Missing in runs of 0.4.0, too. */
+  readonly allowedBy?: readonly IgnoreEntry[];
   /** What the databases have refused in this episode, in their own words. */
   readonly errors?: readonly string[];
 };

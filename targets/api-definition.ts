@@ -29,6 +29,14 @@ export interface Ignored {
   readonly keys?: readonly string[] | undefined;
   /** Calls to stand-ins, by their names under `outside`: `track`, or `mail`. */
   readonly calls?: readonly string[] | undefined;
+  /** Statuses that a request may get in a race although no serial order gives them: `close.204`, or `pay.none` for no answer. */
+  readonly statuses?: readonly string[] | undefined;
+  /** Fields of answers that may show unfinished work of another request: `view.body.state`, or `view.*`. */
+  readonly pending?: readonly string[] | undefined;
+  /** Rows that a race may add to those of a serial order, by one of their values: `payments.state=declined`. */
+  readonly extraRows?: readonly string[] | undefined;
+  /** Keys and tables whose entries may be missing after a race, but not wrong: `cache:*`. */
+  readonly missing?: readonly string[] | undefined;
 }
 
 export type ApiRequests = { readonly [name: string]: ApiRequest };

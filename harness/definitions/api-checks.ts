@@ -179,18 +179,34 @@ function* serviceProblems({ name, definition: { service } }: RequestShape, defin
   yield { path: ['requests', name, ...(service === undefined ? [] : ['service'])], text };
 }
 
+const IGNORE_FORMS = [
+  { list: 'statuses', form: /^(.+)\.(?:\d{3}|\d*\*|none)$/, example: 'close.204' },
+  { list: 'pending', form: /^(.+?)\.(?:body(?:$|[.*])|\*)/, example: 'view.body.state' },
+  { list: 'extraRows', form: /^.+\..+=/, example: 'payments.state=declined' },
+] as const;
+
 function* ignoreProblems(definition: AnyDefinition): Generator<Problem> {
   const { ignore = {}, requests = {} } = definition;
   for (const [field, kind] of [
     ['tables', 'sql'],
+    ['extraRows', 'sql'],
     ['keys', 'redis'],
   ] as const) {
     if (ignore[field] === undefined || databasesOf(definition).some((one) => one.kind === kind)) continue;
     yield { path: ['ignore', field], text: `the target has no ${kind === 'sql' ? 'PostgreSQL' : 'Redis'}: remove it` };
   }
+  const names = Object.keys(requests);
+  for (const { list, form, example } of IGNORE_FORMS) {
+    for (const entry of ignore[list] ?? []) {
+      const [match, request = '*'] = form.exec(entry) ?? [];
+      if (match === undefined)
+        yield { path: ['ignore', list], text: `expected a name such as ${example}, got ${entry}` };
+      else if (!request.includes('*') && !names.includes(request))
+        yield { path: ['ignore', list], text: `unknown request ${request}${didYouMean(request, names)}` };
+    }
+  }
   for (const field of ignore.fields ?? []) {
     const [, request] = /^([\w-]+)\.body\./.exec(field) ?? [];
-    const names = Object.keys(requests);
     // A table may have a column `body` with JSON, so only a near miss is a mistake.
     if (request === undefined || names.includes(request) || didYouMean(request, names) === '') continue;
     yield { path: ['ignore', 'fields'], text: `unknown request ${request}${didYouMean(request, names)}` };

@@ -136,6 +136,18 @@ export const apiFields = (http: z.ZodRawShape) => ({
     ),
     keys: namesOf('["views:*"]').describe('Keys of Redis'),
     calls: namesOf('[track, mail]').describe('Calls to stand-ins, by their names under `outside`'),
+    statuses: namesOf('[close.204, pay.503]').describe(
+      'Statuses that a request may get in a race although no serial order gives them: `close.204`, or `pay.none` for no answer',
+    ),
+    pending: namesOf('[view.body.state]').describe(
+      'Fields of answers that may show unfinished work of another request: `view.body.state`, or `view.*`',
+    ),
+    extraRows: namesOf('[payments.state=declined]').describe(
+      'Rows that a race may add to those of a serial order, by one of their values: `payments.state=declined`',
+    ),
+    missing: namesOf('["cache:*"]').describe(
+      'Keys and tables whose entries may be missing after a race, but not wrong: `cache:*`',
+    ),
   })
     .optional()
     .describe('What may differ between a race and the same requests one after the other; * stands for any text'),

@@ -40,6 +40,9 @@ describe('target files', () => {
     [/ {2}db: postgres\n|rules:.*/gs, '', ':4: requests: without a rule, no answer can be wrong'],
     ['rules:', 'ignore: { tables: log }\nrules:', ':14: ignore.tables: expected a list of names such as'],
     ['rules:', 'ignore: { table: [log] }\nrules:', 'did you mean tables?'],
+    ['rules:', 'ignore: { statuses: [pay] }\nrules:', 'ignore.statuses: expected a name such as close.204, got pay'],
+    ['rules:', 'ignore: { pending: [pai.body.id] }\nrules:', 'ignore.pending: unknown request pai (did you mean pay?)'],
+    ['rules:', 'ignore: { extraRows: [log] }\nrules:', 'ignore.extraRows: expected a name such as'],
     ['rules:', 'ignore: { keys: [a] }\nrules:', ':14: ignore.keys: the target has no Redis'],
     [
       'rules:',

@@ -13,11 +13,20 @@ export const episodesChecker: AnyChecker = {
   async check(history) {
     const tried = triedIn(history);
     if (tried === undefined)
-      return { valid: 'unknown', because: 'The run ended before its episodes did: run it again.' };
+      return {
+        valid: 'unknown',
+        because: 'The run ended before its episodes did: run it again.',
+        nothingToJudge: false,
+      };
     const evidence = { tried };
     if (tried.groups.some((group) => group.tried > 0)) return { valid: true, evidence };
     const why = tried.obstacles[0] ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
-    return { valid: 'unknown', because: `No order of statements was tried, because ${why}.`, evidence };
+    return {
+      valid: 'unknown',
+      because: `No order of statements was tried, because ${why}.`,
+      nothingToJudge: true,
+      evidence,
+    };
   },
 };
 

@@ -15,6 +15,8 @@ import { otherOptions } from '../core/options.ts';
 import { count, counter, duration, milliseconds, number, printable, shellWord, speed } from '../core/wording.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { NetCounts } from '../environments/maelstrom/net.ts';
+import { ignoreLines } from '../episodes/serial/ignore.ts';
+import { differenceText } from '../episodes/serial/verdict.ts';
 import { episodeLines, isComplete } from '../episodes/verdict.ts';
 import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -74,6 +76,7 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
       ...rowLines(serverRows(result.madeWith?.servers), canvas),
     ),
     reproductionLines(result, canvas),
+    offerLines(result, canvas),
     lines(
       result.virtualMs === 0 ? undefined : labelled('Speed', speedOf(result), canvas),
       episodeRunLines(result, canvas),
@@ -145,6 +148,22 @@ function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas
     labelled('Short runs', interrupted ? `${text}; interrupted` : text, canvas),
     doubt && labelled('  Unknown', doubt.because.split('\n', 1).join(), canvas),
     doubt && labelledCommand('  Replay', doubt.replay, canvas),
+  );
+}
+
+/** The lines to paste are neither indented nor wrapped, because YAML would read them otherwise. */
+function offerLines({ tested, plan }: TestResult, canvas: Canvas): string | undefined {
+  const { offered, decides } = tested?.episodes?.serial ?? {};
+  if (offered === undefined || !decides) return undefined;
+  const advice =
+    'these lines allow them all: paste them into the target, in place of any ignore, and delete each entry that hides a bug';
+  return lines(
+    ...offered.entries.map(({ name, group, difference }, at) =>
+      labelled(at === 0 ? 'Differences' : '', printable(`${name} in ${group} (${differenceText(difference)})`), canvas),
+    ),
+    labelled('If harmless', advice, canvas),
+    '',
+    ...ignoreLines(offered.ignore, plan.targetFile?.path ?? '').map(printable),
   );
 }
 

@@ -17,8 +17,6 @@ export interface Change {
   readonly expires?: boolean;
   /** The key is gone before the end of its lifetime. */
   readonly isDeleted?: boolean;
-  /** HTTP defines the method of the call to have no effect. */
-  readonly isSafe?: boolean;
 }
 
 /** Its message is a clause. */

@@ -10,16 +10,8 @@ import type { Raced } from '../race.ts';
 import type { Stage } from '../stage.ts';
 import { Unreadable } from './changes.ts';
 import type { Fact } from './facts.ts';
-import {
-  type Difference,
-  isViolation,
-  kindOf,
-  type Nearest,
-  type Order,
-  ordersFor,
-  SerialModel,
-  statusesOf,
-} from './model.ts';
+import { isSameEntry, withEntries } from './ignore.ts';
+import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
 import { type Answer, type Outcome, unknownTables } from './outcome.ts';
 import { type Delays, type Host, Incomparable, type Observed, Player, type Prepared } from './player.ts';
 import { RaceList } from './race-list.ts';
@@ -52,8 +44,8 @@ export class Comparison {
   /** The tables, keys and columns that have changed without a request. */
   readonly #background = new Set<string>();
   #compared = 0;
-  /** The group whose difference was being repeated when the run ended. */
-  #undecided: Group | undefined;
+  /** Why a difference could not be repeated to the end, as a clause. */
+  #undecided: string | undefined;
 
   constructor(stage: Stage, check: SerialCheck, host: Host) {
     this.#stage = stage;
@@ -118,7 +110,7 @@ export class Comparison {
   /** Records the result in the history. */
   finish(): ComparedEpisodes {
     const { changes } = this.#player;
-    const { violations: races, warnings } = this.#races;
+    const { races, offers } = this.#races;
     const [changed, compared] = [new Set<string>(), new Set<string>()];
     for (const { model, facts } of this.#known.values()) {
       for (const [id, fact] of facts) (model.compares(id, fact) ? compared : changed).add(fact.of);
@@ -136,11 +128,12 @@ export class Comparison {
       leftOut: this.#leftOut(),
       ...(unknown.length > 0 && { unknownTables: unknown }),
       races,
-      ...(warnings.length > 0 && { warnings }),
-      ...(this.#compared === 0 && { doubt }),
-      ...(this.#undecided && {
-        doubt: `the run ended while it repeated a suspicious episode of ${this.#undecided.name}: run it again`,
+      ...(offers.length > 0 && { offered: { entries: offers, ignore: withEntries(this.#check.ignore, offers) } }),
+      ...(this.#compared === 0 && {
+        doubt,
+        nothingToJudge: [...this.#known.values()].every((one) => one.doubt === undefined),
       }),
+      ...(this.#undecided !== undefined && { doubt: this.#undecided }),
     };
     const [{ referee }, worst] = [this.#host, races[0]?.episode];
     if (this.#check.decides && worst !== undefined && !referee.hasFound) referee.blame([worst]);
@@ -167,10 +160,9 @@ export class Comparison {
       'has a lifetime',
     );
     note(this.#player.changes.tooLarge, 'too large');
-    note(
-      Object.values(this.#check.ignore).flatMap((names) => names ?? []),
-      'ignored',
-    );
+    const { tables = [], fields = [], keys = [], calls = [], ...narrow } = this.#check.ignore;
+    note([...tables, ...fields, ...keys, ...calls], 'ignored');
+    for (const [list, names = []] of Object.entries(narrow)) note(names, `only as in ignore.${list}`);
     return [...reasons].map(([place, why]) => ({ place, why }));
   }
 
@@ -186,7 +178,7 @@ export class Comparison {
 
   #knownOf(group: Group): Known {
     const known = this.#known.get(group) ?? {
-      model: new SerialModel(this.#background),
+      model: new SerialModel(this.#background, this.#check.ignore),
       facts: new Map(),
       fields: new Map(),
       hasResult: false,
@@ -201,8 +193,7 @@ export class Comparison {
     known.model.addIntermediate(outcome);
     await this.#runOrdersFor(observed);
     if (this.#isNew(observed)) await this.#probeStates(observed);
-    if (this.#isNew(observed) && this.#violates(observed)) await this.#confirm(observed);
-    if (this.#isNew(observed) && !this.#violates(observed)) await this.#warn(observed);
+    if (this.#isNew(observed)) await this.#confirm(observed);
     const hasSuccess = [...outcome.answers.values()].some((answer) => answer.outcome === 'ok');
     if (!hasSuccess && !this.#violates(observed)) return;
     known.hasResult = true;
@@ -221,21 +212,20 @@ export class Comparison {
   }
 
   #violates(observed: Observed): boolean {
-    return this.#nearestTo(observed).differences.some(isViolation);
+    return this.#nearestTo(observed).differences.length > 0;
   }
 
-  #isNew(observed: Observed): boolean {
-    const { differences } = this.#nearestTo(observed);
-    return differences.length > 0 && !this.#races.has(observed, differences);
+  /** Beside rules, a known race is not repeated just to complete the lines of `ignore`. */
+  #isNew(observed: Observed, differences = this.#nearestTo(observed).differences): boolean {
+    if (differences.length === 0) return false;
+    return !this.#races.has(observed, differences) || (this.#check.decides && !this.#races.hasOffersFor(differences));
   }
 
   /** Runs serial orders until one gives this outcome, or each has run twice. */
   async #runOrdersFor({ group, outcome }: Observed): Promise<void> {
     const { model } = this.#knownOf(group);
     const fits = (): boolean => model.nearest(outcome)?.differences.length === 0;
-    // A request that was refused shows only without its rival what its success writes.
-    const losers = [...outcome.answers].flatMap(([request, answer]) => (answer.outcome === 'ok' ? [] : [[request]]));
-    for (const order of [...ordersFor(outcome), ...losers]) {
+    for (const order of ordersFor(outcome)) {
       while (model.runsOf(order) < RUNS && !fits()) await this.#runSerially(group, order);
     }
   }
@@ -244,7 +234,7 @@ export class Comparison {
     this.#knownOf(group).model.add(order, await this.#player.serially(group, order, delays));
   }
 
-  /** If only an answer is new, its request runs in one piece at each state that its rivals have passed through meanwhile. */
+  /** If the body of an answer is new, its request runs in one piece at each state that its rivals have passed through meanwhile. */
   async #probeStates(observed: Observed): Promise<void> {
     const { group, episode, outcome } = observed;
     const { model } = this.#knownOf(group);
@@ -252,35 +242,22 @@ export class Comparison {
       const own = episode.order.filter((step) => step.request === request);
       const rivals = episode.order.filter((step) => step.request !== request);
       for (const cut of outcome.interleaving.cutsDuring(request)) {
-        if (kindOf(this.#nearestTo(observed).differences) !== 'answer' || !model.isNovel(answer)) break;
+        const isOpen = (one: Difference): boolean => one.kind === 'answer' && one.id !== undefined;
+        if (!this.#nearestTo(observed).differences.some(isOpen) || !model.isNovel(answer)) break;
         model.addIntermediate((await this.#player.follow(group, rivals.toSpliced(cut, 0, ...own))).outcome);
       }
     }
   }
 
-  /** A warning decides nothing, so one repetition is enough. */
-  async #warn({ group, episode }: Observed): Promise<void> {
-    const again = await this.#player.follow(group, episode.order);
-    await this.#runOrdersFor(again);
-    if (!this.#isNew(again)) return;
-    if (this.#violates(again)) await this.#confirm(again);
-    else this.#races.add(again, this.#nearestTo(again), 2);
-  }
-
   /**
-   * The race must differ each time, at the same places, with the same values. Each serial order runs once after the race
+   * The race must differ each time, at the same places. Each serial order runs once after the race
    * and once after itself, because shared rows carry over. Slow runs show what depends on a worker or on the clock.
    */
   async #confirm(first: Observed): Promise<void> {
     const { group } = first;
     const { model } = this.#knownOf(group);
     const repeats: Observed[] = [];
-    const lasting = (): readonly Difference[] => {
-      const [last = [], ...others] = repeats.toReversed().map((one) => this.#nearestTo(one).differences);
-      const isSame = (a: Difference, b: Difference): boolean =>
-        a.place === b.place && a.raced === b.raced && a.kind === b.kind;
-      return last.filter((one) => others.every((list) => list.some((other) => isSame(one, other))));
-    };
+    const lasting = () => commonTo(repeats.map((one) => this.#nearestTo(one).differences));
     const repeat = async (pauseMs = 0): Promise<void> => {
       const again = await this.#repeat(first, pauseMs);
       if (isLike(again, first) && !this.#violates(again)) {
@@ -305,14 +282,17 @@ export class Comparison {
     const { spent } = this.#player;
     for (const step of steps) {
       await step().catch((error: unknown) => {
-        if (this.#stage.isOver()) this.#undecided = group;
+        const episode = `a suspicious episode of ${group.name}`;
+        if (this.#stage.isOver()) this.#undecided = `the run ended while it repeated ${episode}: run it again`;
+        else if (error instanceof Error) this.#undecided = `it could not repeat ${episode}: ${error.message}`;
         throw error;
       });
-      if (!this.#violates(first) || !this.#isNew(first)) return;
-      if (!lasting().some(isViolation)) throw new Incomparable('one differed from the serial orders, but not again');
+      if (!this.#isNew(first)) return;
+      if (lasting().length === 0) throw new Incomparable('one differed from the serial orders, but not again');
+      if (!this.#isNew(repeats.at(-1) ?? first, lasting())) return;
     }
     const last = repeats.at(-1) ?? first;
-    if (!this.#races.has(last, lasting())) this.#player.spent = spent;
+    this.#player.spent = spent;
     this.#races.add(last, { order: this.#nearestTo(last).order, differences: lasting() }, repeats.length + 1);
   }
 
@@ -330,6 +310,19 @@ export class Comparison {
   async #watchBackground(pauseMs: number): Promise<void> {
     for (const { path } of (await this.#player.idle(pauseMs)).facts.values()) this.#background.add(path);
   }
+}
+
+/** The differences of the last repetition that all have. Their values may vary, as an id does that only the race writes. */
+function commonTo(repetitions: readonly (readonly Difference[])[]): readonly Difference[] {
+  return (repetitions.at(-1) ?? []).flatMap((one) => {
+    const isSame = ({ place, kind, raced }: Difference): boolean =>
+      place === one.place && kind === one.kind && (one.id !== undefined || raced === one.raced);
+    const entries = repetitions.map((all) => all.filter(isSame).flatMap(({ allowedBy }) => allowedBy));
+    if (entries.some(({ length }) => length === 0)) return [];
+    const common = one.allowedBy.filter((entry) => entries.every((all) => all.some((own) => isSameEntry(own, entry))));
+    // None is common if the requests take turns in showing it, as the victims of a deadlock do.
+    return [common.length === 0 ? one : { ...one, allowedBy: common }];
+  });
 }
 
 const isLike = (a: Observed, b: Observed): boolean =>

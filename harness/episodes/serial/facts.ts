@@ -1,10 +1,12 @@
 /** Turns the changes of one table, one pattern of keys or one kind of call into facts that two episodes can have in common. */
+import type { IgnoreEntry } from '../../../histories/episodes.ts';
 import type { Change } from './changes.ts';
 import { add, EXACT, type Leaves, NUMBER, type Reader, secondsOf, textOf } from './values.ts';
 
 /** A place, such as a column, with the sorted values that it has in all rows. */
 export interface Fact {
   readonly text: string;
+  readonly values: readonly string[];
   /** The table, the pattern of the key, or the name of the call. */
   readonly of: string;
   /** With the column or the field, if it is about one. */
@@ -13,8 +15,8 @@ export interface Fact {
   readonly about: 'added' | 'removed' | 'new' | 'duplicate' | 'changed' | 'delta';
   /** It is in a key with a lifetime. */
   readonly expires: boolean;
-  /** It is a call that HTTP defines to have no effect. */
-  readonly isSafe: boolean;
+  /** It leaves out all of its table, its keys or its calls. */
+  readonly whole: IgnoreEntry;
   /** If that fact differs, this one does as well, and tells nothing new. */
   readonly followsFrom?: string | undefined;
 }
@@ -25,7 +27,8 @@ const THINGS = { table: 'rows', key: 'keys', call: 'calls' };
 
 /** A number in a changed row gives two facts: its new value, and its change. For a shared counter, only the change repeats. */
 export function factsOf(name: string, changes: readonly Change[], reader: Reader): readonly [string, Fact][] {
-  const things = THINGS[changes[0]?.kind ?? 'table'];
+  const { kind = 'table', name: ownName = name } = changes[0] ?? {};
+  const things = THINGS[kind];
   const newOnes = `new ${things} of ${name}`;
   const [added, changed, deltas]: [Leaves, Leaves, Leaves] = [new Map(), new Map(), new Map()];
   const counts = { added: 0, removed: 0 };
@@ -47,11 +50,11 @@ export function factsOf(name: string, changes: readonly Change[], reader: Reader
   const common = {
     of: name,
     expires: changes.some((change) => change.expires),
-    isSafe: changes.every((change) => change.isSafe),
+    whole: { list: `${kind}s` as const, name: kind === 'key' ? name : ownName },
   };
   const facts: [string, Fact][] = [];
   const note = (place: string, values: readonly string[], own: Pick<Fact, 'about' | 'path' | 'followsFrom'>): void => {
-    facts.push([place, { text: textOf(values) || 'removed', ...common, ...own }]);
+    facts.push([place, { text: textOf(values) || 'removed', values, ...common, ...own }]);
   };
   if (counts.added > 0) note(newOnes, [`${counts.added}`], { about: 'added', path: name });
   if (counts.removed > 0) note(`removed ${things} of ${name}`, [`${counts.removed}`], { about: 'removed', path: name });
@@ -80,9 +83,9 @@ function deltaOf(path: string, was: readonly string[], is: readonly string[]): s
   return signed(Number((sum(is.map(Number)) - sum(was.map(Number))).toFixed(6)));
 }
 
-export const sum = (values: readonly number[]): number => values.reduce((total, one) => total + one, 0);
+const sum = (values: readonly number[]): number => values.reduce((total, one) => total + one, 0);
 
-function without(values: readonly string[], others: readonly string[]): readonly string[] {
+export function without(values: readonly string[], others: readonly string[]): readonly string[] {
   const left = new Map<string, number>();
   for (const one of others) left.set(one, (left.get(one) ?? 0) + 1);
   return values.filter((one) => {

@@ -3,9 +3,10 @@ import { expect, test } from 'vitest';
 import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
 import type { Json, JsonObject } from '../../core/json.ts';
 import { shapesOf } from '../../workloads/api/shapes.ts';
+import type { RacedStep } from '../race.ts';
 import type { Change } from './changes.ts';
-import type { TracedStep } from './interleaving.ts';
-import { isViolation, ordersFor, SerialModel } from './model.ts';
+import { entriesFor, withEntries } from './ignore.ts';
+import { type Difference, ordersFor, SerialModel } from './model.ts';
 import { Outcomes, unknownTables } from './outcome.ts';
 
 const SHAPES = shapesOf({ write: { request: 'POST /{{unique}}', unknown: 503 }, read: { request: 'GET /{{unique}}' } });
@@ -14,24 +15,15 @@ type Said = readonly [status: number, body?: JsonObject];
 /** `n` is another number in each episode, and `inputs` are the unique numbers of the requests in their order. */
 type Script = (n: number, inputs: readonly number[]) => { answers?: readonly Said[]; changes?: readonly Change[] };
 
-/** In `0 read a, 1 miss b`, request 0 reads a, and then request 1 tries to change b in vain. */
-const stepsOf = (text: string): readonly TracedStep[] =>
-  [...text.matchAll(/(\d) ((\w+) ([^,]+))/g)].map(([, request, label = '', verb, place = '']) => ({
-    request: Number(request),
-    label,
-    isEmpty: verb === 'miss',
-    access:
-      verb === 'run'
-        ? 'all'
-        : { reads: new Set(verb === 'add' ? [] : place.split('+')), writes: new Set(verb === 'read' ? [] : [place]) },
-  }));
+/** Such as `0 1 0`: the requests whose statements pass. */
+const stepsOf = (text: string): readonly RacedStep[] =>
+  text.split(' ').map((one) => ({ request: Number(one), access: 'all' }));
 
-/** The places at which the race has a violation. `serial` also gets how many requests run. */
-function differences(
+function compare(
   serial: Script,
   raced: Script,
-  { ignore = {} as Ignored, name = 'write', steps = '' } = {},
-): readonly string[] {
+  { ignore = {} as Ignored, name = 'write', steps = '0 1 0 1' } = {},
+): readonly Difference[] {
   const outcomes = new Outcomes(SHAPES, ignore, new Set());
   let n = 0;
   const play = (script: Script, order: readonly number[]) => {
@@ -48,15 +40,15 @@ function differences(
     });
     return outcomes.of({ all, sent: new Map(sent), changes, steps: stepsOf(steps) });
   };
-  const [model, outcome] = [new SerialModel(new Set()), play(raced, [0, 1])];
+  const [model, outcome] = [new SerialModel(new Set(), ignore), play(raced, [0, 1])];
   for (const order of [...ordersFor(outcome), ...ordersFor(outcome)]) model.add(order, play(serial, order));
-  return (
-    model
-      .nearest(outcome)
-      ?.differences.filter(isViolation)
-      .map(({ place }) => place) ?? ['no order']
-  );
+  model.addIntermediate(outcome);
+  return model.nearest(outcome)?.differences ?? expect.unreachable('no order');
 }
+
+/** The places at which the race has a violation. `serial` also gets how many requests run. */
+const differences = (...all: Parameters<typeof compare>): readonly string[] =>
+  compare(...all).map(({ place }) => place);
 
 const row = (name: string, before: Json | undefined, after?: Json): Change => ({ kind: 'table', name, before, after });
 const key = (name: string, before: Json | undefined, after?: Json): Change => ({ kind: 'key', name, before, after });
@@ -132,96 +124,52 @@ test('a listed 5xx may have happened, a refusal may not, and another 5xx is an e
   expect(differences(serial, raced(409))).not.toEqual([]);
 });
 
-test('a rate limit may count a refused request', () => {
-  const counted = (n: number, by: number) => [key('rate:all', `${n}`, `${n + by}`)];
-  const serial = changing((n, { length }) => [...rows('orders', n, length), ...counted(n, length)]);
-  const raced: Script = (n) => ({ answers: [[200], [409]], changes: [...rows('orders', n, 1), ...counted(n, 2)] });
-  const won = '0 change rate:all, 0 change orders, 1 miss orders';
-  expect(differences(serial, raced, { steps: `1 change rate:all, 1 read orders, ${won}` })).toEqual([]);
-  // After a stale read, the same write is work that the refusal has not undone.
-  expect(differences(serial, raced, { steps: `1 read orders, 1 change rate:all, ${won}` })).not.toEqual([]);
+const states = (...all: readonly string[]) =>
+  changing((n) => all.map((state, at) => row('payments', undefined, { id: n + at, amount: 60, state })));
+const cached = (price: string) => changing((n) => [{ ...key(`item:${n}`, undefined, price), expires: true }]);
+const gone = (isDeleted: boolean) => changing((n) => [{ ...key(`item:${n}`, 'ann'), expires: true, isDeleted }]);
+const counts = (...all: readonly number[]) => answering(...all.map((items): Said => [200, { items }]));
+const card = (tries: number, bonus: number) => changing(() => [row('cards', { tries: 0, bonus: 0 }, { tries, bonus })]);
+const call = (name: string) => changing(() => [{ kind: 'call', name, after: { path: '/' } }]);
+const list = (...items: readonly number[]) => answering([200, { items }]);
+const nothing: Script = () => ({});
+
+test.each<[Ignored, serial: Script, raced: Script, worse: Script]>([
+  [{ extraRows: ['payments.state=declined'] }, states('done'), states('done', 'declined'), states('done', 'done')],
+  [{ extraRows: ['payments.state=declined'] }, states('done'), states('done', 'declined'), states('void', 'declined')],
+  [{ fields: ['payments.state'] }, states('done'), states('void'), states('done', 'done')],
+  [{ fields: ['cards.tries'] }, card(2, 2), card(3, 2), card(3, 3)],
+  [{ fields: ['write.body.items'] }, counts(1, 2), counts(2, 2), answering([200], [201])],
+  [{ fields: ['write.body.items.length', 'write.body.items'] }, list(1), list(1, 2), answering([201])],
+  [{ missing: ['item:*'] }, cached('7'), nothing, cached('6')],
+  [{ missing: ['item:*'] }, nothing, gone(true), cached('6')],
+  [{ missing: ['payments'] }, states('a', 'b'), states('a'), states('c')],
+  [{ keys: ['item:*'] }, gone(true), nothing, states('done')],
+  [{ keys: ['item:*'] }, nothing, cached('7'), states('done')],
+  [{ tables: ['payments'] }, states('a'), states('b', 'c'), cached('7')],
+  [{ calls: ['token'] }, nothing, call('token'), call('charge')],
+  [{ statuses: ['write.204'] }, answering([204], [404]), answering([204], [204]), answering([204], [500])],
+  [{ statuses: ['write.502'] }, nothing, answering([200], [502]), answering([200], [500])],
+])('%j is offered for a difference, and allows no worse one (%#)', (ignore, serial, raced, worse) => {
+  const offered = entriesFor(compare(serial, raced)).map(([entry]) => entry);
+  expect(withEntries({}, offered)).toEqual(ignore);
+  expect(differences(serial, raced, { ignore })).toEqual([]);
+  expect(differences(serial, worse, { ignore })).not.toEqual([]);
 });
 
-test('a cache may be empty or filled twice, but not stale', () => {
-  const cached = (price: string) => changing((n) => [{ ...key(`cache:item:${n}`, undefined, price), expires: true }]);
-  expect(differences(cached('7'), () => ({}))).toEqual([]);
-  expect(differences(cached('7'), cached('6'))).toEqual(['cache:item:* of new keys']);
-  const [miss, hit]: readonly [Said, Said] = [
-    [200, { from: 'db' }],
-    [200, { from: 'cache' }],
-  ];
-  expect(differences(answering(miss, hit), answering(miss, miss), { steps: '0 read a, 1 read a' })).toEqual([]);
+test('a pending state may be allowed without a skewed read of the same field', () => {
+  const [serial, raced, ignore] = [counts(1, 1), counts(1, 5), { pending: ['write.*'] }];
+  expect(compare(serial, raced, { steps: '0 1 0' })).toMatchObject([{ kind: 'intermediate' }]);
+  expect(differences(serial, raced, { steps: '0 1 0', ignore })).toEqual([]);
+  expect(differences(serial, raced, { steps: '1 0 1', ignore })).toEqual(['body.items']);
 });
 
-test('a key with a lifetime may be lost or expire, but not survive its deletion', () => {
-  const gone = (isDeleted: boolean) =>
-    changing((n) => [{ kind: 'key', name: `session:${n}`, before: 'ann', expires: true, isDeleted }]);
-  const back = { steps: '0 read session:1, 1 add session:1, 0 add session:1' };
-  const found = ['deleted keys of session:* that come back'];
-  expect(differences(gone(true), () => ({}), back)).toEqual(found);
-  expect(differences(gone(false), () => ({}), back)).toEqual([]);
-  expect(differences(gone(true), gone(false), back)).toEqual([]);
-  expect(differences(() => ({}), gone(true), back)).toEqual([]);
-  const refill = { steps: '1 add session:1, 0 miss session:1, 0 read users, 0 add session:1' };
-  expect(differences(gone(true), () => ({}), refill)).toEqual([]);
-  const orGuest: Script = (n, [first = 0]) =>
-    first % 2 ? gone(true)(n, [first]) : { changes: [{ ...key(`session:${n}`, 'ann', 'guest'), expires: true }] };
-  expect(differences(orGuest, () => ({}), back)).toEqual(found);
+test('a key may expire', () => {
+  expect(differences(gone(false), nothing)).toEqual([]);
+  expect(differences(nothing, gone(false))).toEqual([]);
 });
 
-test.each([
-  [true, '0 read s:1, 1 change s:1, 0 miss s:2, 0 add s:1'],
-  [true, '0 read s:1+s:2, 1 change s:1, 0 add s:1'],
-  [true, '0 read s:1, 1 run script, 0 add s:1'],
-  [true, '0 read s:1, 1 change s:1, 0 run script'],
-  [true, '0 change s:1, 1 change s:1, 0 run script'],
-  [true, '0 change s:1, 1 change s:1, 0 run script, 0 read s:1'],
-  [true, '0 change s:1, 1 read s:1, 1 change s:1, 0 run script'],
-  [false, '1 change s:1, 0 read s:1+s:2, 0 change s:1, 1 run script'],
-  [false, '1 change s:1, 0 run script, 1 run script, 0 miss s:1, 0 add s:1'],
-  [false, '1 change s:1, 0 read s:1, 0 add s:1, 1 run script'],
-  [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 change s:2'],
-  [false, '1 change s:1, 0 miss s:1, 0 add s:1, 1 run script'],
-  [false, '1 change s:1, 0 read s:1+s:2, 1 change s:2, 1 run script, 0 add s:1, 0 run script'],
-  [false, '0 read s:1, 1 change s:1, 0 miss s:1, 0 add s:1'],
-])('a deleted key is written back (%s) in: %s', (isBack, steps) => {
-  const deleted = changing((n) => [{ ...key(`s:${n}`, 'ann'), expires: true, isDeleted: true }]);
-  expect(differences(deleted, () => ({}), { steps })).toHaveLength(isBack ? 1 : 0);
-});
-
-test('a write may answer with what its rival wrote, but two cannot both be the first', () => {
-  const counts = (...all: readonly number[]) => answering(...all.map((items): Said => [200, { items }]));
-  const steps = '0 add a, 1 add a, 0 read a, 1 read a';
-  expect(differences(counts(1, 2), counts(2, 2), { steps })).toEqual([]);
-  expect(differences(counts(1, 2), counts(1, 1), { steps })).toEqual(['body.items']);
-  expect(differences(counts(1, 2), counts(1, 1), { ignore: { fields: ['write.body.items'] } })).toEqual([]);
-  expect(differences(counts(1, 2), counts(2, 2), { steps: '0 read a, 1 add a, 0 read a' })).toEqual(['body.items']);
-  expect(differences(answering([200], [409]), answering([200], [200]))).toEqual(['status']);
+test('the field status leaves out all answers to a request', () => {
   const ignore = { fields: ['write.status'] };
   expect(differences(answering([200], [409]), answering([200], [200]), { ignore })).toEqual([]);
-});
-
-test.each([
-  ['0 add a, 1 change a, 0 read a', 'add', []],
-  ['0 add a, 0 read a, 1 change a', 'add', ['body.items']],
-  ['0 read a, 1 change a, 0 read a', 'add', ['body.items']],
-  ['0 add b, 0 read a, 1 change a, 0 read a', 'add', ['body.items']],
-  ['0 add a, 1 read a, 0 read a', 'add', ['body.items']],
-  ['0 add a, 1 change a, 0 read a', 'clear', ['body.items']],
-])('after %s, an answer to %s that no serial order gives', (statements, name, expected) => {
-  const outcomeOf = (items: number) => {
-    const first = { name, status: 200, outcome: 'ok', body: { items } };
-    const sent = [first, { ...first, name: 'clear', body: {} }] as unknown as readonly SentRequest[];
-    return new Outcomes(SHAPES, {}, new Set()).of({
-      all: [],
-      sent: new Map(sent.entries()),
-      changes: [],
-      steps: stepsOf(statements),
-    });
-  };
-  const model = new SerialModel(new Set());
-  model.add([0, 1], outcomeOf(2));
-  model.add([1, 0], outcomeOf(1));
-  const nearest = model.nearest(outcomeOf(0));
-  expect(nearest?.differences.filter(isViolation).map(({ place }) => place)).toEqual(expected);
 });

@@ -2,11 +2,11 @@
  * What the requests of one group do when they run one after the other, and how the outcome of a race differs from that. A
  * place that differs between two runs of one order varies, and is no longer compared. It sends nothing.
  */
-import type { RaceKind, SerialDifference } from '../../../histories/episodes.ts';
+import type { IgnoreEntry, RaceKind, SerialDifference } from '../../../histories/episodes.ts';
+import type { Ignored } from '../../../targets/api-definition.ts';
 import type { Fact } from './facts.ts';
+import { type DifferingFact, entriesAllowing, fieldName, hasEntry } from './ignore.ts';
 import type { Answer, Outcome } from './outcome.ts';
-import { Records } from './records.ts';
-import { survivorsOf } from './survivors.ts';
 import { EXACT } from './values.ts';
 
 /** Places of requests in their group. */
@@ -28,13 +28,12 @@ export interface Difference extends SerialDifference {
   readonly id?: string;
   /** Of a difference in the data. */
   readonly fact?: Fact;
+  /** Each of these allows it. The narrowest comes first. */
+  readonly allowedBy: readonly IgnoreEntry[];
 }
 
 /** The worst comes first. */
-export const KINDS: readonly RaceKind[] = ['data', 'error', 'answer', 'intermediate', 'record'];
-
-export const isViolation = ({ kind }: Pick<Difference, 'kind'>): boolean =>
-  kind !== 'intermediate' && kind !== 'record';
+export const KINDS: readonly RaceKind[] = ['data', 'error', 'answer', 'intermediate'];
 
 /** The worst one among these differences. */
 export const kindOf = (differences: readonly Difference[]): RaceKind | undefined =>
@@ -67,6 +66,15 @@ const idOf = ({ name }: Answer, path: string): string => `${path} of the answer 
 const statusText = ({ status, outcome }: Answer): string =>
   `${status ?? NO_ANSWER}${outcome === 'fail' ? ' (refused)' : ''}`;
 
+const statusEntry = ({ name, status }: Answer): IgnoreEntry => ({
+  list: 'statuses',
+  name: `${name}.${status ?? NONE}`,
+});
+
+/** It only chooses the order to show: an evicted entry of a cache explains a race better than a wrong answer does. */
+const isSlight = ({ kind, fact, allowedBy }: Difference): boolean =>
+  kind === 'intermediate' || (fact?.expires === true && allowedBy[0]?.list === 'missing');
+
 /** Whether a time has changed at all depends on the resolution of its clock. The value without `EXACT` tells if it is missing. */
 const isEqualAt = (path: string, a: string | undefined, b: string | undefined): boolean =>
   a === b || (path.endsWith(EXACT) && (a === undefined || b === undefined));
@@ -77,9 +85,11 @@ export class SerialModel {
   /** The answers of requests that ran without interruption between two statements of a rival. */
   readonly #intermediate: Answer[] = [];
   readonly #background: ReadonlySet<string>;
+  readonly #ignored: Ignored;
 
   /** `background` has the paths of what changes without a request. It may grow. */
-  constructor(background: ReadonlySet<string>) {
+  constructor(background: ReadonlySet<string>, ignored: Ignored) {
+    this.#ignored = ignored;
     this.#background = background;
   }
 
@@ -128,9 +138,8 @@ export class SerialModel {
     return !this.#answers.some((other) => this.#isSame(answer, other));
   }
 
-  /** The order with the most harmless differences. Undefined if none has run that could give it. */
+  /** The order with the fewest differences that `ignore` does not allow. Undefined if none has run that could give it. */
   nearest(raced: Outcome): Nearest | undefined {
-    const records = new Records(raced, this.#samples, (id, fact) => this.compares(id, fact));
     const errors = this.#errorsOf(raced);
     // Requests without an answer may still be at work.
     const isOver = [...raced.answers.values()].every(({ status }) => status !== undefined);
@@ -138,16 +147,16 @@ export class SerialModel {
       order: sample.order,
       differences: [
         ...errors,
-        ...this.#ofAnswers(raced, sample, records),
-        ...(isOver ? this.#ofData(raced, sample, records) : []),
-      ],
+        ...this.#ofAnswers(raced, sample),
+        ...(isOver ? this.#ofData(raced, sample) : []),
+      ].filter(({ allowedBy }) => !allowedBy.some((entry) => hasEntry(this.#ignored, entry))),
     }));
     const counts = (a: Nearest, b: Nearest, counted: (one: Difference) => boolean): number =>
       a.differences.filter(counted).length - b.differences.filter(counted).length;
     return all.sort(
       (a, b) =>
-        counts(a, b, ({ kind }) => kind === 'data') ||
-        counts(a, b, isViolation) ||
+        counts(a, b, (one) => one.kind === 'data' && !isSlight(one)) ||
+        counts(a, b, (one) => !isSlight(one)) ||
         counts(a, b, () => true) ||
         b.order.length - a.order.length ||
         `${a.order}`.localeCompare(`${b.order}`),
@@ -193,42 +202,38 @@ export class SerialModel {
       if (serial.some(({ isError, status }) => isError && status === answer.status)) return [];
       const texts = [...new Set(serial.map(statusText))].sort();
       const raced = `${statusText(answer)}${texts.includes(statusText(answer)) ? ' (an error)' : ''}`;
-      return [{ kind: 'error', request, place: 'status', raced, serial: texts.join(' or ') }];
+      return [
+        {
+          kind: 'error',
+          request,
+          place: 'status',
+          raced,
+          serial: texts.join(' or '),
+          allowedBy: [statusEntry(answer)],
+        },
+      ];
     });
   }
 
-  #ofAnswers(raced: Outcome, sample: Sample, records: Records): readonly Difference[] {
-    const { interleaving } = raced;
+  #ofAnswers(raced: Outcome, sample: Sample): readonly Difference[] {
     return [...raced.answers].flatMap(([request, answer]): readonly Difference[] => {
       const serial = sample.answers.get(request);
       if (serial === undefined || answer.outcome !== 'ok' || answer.isIgnored) return [];
-      const isIntermediate = this.isNovel(answer) && this.#intermediate.some((one) => this.#isSame(answer, one));
       if (answer.outcome !== serial.outcome || answer.status !== serial.status) {
-        // A second success is no glimpse of a pending state, whatever its body.
-        const isUsual = this.#answers.some(({ name, status }) => name === answer.name && status === answer.status);
-        const kind =
-          isIntermediate && !(isUsual && serial.outcome !== 'ok' && interleaving.writes(request))
-            ? 'intermediate'
-            : 'answer';
-        return [{ kind, request, place: 'status', raced: statusText(answer), serial: statusText(serial) }];
+        const texts = { raced: statusText(answer), serial: statusText(serial) };
+        return [{ kind: 'answer', request, place: 'status', ...texts, allowedBy: [statusEntry(answer)] }];
       }
-      const later = interleaving.readsLate(request) ? this.#laterAnswers(request, sample) : [];
-      if (later.some((other) => this.#isSame(answer, other))) return [];
-      const readsBack = interleaving.readsBack(request);
-      // `add` writes, `clear` empties the cart, and `add` answers with the empty cart. No serial answer shows that cart.
-      const hasOtherRival = [...sample.answers.values()].some(({ name }) => name !== answer.name);
-      const isOvertaken = readsBack && sample.order.at(-1) !== request && hasOtherRival && this.isNovel(answer);
-      return this.#differingFields(answer, serial).flatMap((place): readonly Difference[] => {
-        const values = { raced: answer.fields.get(place), serial: serial.fields.get(place) };
-        const fits = (other: Answer): boolean =>
-          other.fields.get(place) === values.raced && (values.raced !== undefined || other.name === answer.name);
-        if (readsBack && later.some(fits)) return [];
-        const harmless = records.hasField(request, place, values)
-          ? 'record'
-          : (isIntermediate || isOvertaken) && 'intermediate';
-        const texts = { raced: values.raced ?? NONE, serial: values.serial ?? NONE };
-        return [{ kind: harmless || 'answer', id: idOf(answer, place), request, place, ...texts }];
-      });
+      const isIntermediate = this.isNovel(answer) && this.#intermediate.some((one) => this.#isSame(answer, one));
+      const lists: readonly IgnoreEntry['list'][] = isIntermediate ? ['pending', 'fields'] : ['fields'];
+      return this.#differingFields(answer, serial).map((place) => ({
+        kind: isIntermediate ? 'intermediate' : 'answer',
+        id: idOf(answer, place),
+        request,
+        place,
+        raced: answer.fields.get(place) ?? NONE,
+        serial: serial.fields.get(place) ?? NONE,
+        allowedBy: lists.map((list) => ({ list, name: `${answer.name}.${fieldName(place)}` })),
+      }));
     });
   }
 
@@ -244,42 +249,20 @@ export class SerialModel {
     );
   }
 
-  /** Many handlers write, and then read what they answer with. Such an answer may show the writes of later requests. */
-  #laterAnswers(request: number, { order, answers }: Sample): readonly Answer[] {
-    const after = order.slice(order.indexOf(request) + 1);
-    const moved = this.#samples.filter(
-      (one) => after.length > 0 && one.order.indexOf(request) > order.indexOf(request),
-    );
-    return [
-      ...after.flatMap((place) => answers.get(place) ?? []),
-      ...moved.flatMap((one) => one.answers.get(request) ?? []),
-    ].filter(({ outcome }) => outcome === 'ok');
-  }
-
-  #ofData(raced: Outcome, sample: Sample, records: Records): readonly Difference[] {
-    const others = this.#samples.filter(({ order }) => sample.order.every((place) => order.includes(place)));
-    const differing = [...new Map([...raced.facts, ...sample.facts])].flatMap(([id, fact]) => {
-      const values = { raced: raced.facts.get(id)?.text, serial: sample.facts.get(id)?.text };
-      if (!this.compares(id, fact) || isEqualAt(fact.path, values.raced, values.serial)) return [];
-      // Values that are no longer equal show in their own fact.
-      if (fact.about === 'duplicate' && values.raced === undefined) return [];
-      // When an entry expires is a matter of chance.
-      const known = fact.expires ? others.flatMap(({ facts }) => facts.get(id)?.text ?? []) : undefined;
-      if (known && (values.raced === undefined || known.includes(values.raced))) return [];
-      return [{ id, fact, mayBeRenewed: known?.length === 0, ...values }];
+  #ofData(raced: Outcome, sample: Sample): readonly Difference[] {
+    const differing = [...new Map([...raced.facts, ...sample.facts])].flatMap(([id, fact]): DifferingFact[] => {
+      const [own, serial] = [raced.facts.get(id), sample.facts.get(id)];
+      if (!this.compares(id, fact) || isEqualAt(fact.path, own?.text, serial?.text)) return [];
+      return [{ id, fact, raced: own?.values ?? [], serial: serial?.values ?? [] }];
     });
-    for (const [id, fact] of survivorsOf(raced, others)) {
-      if (this.compares(id, fact)) differing.push({ id, fact, mayBeRenewed: false, raced: fact.text, serial: '0' });
-    }
-    const deltas = differing.filter(({ fact }) => fact.about === 'delta');
-    const counters = records.areCacheCounters(deltas) ? deltas.map(({ fact }) => fact.path) : [];
-    return differing.map(({ id, fact, mayBeRenewed, ...values }) => ({
-      kind: mayBeRenewed || counters.includes(fact.path) || records.hasFact(id, fact, values) ? 'record' : 'data',
-      id,
-      fact,
-      place: id,
-      raced: values.raced ?? NONE,
-      serial: values.serial ?? NONE,
+    return differing.map((one) => ({
+      kind: 'data',
+      id: one.id,
+      fact: one.fact,
+      place: one.id,
+      raced: raced.facts.get(one.id)?.text ?? NONE,
+      serial: sample.facts.get(one.id)?.text ?? NONE,
+      allowedBy: entriesAllowing(one, differing),
     }));
   }
 }

@@ -7,9 +7,10 @@ import { isOutage, TOO_MANY_REQUESTS } from '../../core/answer-errors.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { patternsOf as listedIn, meaningOf } from '../../definitions/questions.ts';
 import { type RequestShape, shapeNamed } from '../../workloads/api/shapes.ts';
+import type { RacedStep } from '../race.ts';
 import type { Change } from './changes.ts';
 import { type Fact, factsOf } from './facts.ts';
-import { Interleaving, type TracedStep } from './interleaving.ts';
+import { Interleaving } from './interleaving.ts';
 import { patternOf, patternsOf, Reader, textOf } from './values.ts';
 
 export interface Answer {
@@ -30,8 +31,6 @@ export interface Outcome {
   /** By the place of the request in its group. */
   readonly answers: ReadonlyMap<number, Answer>;
   readonly facts: ReadonlyMap<string, Fact>;
-  /** For survivors.ts. */
-  readonly ofExpiring: readonly Change[];
   /** Empty for a serial order. */
   readonly interleaving: Interleaving;
 }
@@ -46,7 +45,7 @@ export interface Observation {
   readonly all: readonly Drawn[];
   readonly sent: ReadonlyMap<number, Sent>;
   readonly changes: readonly Change[];
-  readonly steps?: readonly TracedStep[];
+  readonly steps?: readonly RacedStep[];
 }
 
 /** The names under `ignore.tables` that fit none of these tables. */
@@ -54,7 +53,7 @@ export const unknownTables = ({ tables = [] }: Ignored, known: readonly string[]
   tables.filter((name) => !patternsOf(name).some((pattern) => known.some((table) => pattern.test(table))));
 
 export class Outcomes {
-  /** The patterns of the keys that had a lifetime. */
+  /** The patterns of the keys that were gone at the end of their lifetime. */
   readonly expiring = new Set<string>();
   readonly #shapes: readonly RequestShape[];
   readonly #tables: ReadonlySet<string>;
@@ -85,19 +84,15 @@ export class Outcomes {
       return [place, { name, outcome, status, fields, isIgnored, isError: this.#isError(one) }];
     });
     const things = new Map<string, Change[]>();
-    const ofExpiring: Change[] = [];
     for (const change of changes) {
       if (this.#ignored[change.kind].some((pattern) => pattern.test(change.name))) continue;
       const name = this.#nameOf(change, reader);
-      if (change.expires) this.expiring.add(name);
-      if (change.expires && change.before !== undefined) ofExpiring.push({ ...change, name });
-      // It may have expired.
-      if (change.expires && change.after === undefined) continue;
-      things.set(name, [...(things.get(name) ?? []), change]);
+      if (change.expires && change.after === undefined && !change.isDeleted) this.expiring.add(name);
+      else things.set(name, [...(things.get(name) ?? []), change]);
     }
     const facts = [...things].flatMap(([name, own]) => factsOf(name, own, reader));
     const interleaving = new Interleaving(steps, (name) => (this.#tables.has(name) ? name : reader.nameOf(name)));
-    return { answers: new Map(answers), facts: new Map(facts), ofExpiring, interleaving };
+    return { answers: new Map(answers), facts: new Map(facts), interleaving };
   }
 
   #nameOf({ kind, name }: Change, reader: Reader): string {

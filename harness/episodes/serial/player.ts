@@ -58,8 +58,6 @@ export class Incomparable extends Error {}
 
 /** For a write that a handler does not wait for. */
 const SETTLE_MS = 5;
-/** RFC 9110, section 9.2.1. */
-const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS', 'TRACE'];
 
 export class Player {
   readonly changes: Changes;
@@ -91,11 +89,10 @@ export class Player {
     await this.#look();
     const beganNs = clock.now();
     const raced = await play();
-    const { requests, order } = raced;
+    const { requests, order, steps } = raced;
     const durationMs = nsToMs(clock.now() - beganNs);
     const observation = await this.#observe(prepared, new Map(requests.entries()));
     this.#refuseSlowRace(requests.map((index) => this.#sentAt(index)));
-    const steps = raced.steps.map((step, at) => ({ ...step, label: order[at]?.statement ?? '' }));
     const errors = [...new Set(steps.flatMap(({ error }) => error?.message ?? []))];
     const episode = { before: prepared.before, requests, order, ...(group.fromStart && { fromStart: true as const }) };
     this.#costs.set(group, this.#host.costOf?.(episode) ?? 1);
@@ -187,9 +184,9 @@ export class Player {
     const stored = await this.changes.look();
     const calls = callsIn(this.#stage.history.slice(this.#seen)).filter(({ outcome }) => outcome === 'ok');
     this.#seen = this.#stage.history.length;
-    const made = calls.map(({ name, host, method = '', path, query, body, recipients, subject, text }): Change => {
+    const made = calls.map(({ name, host, path, query, body, recipients, subject, text }): Change => {
       const after = { path, query, body, recipients, subject, text };
-      return { kind: 'call', name: name ?? host, after, isSafe: SAFE_METHODS.includes(method) };
+      return { kind: 'call', name: name ?? host, after };
     });
     return [...stored, ...made];
   }

@@ -1,6 +1,7 @@
-/** Decides which differences are one race, and keeps each race once. */
-import type { RaceKind, SerialRace } from '../../../histories/episodes.ts';
-import { type Difference, isViolation, KINDS, kindOf, type Nearest } from './model.ts';
+/** Decides which differences are one race, and keeps each race once, with the entries of `ignore` that allow it. */
+import type { OfferedEntry, RaceKind, SerialDifference, SerialRace } from '../../../histories/episodes.ts';
+import { entriesFor, isSameEntry } from './ignore.ts';
+import { type Difference, KINDS, kindOf, type Nearest } from './model.ts';
 import type { Observed } from './player.ts';
 import { EXACT } from './values.ts';
 
@@ -24,13 +25,26 @@ const byKind = (a: { kind: RaceKind }, b: { kind: RaceKind }): number => KINDS.i
 
 export class RaceList {
   #entries: readonly (Identity & { readonly race: SerialRace })[] = [];
+  /** Also of the races that another one stands for, because these would show as soon as that one is ignored. */
+  readonly #differences: (Difference & { readonly group: string })[] = [];
 
-  get violations(): readonly SerialRace[] {
-    return this.#entries.filter(isViolation).map(({ race }) => race);
+  get races(): readonly SerialRace[] {
+    return this.#entries.map(({ race }) => race);
   }
 
-  get warnings(): readonly SerialRace[] {
-    return this.#entries.filter((entry) => !isViolation(entry)).map(({ race }) => race);
+  get offers(): readonly OfferedEntry[] {
+    return entriesFor(this.#differences).map(([entry, one]) => ({
+      ...entry,
+      group: one.group,
+      difference: shown(one),
+    }));
+  }
+
+  hasOffersFor(differences: readonly Difference[]): boolean {
+    const { offers } = this;
+    return differences.every(({ allowedBy }) =>
+      allowedBy.some((one) => offers.some((offer) => isSameEntry(one, offer))),
+    );
   }
 
   has(observed: Observed, differences: readonly Difference[]): boolean {
@@ -41,24 +55,17 @@ export class RaceList {
 
   /** It replaces the races that show only a part of it. */
   add(observed: Observed, { order, differences }: Nearest, times: number): void {
-    if (this.has(observed, differences)) return;
     const { group, episode, errors } = observed;
+    this.#differences.push(...differences.map((one) => ({ ...one, group: group.name })));
+    if (this.has(observed, differences)) return;
     const identity = identityOf(observed, differences);
     const { kind, names, places } = identity;
-    const short = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text);
-    const shown = telling(differences)
-      .slice(0, MAX_DIFFERENCES)
-      .map(({ request, place, raced, serial }) => ({
-        ...(request !== undefined && { request }),
-        place,
-        raced: short(raced),
-        serial: short(serial),
-      }));
     const race: SerialRace = {
       group: group.name,
       requests: episode.requests,
       nearest: order,
-      differences: shown,
+      differences: telling(differences).slice(0, MAX_DIFFERENCES).map(shown),
+      allowedBy: entriesFor(differences).map(([entry]) => entry),
       times,
       kind,
       key: `${kind} of ${names.join(', ')}: ${places.join(', ')}`,
@@ -69,6 +76,11 @@ export class RaceList {
       known.size >= identity.size && isRelated(identity, known) && isCovered(known, [identity]);
     this.#entries = [...this.#entries.filter((known) => !isPart(known)), { ...identity, race }].sort(byKind);
   }
+}
+
+function shown({ request, place, raced, serial }: Difference): SerialDifference {
+  const short = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text);
+  return { ...(request !== undefined && { request }), place, raced: short(raced), serial: short(serial) };
 }
 
 /**
@@ -91,8 +103,9 @@ function isRelated(known: Identity, found: Identity): boolean {
 function isCovered(found: Identity, related: readonly Identity[]): boolean {
   const worse = related.filter((known) => byKind(known, found) <= 0);
   const follows = ({ size, places }: Identity): boolean =>
-    size < found.size && (found.kind === 'answer' || places.some((place) => found.places.includes(place)));
-  if (worse.some(follows) || (!isViolation(found) && worse.some(isViolation))) return true;
+    size < found.size &&
+    (found.kind === 'answer' || found.kind === 'intermediate' || places.some((place) => found.places.includes(place)));
+  if (worse.some(follows)) return true;
   return includesAll(
     worse.flatMap(({ places }) => places),
     found.places,

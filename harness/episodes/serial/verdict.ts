@@ -3,12 +3,19 @@
 import type { AnyChecker } from '../../../checkers/checker.ts';
 import { invalid, operationAt, type Violation, withAdvice } from '../../../checkers/violation.ts';
 import { isRequestInput, requestLabel } from '../../../histories/api-requests.ts';
-import { type ComparedEpisodes, comparedIn, type RaceKind, type SerialRace } from '../../../histories/episodes.ts';
+import {
+  type ComparedEpisodes,
+  comparedIn,
+  type RaceKind,
+  type SerialDifference,
+  type SerialRace,
+} from '../../../histories/episodes.ts';
 import type { FindingOperation } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { count, joinNames, printable } from '../../core/wording.ts';
 import { shownRequest } from '../../workloads/api/verdicts.ts';
+import { listsOf, withEntries } from './ignore.ts';
 import { NO_ANSWER } from './model.ts';
 
 export const SERIAL = 'serial';
@@ -23,7 +30,7 @@ export const serialChecker: AnyChecker = {
     const compared = comparedIn(history);
     if (compared === undefined) {
       const advice = 'Add rules, or run it with --episodes 500 and without --nemesis.';
-      return withAdvice({ valid: 'unknown' as const, because: WITHOUT_RULES }, advice);
+      return withAdvice({ valid: 'unknown' as const, because: WITHOUT_RULES, nothingToJudge: true }, advice);
     }
     const [first, ...rest] = compared.races.map((race) => violationOf(race, history));
     const others = rest.map(({ finding }) => finding);
@@ -33,7 +40,12 @@ export const serialChecker: AnyChecker = {
     const evidence = { episodes: compared.episodes };
     if (compared.doubt === undefined) return { valid: true, evidence };
     const because = `The comparison with serial orders decided nothing, because ${compared.doubt}.`;
-    return { valid: 'unknown', because: printable(because), evidence };
+    return {
+      valid: 'unknown',
+      because: printable(because),
+      nothingToJudge: compared.nothingToJudge ?? false,
+      evidence,
+    };
   },
 };
 
@@ -43,18 +55,24 @@ const EFFECTS: { readonly [kind in RaceKind]: string } = {
   data: 'leaves data that no serial order leaves',
   error: 'ends in an error that no serial order gives',
   answer: 'gives an answer that no serial order gives',
-  intermediate: 'shows a state that a request also passes through alone',
+  intermediate: 'shows unfinished work that no serial order shows',
   record: 'differs from the serial orders only in a record of how the requests went',
 };
 
 const listed = (values: string): string => (values.includes(', ') ? `[${values}]` : values);
 
+export const differenceText = ({ request, place, raced, serial }: SerialDifference): string =>
+  `${place}${request === undefined ? '' : ' of an answer'}: ${listed(raced)}, not ${listed(serial)}`;
+
+const ignoreAdvice = ({ allowedBy }: SerialRace): string =>
+  allowedBy === undefined
+    ? 'name the place under ignore'
+    : printable(`add { ${listsOf(withEntries({}, allowedBy)).join(', ')} } to ignore`);
+
 function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRace): string {
   if (kind === undefined) return `Race of ${group}: no order of them, one after the other, gives this result.`;
   const first = differences.find(({ request }) => request === undefined) ?? differences[0];
-  const where = first?.request === undefined ? first?.place : `${first.place} of an answer`;
-  const what =
-    (kind === 'error' && error) || (first && `${where}: ${listed(first.raced)}, not ${listed(first.serial)}`);
+  const what = (kind === 'error' && error) || (first && differenceText(first));
   // The data may look harmless, as a counter does, although a request has passed that should have been refused.
   const status =
     kind === 'data' && differences.find(({ request, place }) => request !== undefined && place === 'status');
@@ -94,7 +112,7 @@ function violationOf(race: SerialRace, history: readonly Op[]): Violation {
     ? 'If the request only waits long, raise --op-timeout.'
     : kind === 'error'
       ? 'If clients expect this answer, list it under fail or unknown.'
-      : 'If that is harmless, accept the race, or name the place under ignore.';
+      : `If that is harmless, accept the race, or ${ignoreAdvice(race)}.`;
   const violation = invalid('no-serial-order', headlineOf(race), {
     details: [
       `The nearest serial order is ${order}.`,
@@ -132,7 +150,7 @@ function resultLines(result: ComparedEpisodes): readonly string[] {
   const beside = decides ? [] : races;
   const warned = [
     ...beside.map(
-      (race) => `Warning: ${headlineOf(race)} If that is wrong, add a rule; otherwise name the place under ignore.`,
+      (race) => `Warning: ${headlineOf(race)} If that is wrong, add a rule; otherwise ${ignoreAdvice(race)}.`,
     ),
     ...warnings.map((race) => `Warning: ${headlineOf(race)}`),
   ];

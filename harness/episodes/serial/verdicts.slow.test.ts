@@ -1,10 +1,12 @@
 /** Tests the verdicts without rules on small backends with known races, also with other names and spellings. */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { type RaceKind, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
+import type { Ignored } from '../../../targets/api-definition.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { fewer, inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { reasonWithout } from '../../testing/sim/server/servers.ts';
@@ -13,7 +15,8 @@ interface Case {
   routes: object;
   races: RaceKind[];
   hasMore?: boolean;
-  warns?: RaceKind;
+  needs?: Ignored;
+  schema?: string;
   safeAt?: string;
   group?: string;
   error?: string;
@@ -30,17 +33,21 @@ const { renamed, SPELLINGS } = await import(join(FOLDER, 'variants.mjs'));
 const LEVELS = ['read committed', 'repeatable read', 'serializable'];
 const sandbox = new Sandbox();
 
-async function run(
-  name: string,
-  { level = 'read committed', names = {}, spelling = 'plain', method = 'POST', episodes = 100 } = {},
-) {
-  const { routes, hasRedis, replicas = 2, request, fields } = CASES[name] as Case;
+/** Each makes a target file from a target and the lines that a user pastes into it. */
+const FORMATS = {
+  yaml: (target: object, lines: string) => `${stringify(target)}${lines}\n`,
+  mjs: (target: object, lines: string) => `export default {\n${lines}\n${JSON.stringify(target).slice(1)};`,
+  json: (target: object, lines: string) => `{\n${lines}\n${JSON.stringify(target).slice(1)}`,
+};
+
+function targetOf(name: string, { level = 'read committed', names = {}, spelling = 'plain', method = 'POST' } = {}) {
+  const { routes, hasRedis, replicas = 2, request, fields, schema: more = '' } = CASES[name] as Case;
   const requestOf = (route: string) =>
     route === 'open'
       ? { request: 'POST /open' }
       : { request: `${method} /${renamed(route, names)}/{{open.body.id}}`, fail: 409, ...request };
-  const schema = sandbox.write('schema.sql', renamed(readFileSync(join(FOLDER, 'schema.sql'), 'utf8'), names));
-  const target = {
+  const schema = sandbox.write('schema.sql', renamed(readFileSync(join(FOLDER, 'schema.sql'), 'utf8') + more, names));
+  return {
     name: 'backend',
     services: {
       db: { use: 'postgres', schema },
@@ -60,34 +67,68 @@ async function run(
     requests: Object.fromEntries(Object.keys(routes).map((route) => [route, requestOf(route)])),
     ...fields,
   };
-  const file = sandbox.write('backend.json', JSON.stringify(target));
+}
+
+async function run(
+  name: string,
+  { episodes = 100, ...variant }: Parameters<typeof targetOf>[1] & { episodes?: number } = {},
+) {
+  const ignore = JSON.parse(renamed(JSON.stringify(CASES[name]?.needs ?? {}), variant.names ?? {}));
+  const file = sandbox.write('backend.json', JSON.stringify({ ...targetOf(name, variant), ignore }));
   const { code, result } = await sandbox.json(`test --target ${file} --episodes ${episodes}`);
   const lines = readFileSync(join(result.run ?? '', 'history.jsonl'), 'utf8')
     .trim()
     .split('\n');
   const tried = triedIn(lines.map((line) => JSON.parse(line))) as TriedEpisodes;
-  const { races = [], warnings = [] } = tried.serial ?? {};
+  const { races = [] } = tried.serial ?? {};
   const why = JSON.stringify([
-    [...races, ...warnings].map(({ group, key, differences }) => [group, key, differences]),
+    races.map(({ group, key, differences }) => [group, key, differences]),
     tried.groups.filter(({ doubt }) => doubt),
   ]);
-  return { code, folder: result.run, tried, races, warnings, why, kinds: races.map(({ kind }) => kind) };
+  return { code, folder: result.run, tried, races, why, kinds: races.map(({ kind }) => kind) };
 }
 
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
 describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   const plain = Object.entries(CASES).filter(([, { safeAt, isWide }]) => !safeAt && !isWide);
 
-  test.each(plain)('%s', inGate(/behind a harmless race|duplicate key|declined/), async (name, expected) => {
-    const { code, kinds, races, warnings, why } = await run(name);
-    expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
-    if (expected.warns)
-      expect(
-        warnings.map(({ kind }) => kind),
-        why,
-      ).toContain(expected.warns);
-    if (expected.group) expect(races[0]?.group).toBe(expected.group);
-    if (expected.error) expect(races[0]?.errors?.join()).toContain(expected.error);
+  test.each(plain.filter(([, { needs }]) => !needs))(
+    '%s',
+    inGate(/behind a harmless race|duplicate key/),
+    async (name, expected) => {
+      const { code, kinds, races, why } = await run(name);
+      expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
+      if (expected.group) expect(races[0]?.group).toBe(expected.group);
+      if (expected.error) expect(races[0]?.errors?.join()).toContain(expected.error);
+    },
+  );
+
+  const harmless = plain.filter(([, { needs }]) => needs);
+  const formats = Object.entries(FORMATS);
+  for (const [at, [name, { needs }]] of harmless.entries()) {
+    const [ending, textOf] = formats[at % formats.length] as (typeof formats)[number];
+    test(`${name} is valid with the printed lines in a ${ending} file`, inGate(/declined/), async () => {
+      const testOf = (target: object, lines: string) =>
+        `test --target ${sandbox.write(`${lines ? 'pasted' : 'first'}.${ending}`, textOf(target, lines))} --episodes ${fewer(100, 30)}`;
+      const first = await sandbox.run(testOf({ ...targetOf(name), ignore: { tables: ['stock'] } }, ''));
+      const [lines = ''] = /^"?ignore"?:.*(?:\n.+)+/m.exec(first.out) ?? [];
+      const { code, result } = await sandbox.json(testOf(targetOf(name), lines));
+      expect([first.code, code], JSON.stringify([lines, result.tested?.episodes?.serial?.offered])).toEqual([1, 0]);
+      const { ignore } = parse(ending === 'yaml' ? lines : `{${lines}}`);
+      expect(ignore, lines).toEqual({ ...needs, tables: ['stock', ...(needs?.tables ?? [])] });
+    });
+  }
+
+  test.each([
+    ['kept/void.json', {}, 1],
+    ['kept', {}, 1],
+    ['kept/void.json', { fields: ['payments.state'] }, 0],
+  ])('the reproduction %s of 0.3.0, with ignore %j, exits with %i', inGate(1), async (path, ignore, expected) => {
+    const target = { ...targetOf('a loser that voids the payment of the winner'), name: 'f-void', ignore };
+    cpSync(join(FOLDER, 'void-0.3.0.json'), sandbox.path('kept', 'void.json'));
+    sandbox.write('made-f-void.json', JSON.stringify(target));
+    const { code, out } = await sandbox.run(`replay ${sandbox.path(path)}`);
+    expect(code, out).toBe(expected);
   });
 
   const isolated = Object.entries(CASES).flatMap(([name, one]) =>
@@ -99,7 +140,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect([code, hasMore ? kinds.slice(0, 1) : kinds], why).toEqual(isSafe ? [0, []] : [1, races]);
   });
 
-  const edges = plain.filter(([, { group }]) => group).map(([name]) => name);
+  const edges = plain.filter(([, { group, races }]) => group || races.includes('intermediate')).map(([name]) => name);
   test.each(edges)('replay: %s comes again in a new cluster', inGate(/first users/), async (name) => {
     const { folder = '' } = await run(name, { episodes: 60 });
     await sandbox.json(`shrink ${folder}`);

@@ -1,5 +1,5 @@
-// Small backends with known races (model-labelled). `races` has their kinds, and `warns` the kind of a warning that must
-// come. `safeAt` is the weakest isolation level without the race. Each object is a wallet with 100.
+// Small backends with known races (model-labelled). `races` has their kinds, and `needs` the `ignore` that a correct one
+// needs. `safeAt` is the weakest isolation level without the race. Each object is a wallet with 100.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const open = async ({ sql }) => ({ id: await sql('insert into wallets default values returning id') });
@@ -195,7 +195,71 @@ const ISOLATION = {
   ),
 };
 
+/** A retry begins at the top, so one purchase earns its bonus twice. */
+const bonusOf = (amount) =>
+  backend(['data'], {
+    async buy({ sql, id }) {
+      do await sql('update visits set amount = amount + $2 where wallet = $1', id, amount);
+      while (!(await optimistic(sql, id)));
+    },
+    async open(tools) {
+      const { id } = await open(tools);
+      await tools.sql('insert into visits values ($1, 0)', id);
+      return { id };
+    },
+  });
+
+/** Only the loser of a race sends this statement. */
+const afterLoss = (statement) =>
+  backend(['data'], {
+    async pay({ sql, id }) {
+      if (await sql('select true from marks where wallet = $1', id)) return [409];
+      if (await sql("insert into marks values ($1, 'done') on conflict do nothing returning true", id))
+        return void (await debit(sql, id));
+      await sql(statement, id);
+      return [409];
+    },
+  });
+
 const FAULTY = {
+  'a loser that voids the payment of the winner': backend(
+    ['data'],
+    {
+      async pay({ sql, id }) {
+        if (await sql('select id from payments where wallet = $1', id)) return [409];
+        if (await sql('insert into payments (wallet) values ($1) on conflict do nothing returning id', id))
+          return sql('update wallets set balance = balance - 60 where id = $1', id);
+        await sql("update payments set state = 'void' where wallet = $1", id);
+        return [409];
+      },
+    },
+    { schema: 'create unique index on payments (wallet)' },
+  ),
+  'a refund for a loser that has paid nothing': afterLoss('update wallets set mistakes = mistakes + 60 where id = $1'),
+  'a loser that leaves another value each time': afterLoss('update marks set amount = wallet where wallet = $1'),
+  'a bonus of 1 in each attempt': bonusOf(1),
+  'a bonus of 10 in each attempt': bonusOf(10),
+  'a transfer without a transaction': backend(['intermediate'], {
+    async move({ sql, id }) {
+      await sql('update wallets set balance = balance - 10 where id = $1', id);
+      await sql('update wallets set version = version + 10 where id = $1', id);
+    },
+    view: async ({ sql, id }) => ({ total: await sql('select balance + version from wallets where id = $1', id) }),
+  }),
+  'one ticket for two clients': backend(['answer'], {
+    draw: (tools) => top(tools).then(async () => ({ number: await balanceOf(tools.sql, tools.id) })),
+  }),
+  'a message that is sent twice with GET': backend(
+    ['data'],
+    {
+      async pay({ sql, id }) {
+        if ((await balanceOf(sql, id)) < 60) return [409];
+        await (await fetch('http://sms.example/send')).text();
+        return (await debit(sql, id)) ? {} : [409];
+      },
+    },
+    { fields: { outside: { 'sms.example': { send: { request: 'GET /send' } } } } },
+  ),
   'a lost update': backend(['data'], { deposit }),
   'a lost update with two rivals': backend(['data'], { deposit, top }),
   'a lost update behind a harmless race': backend(['data', 'answer'], {
@@ -413,9 +477,13 @@ const CORRECT = {
         return (await sql('select mistakes from wallets where id = $1', id)) < 4 ? {} : [409];
       },
     },
-    { warns: 'record' },
+    { needs: { fields: ['wallets.mistakes'] } },
   ),
   'a listed error': correct({ mark }, { request: { unknown: 500 } }),
+  'a loser that is told to try again': correct(
+    { mark: (tools) => mark(tools).catch(() => [503]) },
+    { needs: { statuses: ['mark.503'] } },
+  ),
   'a charge with an idempotency key': charging([], (id) => ({ key: `wallet-${id}` })),
   'a pending state': correct(
     {
@@ -425,7 +493,7 @@ const CORRECT = {
         return { state, version: await sql('select version from wallets where id = $1', id) };
       },
     },
-    { warns: 'intermediate' },
+    { needs: { pending: ['view.body.state'] } },
   ),
   'a declined payment': correct(
     {
@@ -437,22 +505,25 @@ const CORRECT = {
         return isPaid ? { payment } : [409];
       },
     },
-    { warns: 'record' },
+    { needs: { extraRows: ['payments.state=declined'] } },
   ),
-  'an audit of a conflict': correct({ pay: tryOnce }, { around: audited, warns: 'record' }),
-  'a session that counts its requests': correct({ pay: tryOnce }, { around: counted, warns: 'record' }),
+  'an audit of a conflict': correct({ pay: tryOnce }, { around: audited, needs: { extraRows: ['notes.status=409'] } }),
+  'a session that counts its requests': correct(
+    { pay: tryOnce },
+    { around: counted, needs: { fields: ['visits.amount'] } },
+  ),
   'a rate limit in Redis': correct(
     {
       pay: (tools) => tools.redis('incr', 'spent').then(() => tryOnce(tools)),
     },
-    { hasRedis, warns: 'record' },
+    { hasRedis, needs: { keys: ['spent'] } },
   ),
   'a count of attempts in the same row': correct(
     {
       pay: (tools) =>
         tools.sql('update wallets set mistakes = mistakes + 1 where id = $1', tools.id).then(() => tryOnce(tools)),
     },
-    { warns: 'record' },
+    { needs: { fields: ['wallets.mistakes'] } },
   ),
   'an audit of retries': correct(
     {
@@ -464,7 +535,7 @@ const CORRECT = {
         return { number };
       },
     },
-    { warns: 'record' },
+    { needs: { fields: ['pay.body.number', 'payments.number'], extraRows: ['notes.action=retry'] } },
   ),
   'a cache that counts its hits': correct(
     {
@@ -476,7 +547,7 @@ const CORRECT = {
         return { balance, state: known === null ? 'miss' : 'hit' };
       },
     },
-    { hasRedis, warns: 'record' },
+    { hasRedis, needs: { fields: ['view.body.state'], keys: ['mistakes', 'visits'] } },
   ),
   'a cache in a table': correct(
     {
@@ -488,22 +559,25 @@ const CORRECT = {
       },
       clear: ({ sql, id }) => sql('delete from visits where wallet = $1', id),
     },
-    { around: audited, warns: 'record' },
+    { around: audited, needs: { fields: ['view.body.state'] } },
   ),
-  'a cart that reads its answer': correct({
-    pay: ({ sql, id }) =>
-      addPayment(sql, id).then(async () => ({
-        amount: await sql('select count(*) from payments where wallet = $1', id),
-      })),
-    clear: ({ sql, id }) => sql('delete from payments where wallet = $1', id),
-  }),
+  'a cart that reads its answer': correct(
+    {
+      pay: ({ sql, id }) =>
+        addPayment(sql, id).then(async () => ({
+          amount: await sql('select count(*) from payments where wallet = $1', id),
+        })),
+      clear: ({ sql, id }) => sql('delete from payments where wallet = $1', id),
+    },
+    { needs: { fields: ['pay.body.amount'] } },
+  ),
   'a cart in Redis': correct(
     {
       pay: ({ redis, id }) =>
         redis('rpush', `spent:${id}`, 'pen').then(async () => ({ amount: await redis('llen', `spent:${id}`) })),
       clear: async ({ redis, id }) => void (await redis('del', `spent:${id}`)),
     },
-    { hasRedis },
+    { hasRedis, needs: { fields: ['pay.body.amount'] } },
   ),
 };
 
