@@ -24,3 +24,6 @@ requests:
     body: { username: "{{signup.body.username}}", password: wrong }
     ok: 401
     fail: 403
+# At the limit, two wrong passwords are both recorded, and then both are locked out.
+ignore:
+  fields: [axes_accessattempt.failures_since_start, axes_accessattempt.get_data, axes_accessattempt.post_data]
