@@ -17,6 +17,8 @@ export interface Change {
   readonly expires?: boolean;
   /** The key is gone before the end of its lifetime. */
   readonly isDeleted?: boolean;
+  /** Its lifetime has ended, or ends within about a second. */
+  readonly endsSoon?: boolean;
 }
 
 /** Its message is a clause. */
@@ -257,7 +259,8 @@ class RedisCopy implements Copy {
         const values = { before: before && contentOf(before), after: after && contentOf(after) };
         // Redis rounds the end to the nearest second.
         const isDeleted = after === undefined && endSeconds > nowSeconds + 1;
-        return [{ kind: 'key', name, expires: endSeconds >= 0, isDeleted, ...values }];
+        const endsSoon = endSeconds >= 0 && endSeconds <= nowSeconds + 1;
+        return [{ kind: 'key', name, expires: endSeconds >= 0, isDeleted, endsSoon, ...values }];
       });
     });
   }

@@ -259,7 +259,7 @@ export class Comparison {
     const repeats: Observed[] = [];
     const lasting = () => commonTo(repeats.map((one) => this.#nearestTo(one).differences));
     const repeat = async (pauseMs = 0): Promise<void> => {
-      const again = await this.#repeat(first, pauseMs);
+      const again = await this.#repeat(first, repeats, pauseMs);
       if (isLike(again, first) && !this.#violates(again)) {
         // What a pause repairs is unfinished work. What only one of two equal races has changed is the work of a timer.
         if (pauseMs > 0) model.ignore(lasting());
@@ -297,13 +297,15 @@ export class Comparison {
   }
 
   /** A statement more or less, as after a miss in a cache, can lead to another order. */
-  async #repeat(first: Observed, pauseMs: number): Promise<Observed> {
+  async #repeat(first: Observed, earlier: readonly Observed[], pauseMs: number): Promise<Observed> {
     const needsLuck = this.#stage.isReal && first.episode.order.some(({ withNext }) => withNext);
     for (let attempt = 1; ; attempt++) {
       const again = await this.#player.follow(first.group, first.episode.order, pauseMs);
       await this.#runOrdersFor(again);
       const isLast = needsLuck ? attempt === ATTEMPTS.free : attempt === ATTEMPTS.ordered || isLike(again, first);
-      if (isLast || this.#violates(again)) return again;
+      // A difference that has come by chance must not stand in for the one to repeat.
+      const all = [...(earlier.length > 0 ? earlier : [first]), again].map((one) => this.#nearestTo(one).differences);
+      if (isLast || commonTo(all).length > 0) return again;
     }
   }
 

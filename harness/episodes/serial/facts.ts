@@ -15,6 +15,7 @@ export interface Fact {
   readonly about: 'added' | 'removed' | 'new' | 'duplicate' | 'changed' | 'delta';
   /** It is in a key with a lifetime. */
   readonly expires: boolean;
+  readonly endsSoon: boolean;
   /** It leaves out all of its table, its keys or its calls. */
   readonly whole: IgnoreEntry;
   /** If that fact differs, this one does as well, and tells nothing new. */
@@ -50,6 +51,7 @@ export function factsOf(name: string, changes: readonly Change[], reader: Reader
   const common = {
     of: name,
     expires: changes.some((change) => change.expires),
+    endsSoon: changes.every((change) => change.endsSoon),
     whole: { list: `${kind}s` as const, name: kind === 'key' ? name : ownName },
   };
   const facts: [string, Fact][] = [];

@@ -164,7 +164,12 @@ test('a pending state may be allowed without a skewed read of the same field', (
   expect(differences(serial, raced, { steps: '1 0 1', ignore })).toEqual(['body.items']);
 });
 
-test('a key may expire', () => {
+test('a key may expire, but not have a wrong value', () => {
+  const brief = (price: string) =>
+    changing(() => [{ ...key('item', undefined, price), expires: true, endsSoon: true }]);
+  expect(differences(brief('7'), nothing)).toEqual([]);
+  expect(differences(nothing, brief('7'))).toEqual([]);
+  expect(differences(brief('7'), brief('6'))).toEqual(['item of new keys']);
   expect(differences(gone(false), nothing)).toEqual([]);
   expect(differences(nothing, gone(false))).toEqual([]);
 });

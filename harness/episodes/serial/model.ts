@@ -249,10 +249,18 @@ export class SerialModel {
     );
   }
 
+  /** The clock decides whether a key that lives for a moment is there, or is written again. So only a wrong value counts. */
+  #isLeftToChance(id: string, raced: Fact | undefined, { order }: Sample): boolean {
+    const others = this.#samples.filter((one) => order.every((place) => one.order.includes(place)));
+    const known = others.flatMap(({ facts }) => facts.get(id)?.text ?? []);
+    return raced === undefined || known.length === 0 || known.includes(raced.text);
+  }
+
   #ofData(raced: Outcome, sample: Sample): readonly Difference[] {
     const differing = [...new Map([...raced.facts, ...sample.facts])].flatMap(([id, fact]): DifferingFact[] => {
       const [own, serial] = [raced.facts.get(id), sample.facts.get(id)];
       if (!this.compares(id, fact) || isEqualAt(fact.path, own?.text, serial?.text)) return [];
+      if (fact.endsSoon && this.#isLeftToChance(id, own, sample)) return [];
       return [{ id, fact, raced: own?.values ?? [], serial: serial?.values ?? [] }];
     });
     return differing.map((one) => ({

@@ -53,7 +53,7 @@ export const unknownTables = ({ tables = [] }: Ignored, known: readonly string[]
   tables.filter((name) => !patternsOf(name).some((pattern) => known.some((table) => pattern.test(table))));
 
 export class Outcomes {
-  /** The patterns of the keys that were gone at the end of their lifetime. */
+  /** The patterns of the keys that were at the end of their lifetime. */
   readonly expiring = new Set<string>();
   readonly #shapes: readonly RequestShape[];
   readonly #tables: ReadonlySet<string>;
@@ -87,8 +87,10 @@ export class Outcomes {
     for (const change of changes) {
       if (this.#ignored[change.kind].some((pattern) => pattern.test(change.name))) continue;
       const name = this.#nameOf(change, reader);
-      if (change.expires && change.after === undefined && !change.isDeleted) this.expiring.add(name);
-      else things.set(name, [...(things.get(name) ?? []), change]);
+      if (change.endsSoon) this.expiring.add(name);
+      // It may have expired.
+      if (change.expires && change.after === undefined && !change.isDeleted) continue;
+      things.set(name, [...(things.get(name) ?? []), change]);
     }
     const facts = [...things].flatMap(([name, own]) => factsOf(name, own, reader));
     const interleaving = new Interleaving(steps, (name) => (this.#tables.has(name) ? name : reader.nameOf(name)));
