@@ -7,108 +7,106 @@ import { mergeValidity } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
 import { reproductionPath, writeResults } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
-import { UserError, warnIfRefused } from '../core/errors.ts';
+import { type Replaying, replayFailure, type Sought } from '../campaign/bugs/replay-failure.ts';
+import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
+import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
-import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import { DEFAULTS } from '../plan/plan.ts';
-import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failure.ts';
-import type { TestResult } from '../runner/result.ts';
-import { runTest, warnByNode } from '../runner/run.ts';
+import type { Nearby, TestResult } from '../runner/result.ts';
+import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
-import { type ExactRun, exactDoubt, type NearbyOptions, searchNearby } from '../search/nearby.ts';
-import { type RealOptions, repeatFailure } from '../search/real-runs.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { addReport } from './test.ts';
 
-type StoredOptions = RunOptions & { readonly store: string };
-
-interface ReplayOptions extends StoredOptions {
+interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
+  readonly store: string;
   readonly target: Target;
   /** Runs only the recorded schedule. */
   readonly isExact: boolean;
   /** Whether a valid run stays in the store. Default: true. */
   readonly keepsValid?: boolean;
-  readonly onSearch?: NearbyOptions['onProgress'];
-  /** Called while the run of the recorded schedule is in the store. */
-  onExactRun?(result: TestResult): void;
+  readonly onSearch?: Replaying['onProgress'];
+  /** Called for each run of the recorded plan, while it is in the store. */
+  onRun?(result: TestResult): void;
 }
 
-const WITHOUT_EXACT = 'Replay it without --exact, which also tries other schedules.';
-
-export async function replayReproduction(plan: ReproductionPlan, options: ReplayOptions): Promise<TestResult> {
-  const { target, warn = warnByNode } = options;
-  const exact = await storedRun(plan, options);
-  const { result } = exact;
-  options.onExactRun?.(result);
-  if (result.valid === false) return conclude(result, undefined, options);
-  if (options.isExact || result.interrupted) return conclude(result, exactDoubt(result, WITHOUT_EXACT), options);
-  const { nearby, found, passing, doubt } = await searchNearby(plan, exact, {
-    target,
-    signal: options.signal,
-    ...(options.onSearch && { onProgress: options.onSearch }),
-  }).catch((error: unknown) => {
-    // The stored run would say that it is valid.
-    discard(result, options);
-    throw error;
-  });
-  if (passing !== undefined) {
-    const { result: passed } = await storedRun(passing, options);
-    discard(result, options);
-    return conclude({ ...passed, nearby }, exactDoubt(passed), options);
-  }
-  if (found === undefined) return conclude({ ...result, nearby }, doubt, options);
-  const near = await storedRun(found, options);
-  const failure = failureLike(near.result.checkers, nearby.failure) ?? failureOf(near.result.checkers);
-  if (failure === undefined) {
-    discard(near.result, options);
-    return conclude({ ...result, nearby }, 'A run near it has failed, but not again when it was stored.', options);
-  }
-  discard(result, options);
-  const { run, checkers, reproduction } = near.result;
-  const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
-  const next = toReproductionPlan({ plan: found, target }, near.history, failure);
-  if (file !== undefined) warnIfRefused(() => storeReproduction(file, { plan: next, target }), warn);
-  const same = { failed: failsAs(checkers, nearby.failure), misfits: reproduction?.misfits ?? [] };
-  return conclude({ ...near.result, reproduction: same, nearby: { ...nearby, file } }, undefined, options);
-}
-
-/** Runs the plan of a failure with real processes several times. */
-export async function replayRealRun(
-  failed: { readonly plan: TestPlan; readonly failure: Failure },
-  options: StoredOptions & Pick<RealOptions, 'runs'> & { onResult?(result: TestResult): void },
-): Promise<TestResult> {
-  const run = async (plan: TestPlan): Promise<TestResult> => {
-    const result = await runTest(plan, options);
-    options.onResult?.(result);
+/** For a reproduction, or the plan of a failure of real processes. */
+export async function replayAndStore(sought: Sought, options: ReplayOptions): Promise<TestResult> {
+  const { target, signal, isExact, runs, onSearch } = options;
+  let kept: TestResult | undefined;
+  const run: Replaying['run'] = async (plan, onHistory) => {
+    const result = await storedRun(plan, { ...options, ...(plan.reproduction && { onHistory }) });
+    const isRecorded = plan === sought.plan;
+    if (isRecorded) options.onRun?.(result);
+    const [better, worse] = isRecorded && kept && weightOf(kept) > weightOf(result) ? [kept, result] : [result, kept];
+    if (worse !== undefined) discard(worse, options);
+    kept = better;
     return result;
   };
-  const repeated = await repeatFailure(failed, { ...options, run });
-  if (repeated === undefined) throw new UserError('the replay was interrupted before its first run');
-  return conclude({ ...repeated.result, repeats: repeated.repeats }, repeated.doubt, options);
+  const replaying = { rules: REPLAY_RULES.file, target, signal, isExact, runs, run };
+  const replay = await replayFailure(sought, { ...replaying, ...(onSearch && { onProgress: onSearch }) }).catch(
+    (error: unknown) => {
+      // The stored run would say that it is valid.
+      if (kept !== undefined && kept.valid !== false) discard(kept, options);
+      throw error;
+    },
+  );
+  const { counts, nearby, found } = replay;
+  if (kept === undefined || counts === undefined) throw new Error('a replay has made no run');
+  if (nearby && found) return concludeWithFound(found.plan, { ...kept, nearby }, options);
+  const { state, because } = judgeReplay(replay);
+  const doubt = state === 'still fails' ? undefined : because;
+  if (sought.plan.reproduction === undefined) {
+    const repeats = { failure: sought.failure, runs: counts.runs, failed: counts.failed, passed: counts.passed };
+    return conclude({ ...kept, repeats }, doubt, options);
+  }
+  // An unknown run already has the reasons of its own checkers.
+  return conclude({ ...kept, ...(nearby && { nearby }) }, kept.valid === 'unknown' ? replay.doubt : doubt, options);
 }
 
-async function storedRun(plan: TestPlan, options: StoredOptions): Promise<ExactRun> {
+/** Which run of real processes is worth keeping. */
+const weightOf = ({ valid, interrupted }: TestResult): number =>
+  valid === false ? 3 : interrupted ? 0 : valid === true ? 2 : 1;
+
+/** Stores the failing run that the search has found, with its reproduction, in place of the exact run. */
+async function concludeWithFound(
+  plan: TestPlan,
+  exact: TestResult & { readonly nearby: Nearby },
+  options: ReplayOptions,
+): Promise<TestResult> {
+  const { target, warn = warnByNode } = options;
+  const { nearby } = exact;
   let history: readonly Op[] = [];
-  const result = await runKeepingEpisodes(plan, {
+  const near = await storedRun(plan, {
     ...options,
-    // Real processes may need namespaces in another process, which finds a named target itself.
-    target: plan.env === DEFAULTS.env || plan.inProgram === true ? options.target : undefined,
     onHistory(recorded) {
       history = recorded;
     },
   });
-  return { result, history };
+  const { run, checkers, reproduction } = near;
+  const failure = failureLike(checkers, nearby.failure) ?? failureOf(checkers);
+  discard(failure === undefined ? near : exact, options);
+  if (failure === undefined)
+    return conclude(exact, 'A run near it has failed, but not again when it was stored.', options);
+  const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
+  const next = toReproductionPlan({ plan, target }, history, failure);
+  if (file !== undefined) warnIfRefused(() => storeReproduction(file, { plan: next, target }), warn);
+  const same = { failed: failsAs(checkers, nearby.failure), misfits: reproduction?.misfits ?? [] };
+  return conclude({ ...near, reproduction: same, nearby: { ...nearby, file } }, undefined, options);
 }
 
-async function conclude(
-  judged: TestResult,
-  doubt: string | undefined,
-  options: StoredOptions & Pick<ReplayOptions, 'keepsValid'>,
-): Promise<TestResult> {
+function storedRun(plan: TestPlan, options: ReplayOptions): Promise<TestResult> {
+  // Real processes may need namespaces in another process, which finds a named target itself.
+  const target = plan.env === DEFAULTS.env || plan.inProgram === true ? options.target : undefined;
+  return runKeepingEpisodes(plan, { ...options, target });
+}
+
+async function conclude(judged: TestResult, doubt: string | undefined, options: ReplayOptions): Promise<TestResult> {
   const result: TestResult =
     doubt === undefined
       ? judged

@@ -1,12 +1,10 @@
 /** `harness replay --bisect`: tells `git bisect run` whether this commit has one bug. Any other failure skips the commit. */
 import { openReproduction } from '../../histories/runs/opened-run.ts';
 import { readBugFile } from '../campaign/bugs/bug-file.ts';
-import { isSameSymptom, symptomOf } from '../campaign/bugs/identity.ts';
+import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
 import { replayBug } from '../campaign/bugs/replays.ts';
 import { UserError, unlessRefused } from '../core/errors.ts';
 import { count, printable } from '../core/wording.ts';
-import { DEFAULTS } from '../plan/plan.ts';
-import { CONVINCING_RUNS } from '../search/real-runs.ts';
 import type { Input, Session } from './command.ts';
 import { EXIT } from './io.ts';
 import { writableStoreOf } from './output-file.ts';
@@ -17,7 +15,7 @@ const SKIP = 125;
 export async function bisect(
   { positionals, values }: Input,
   session: Session,
-  tries = CONVINCING_RUNS,
+  tries: number | undefined,
 ): Promise<number> {
   const [file = ''] = positionals;
   if (positionals.length > 1 || unlessRefused(() => openReproduction(file)) === undefined)
@@ -32,12 +30,10 @@ export async function bisect(
   const options = { store: writableStoreOf(values), signal: session.io.interrupted, warn: session.warn };
   try {
     const bug = await readBugFile(file, session.io.cwd);
-    const replayed = await replayBug(bug, { ...options, tries, isExact: values.isOn('exact'), skipsSeeds: true });
-    const { sightings, doubt } = replayed;
-    const same = sightings.find(({ proves, failure }) => proves ?? isSameSymptom(bug.identity, symptomOf(failure)));
-    if (same !== undefined) return answer(EXIT.invalid, 'bad', same.failure.because);
-    const isUnseen = bug.plan.env !== DEFAULTS.env && sightings.length === 0 && replayed.tries >= tries / 2;
-    if (doubt !== undefined && !isUnseen) return answer(SKIP, 'skip', doubt);
+    const replayed = await replayBug(bug, { ...options, tries, isExact: values.isOn('exact') }, REPLAY_RULES.bisect);
+    const { state, because } = judgeReplay(replayed.evidence);
+    if (state === 'still fails') return answer(EXIT.invalid, 'bad', because);
+    if (state !== 'repaired') return answer(SKIP, 'skip', because);
     return answer(EXIT.valid, 'good', `${bug.name} did not show in ${count(replayed.tries, 'runs')}`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

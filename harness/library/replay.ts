@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url';
 import { openReproduction } from '../../histories/runs/opened-run.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
-import { replayReproduction } from '../actions/replay.ts';
+import { replayAndStore } from '../actions/replay.ts';
 import { UserError } from '../core/errors.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
@@ -56,8 +56,8 @@ export async function replay(reproduction: string | URL, options: ReplayOptions 
   const { assertApplicable } = await import('../search/applicable.ts');
   await assertApplicable({ plan, target: resolved }, file);
   const again = plan.inProgram === true ? `replay(${JSON.stringify(file)}, { target })` : replayLineOf(file);
-  return replayReproduction(
-    { ...plan, reproduction: plan.reproduction },
+  return replayAndStore(
+    { plan, failure: plan.reproduction.failure },
     { target: resolved, store, replay: again, isExact: exact, keepsValid: false, ...(signal && { signal }) },
   );
 }

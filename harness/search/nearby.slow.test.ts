@@ -46,8 +46,8 @@ test('requests that each run sends once do not count as the operations of a repr
 test.each(outdated)('%s does not pass with its planted bug', inGate(2), async (name) => {
   const { found, doubt } = await search(stored(name));
   if (found === undefined) return expect(doubt).toMatch(/^The planted bug expiry-ignores-renewal did not show/);
-  expect((await runTest(found, { store: null })).valid).toBe(false);
-  expect((await runTest({ ...found, bug: null }, { store: null })).valid).not.toBe(false);
+  expect((await runTest(found.plan, { store: null })).valid).toBe(false);
+  expect((await runTest({ ...found.plan, bug: null }, { store: null })).valid).not.toBe(false);
 });
 
 test('finds the same each time', async () => {
@@ -61,8 +61,8 @@ test('tries the original test if no schedule fails', async () => {
   const plan = scriptedPlan({ failure, original, untilMs: 1 }, 'answered-before-replication');
   const { found, nearby } = await search(plan);
   expect(nearby).toMatchObject({ schedules: 400, seeds: 1, foundBy: 'seed' });
-  expect(found).toMatchObject(original);
-  expect(found).not.toHaveProperty('reproduction');
+  expect(found?.plan).toMatchObject(original);
+  expect(found?.plan).not.toHaveProperty('reproduction');
 });
 
 test('ends after an abort, and does not call the failure repaired', async () => {

@@ -1,5 +1,5 @@
 /**
- * Decides whether a failure is repaired. It is not enough that its exact schedule passes, so this module searches near
+ * A failure is not repaired just because its exact schedule passes, so this module searches near
  * it: all orders of its statements or other schedules of the same events, and the original test with other seeds. The search stores nothing. Its limits
  * are counts, so it finds the same on every machine.
  */
@@ -48,10 +48,15 @@ export interface ExactRun {
   readonly history: readonly Op[];
 }
 
+interface Found {
+  readonly plan: TestPlan;
+  readonly result: TestResult;
+}
+
 export interface Searched {
   readonly nearby: Nearby;
-  /** The plan of a run that fails. */
-  readonly found?: TestPlan;
+  /** A run that fails. */
+  readonly found?: Found;
   /** A schedule that passes, if the exact one could not be judged or had events that did not apply. */
   readonly passing?: TestPlan;
   /** Why the runs that passed do not show a repair. */
@@ -76,8 +81,10 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const search = new NearbySearch(failure, options);
   const orders = await tryAllOrders(plan, options, { onSpent: (spent) => options.onProgress?.({ runs: 0, spent }) });
   search.orders = orders;
-  if (orders?.result !== undefined) options.onInvalid?.(orders.result);
-  if (orders?.found !== undefined) return { nearby: search.nearby, found: orders.found };
+  if (orders?.found && orders.result) {
+    options.onInvalid?.(orders.result);
+    return { nearby: search.nearby, found: { plan: orders.found, result: orders.result } };
+  }
   if (plan.reproduction.episodes !== undefined) {
     const doubt = interruption(options) ?? episodeDoubt(plan, exact, orders);
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
@@ -253,13 +260,13 @@ class NearbySearch {
     };
   }
 
-  async amongSeeds(plan: TestPlan): Promise<TestPlan | undefined> {
+  async amongSeeds(plan: TestPlan): Promise<Found | undefined> {
     if (this.#options.skipsSeeds) return undefined;
     return this.among('seed', (index) => ({ ...plan, seed: nextSeed(plan.seed, index) }));
   }
 
-  /** Returns the first plan that fails. */
-  async among(part: Part, planAt: (index: number) => TestPlan): Promise<TestPlan | undefined> {
+  /** Returns the first run that fails. */
+  async among(part: Part, planAt: (index: number) => TestPlan): Promise<Found | undefined> {
     const { target, signal, onProgress, onInvalid } = this.#options;
     const limit = this.orders?.isExhaustive ? { ...LIMITS[part], runs: LIMITS[part].fewest } : LIMITS[part];
     let events = 0;
@@ -283,7 +290,7 @@ class NearbySearch {
       if (this.#fails(result, part)) {
         if (await this.#failsWithoutBug(plan, part)) continue;
         this.#foundBy = part;
-        return plan;
+        return { plan, result };
       }
       const [checker, verdict] = notValid(result.checkers)[0] ?? [];
       if (checker !== undefined && verdict?.valid === false)

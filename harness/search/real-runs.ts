@@ -1,5 +1,5 @@
 /**
- * Repeats and shrinks failing runs of real processes. Their timing differs each time, so a plan is tried several times,
+ * Shrinks failing runs of real processes. Their timing differs each time, so a plan is tried several times,
  * and a run that passes proves little. The caller stores the runs.
  */
 
@@ -10,13 +10,13 @@ import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { resolve } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
-import type { Repeats, TestResult } from '../runner/result.ts';
+import type { TestResult } from '../runner/result.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
-import { discard, isCutShort, type Keeping } from './kept-runs.ts';
+import { discard, type Keeping } from './kept-runs.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { ddmin } from './search.ts';
 
-export interface RealOptions extends Pick<Keeping, 'store' | 'warn'> {
+interface RealOptions extends Pick<Keeping, 'store' | 'warn'> {
   /** How often a plan is tried. */
   readonly runs: number;
   readonly signal?: AbortSignal | undefined;
@@ -32,45 +32,6 @@ async function* repeat(plan: TestPlan, { runs, signal, run }: RealOptions): Asyn
     if (result !== undefined) yield result;
   }
 }
-
-/** With fewer runs, even a failure that shows in one of seven runs is missed too often. */
-export const CONVINCING_RUNS = 20;
-
-export interface RepeatedRun {
-  /** The last run that failed, or else the last run. Only this one stays in the store. */
-  readonly result: TestResult;
-  readonly repeats: Repeats;
-  /** Why the runs that passed do not show a repair. */
-  readonly doubt?: string;
-}
-
-/** Undefined if the signal aborts before the first run. */
-export async function repeatFailure(
-  { plan, failure }: { readonly plan: TestPlan; readonly failure: Failure },
-  options: RealOptions,
-): Promise<RepeatedRun | undefined> {
-  let kept: TestResult | undefined;
-  const repeats = { failure, runs: 0, failed: 0, passed: 0 };
-  for await (const result of repeat(plan, options)) {
-    if (!isCutShort(result)) repeats.runs++;
-    if (result.valid === false) repeats.failed++;
-    if (result.valid === true && !result.interrupted) repeats.passed++;
-    const isBetter = kept === undefined || weightOf(result) >= weightOf(kept);
-    const dropped = isBetter ? kept : result;
-    if (isBetter) kept = result;
-    if (dropped !== undefined) discard(dropped, options);
-  }
-  if (kept === undefined) return undefined;
-  if (repeats.failed > 0 || repeats.passed >= CONVINCING_RUNS) return { result: kept, repeats };
-  const doubt =
-    `The original run failed, and ${repeats.passed} of ${repeats.runs} runs of its plan passed now. The timing of real ` +
-    `processes differs each time, so this does not show a repair: try --runs ${Math.max(CONVINCING_RUNS, 2 * repeats.runs)}.`;
-  return { result: kept, repeats, doubt };
-}
-
-/** Which run is worth keeping. */
-const weightOf = ({ valid, interrupted }: TestResult): number =>
-  valid === false ? 3 : interrupted ? 0 : valid === true ? 2 : 1;
 
 /** Shrinking ends after this many times the runs of one plan. */
 export const MOST_PLANS = 10;

@@ -7,6 +7,7 @@ import { freeName } from './bug-file.ts';
 import { type Group, knownBugsOf } from './grouping.ts';
 import { type ChosenSettings, isSameSymptom, nameOf, symptomOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
+import { judgeReplay } from './replay-verdict.ts';
 import type { Replayed } from './replays.ts';
 import { isSimulated } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
@@ -112,12 +113,14 @@ function likeness({ identity, system }: Group, { groups }: Evidence): string | u
 }
 
 function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
-  const { sightings = [], tries = 0, ...replayed } = replays.get(known) ?? { doubt: 'It was not replayed.' };
+  const { sightings = [], tries = 0, evidence = { doubt: 'It was not replayed.' } } = replays.get(known) ?? {};
+  // No group is this bug, so each failure of its replay has turned out to be another one.
+  const verdict = judgeReplay({ ...evidence, failure: undefined }, { isAccepted: known.accepted !== null });
   const isUnclear = sightings.some(
     ({ failure, shrunk }) => !shrunk?.identity.isShrunk && isSameSymptom(known.identity, symptomOf(failure)),
   );
   const doubt =
-    replayed.doubt ??
+    verdict.because ??
     (isUnclear ? 'A run near it has its symptom, and was not shrunk enough to tell them apart.' : undefined);
   const advice = doubt === undefined ? 'set accepted to null' : 'if it is repaired, set accepted to null';
   const notes = [
@@ -126,10 +129,10 @@ function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
   ].flat();
   return {
     ...known,
-    state: doubt === undefined ? 'repaired' : 'not seen',
+    state: verdict.state === 'repaired' && !isUnclear ? 'repaired' : 'not seen',
     notes,
     tries,
-    isUnjudged: known.file !== null && !replays.get(known)?.isJudged,
+    isUnjudged: known.file !== null && verdict.state === 'not judged',
     group: undefined,
     known,
   };

@@ -7,9 +7,10 @@
 import { type JsonObject, type OpenedRun, openRun } from '../../../histories/index.ts';
 import { lastingPath, openReproduction } from '../../../histories/runs/opened-run.ts';
 import { isService } from '../../../targets/target.ts';
-import { replayRealRun, replayReproduction } from '../../actions/replay.ts';
+import { replayAndStore } from '../../actions/replay.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { findingIn, hasRegressions, isFolder } from '../../campaign/bugs/bug-file.ts';
+import { REPLAY_RULES } from '../../campaign/bugs/replay-verdict.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { number } from '../../core/wording.ts';
@@ -40,7 +41,6 @@ import { replayLineWithConfig } from '../plan-flags.ts';
 import { Progress, runProgress } from '../progress.ts';
 import { isReported } from '../session.ts';
 
-const DEFAULT_RUNS = 5;
 const MAX_RUNS = 10_000;
 
 export const replay: Command = {
@@ -62,7 +62,7 @@ export const replay: Command = {
     runs: {
       group: 'Repetition:',
       describe: 'How often to repeat a run of real processes that failed',
-      fallback: DEFAULT_RUNS,
+      fallback: REPLAY_RULES.file.realRuns.timed,
       isConfigurable: false,
     },
     bisect: {
@@ -208,15 +208,13 @@ async function runAgain(
           spent,
           1,
         );
-      return replayReproduction(
-        { ...plan, reproduction },
-        { ...options, target, isExact, onSearch, onExactRun: onRepeated },
-      );
+      const { failure } = reproduction;
+      return replayAndStore({ plan, failure }, { ...options, target, isExact, onSearch, onRun: onRepeated });
     }
-    const repeats = { ...options, runs: runs ?? (isExact ? 1 : DEFAULT_RUNS), onResult };
+    const repeats = { ...options, target, isExact, runs: runs ?? (isExact ? 1 : undefined), onRun: onResult };
     const result = await (realFailure === undefined
       ? runAndReport(plan, options)
-      : replayRealRun({ plan, failure: realFailure }, repeats));
+      : replayAndStore({ plan, failure: realFailure }, repeats));
     if (done > 0) session.print('');
     onRepeated(result);
     return result;

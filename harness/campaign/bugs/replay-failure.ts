@@ -1,0 +1,150 @@
+/**
+ * Replays a failure: runs its plan, several times with real processes, and searches near it if that passes. It returns
+ * what it saw. `judgeReplay` decides what that means, and the caller decides which runs are stored.
+ */
+import type { Op } from '../../../histories/op.ts';
+import { isComplete } from '../../episodes/verdict.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
+import { failuresOf } from '../../runner/failure.ts';
+import { withAnyVictim } from '../../runner/missed-leader.ts';
+import { notValid, type TestResult } from '../../runner/result.ts';
+import { isCutShort } from '../../search/kept-runs.ts';
+import {
+  type ExactRun,
+  exactDoubt,
+  INTERRUPTED,
+  type NearbyOptions,
+  type Searched,
+  searchNearby,
+  searchOtherSeeds,
+} from '../../search/nearby.ts';
+import { isSameSymptom, type Symptom, symptomOf } from './identity.ts';
+import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
+import { isSimulated } from './sighting.ts';
+
+export interface Sought {
+  readonly plan: TestPlan;
+  readonly failure: Failure;
+  /** A known bug may be named after another failure of the same run. */
+  readonly identity?: Symptom;
+}
+
+export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'onProgress' | 'onInvalid'> {
+  readonly rules: ReplayRules;
+  /** Tries no other schedules and seeds. */
+  readonly isExact?: boolean;
+  /** For real processes. */
+  readonly runs?: number | undefined;
+  /** Makes a run with all checkers. Undefined after an abort. */
+  run(plan: TestPlan, onHistory: (history: readonly Op[]) => void): Promise<TestResult | undefined>;
+}
+
+export type Replay = ReplayEvidence & Partial<Pick<Searched, 'nearby' | 'found'>>;
+
+const WITHOUT_EXACT = 'Replay it without --exact, which also tries other schedules.';
+
+export async function replayFailure(sought: Sought, options: Replaying): Promise<Replay> {
+  const { plan } = sought;
+  const { rules, isExact = false, signal } = options;
+  const isTimed = dependsOnTiming(plan, options);
+  const wanted = isSimulated(plan) ? 1 : (options.runs ?? rules.realRuns[isTimed ? 'timed' : 'ordered']);
+  // In an exact replay no search follows, which would rule the race out.
+  const mayHide = (result: TestResult) => (isExact && !isTimed) || !hasOnlyOtherRaces(result, sought);
+  const counts = { runs: 0, passed: 0, failed: 0, hiding: 0 };
+  let last: ExactRun | undefined;
+  let failure: Failure | undefined;
+  do {
+    last = await runOnce(plan, options);
+    if (last === undefined || isCutShort(last.result)) break;
+    const { result } = last;
+    counts.runs++;
+    if (result.valid === true) counts.passed++;
+    if (result.valid === false) counts.failed++;
+    if (result.valid === false && mayHide(result)) counts.hiding++;
+    failure ??= soughtIn(result, sought, rules);
+  } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || rules.countsFailures));
+
+  if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
+  if (failure !== undefined || counts.hiding > 0) return { counts, failure };
+  if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
+  if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };
+  return { counts, ...(await searchNear(sought, last, options)) };
+}
+
+/** The gate orders the statements of real processes, too. So all orders of a reproduction can show its repair. */
+function dependsOnTiming(plan: TestPlan, { rules, isExact = false }: Replaying): boolean {
+  if (isSimulated(plan)) return false;
+  if (plan.reproduction === undefined) return true;
+  return rules.ordersDecide === 'races' && (isExact || plan.reproduction.failure.race === undefined);
+}
+
+async function runOnce(plan: TestPlan, { run, rules, onInvalid }: Replaying): Promise<ExactRun | undefined> {
+  let history: readonly Op[] = [];
+  const result = await run(plan, (recorded) => {
+    history = recorded;
+  });
+  if (result?.valid === false) onInvalid?.(result);
+  return result && { result: rules.allowsAnyVictim ? withAnyVictim(result) : result, history };
+}
+
+async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
+  const { plan } = sought;
+  const { rules } = options;
+  const search: NearbyOptions = {
+    ...options,
+    skipsSeeds: rules.skipsSeeds,
+    ...(rules.symptom === 'own' && { isSought: (result) => provingFailure(result, sought) !== undefined }),
+  };
+  const { nearby, found, passing, doubt } = await (plan.reproduction === undefined
+    ? searchOtherSeeds(plan, sought.failure, search)
+    : searchNearby({ ...plan, reproduction: plan.reproduction }, exact, search));
+  if (found !== undefined) {
+    const { episodes } = nearby;
+    const hasAllOrders = episodes?.groupsLeft === 0 && episodes.groups.every((group) => isComplete(group, episodes));
+    const isHiddenNearby = !(hasAllOrders && hasOnlyOtherRaces(found.result, sought));
+    const failure = soughtIn(found.result, sought, rules);
+    return { nearby, found, failure, isHiddenNearby, ...passOf(exact.result, sought) };
+  }
+  if (passing === undefined) return { nearby, doubt, ...passOf(exact.result, sought) };
+  // This schedule stands in for the exact one, and the search has asked only one checker about it.
+  const { result } = (await runOnce(passing, options)) ?? {};
+  if (result === undefined) return { nearby, doubt: INTERRUPTED };
+  return { nearby, failure: soughtIn(result, sought, rules), doubt: exactDoubt(result), ...passOf(result, sought) };
+}
+
+function passOf(result: TestResult, sought: Sought): Pick<ReplayEvidence, 'hasPassed' | 'undecided'> {
+  const undecided = undecidedIn(result);
+  const isFree = result.valid === true || hasOnlyOtherRaces(result, sought);
+  return { hasPassed: isFree && undecided === undefined, undecided };
+}
+
+const undecidedIn = ({ checkers }: TestResult): string | undefined =>
+  notValid(checkers).find(([, { valid }]) => valid === 'unknown')?.[1].because;
+
+/** A run goes on after a race, so that one hides no other. */
+const hasOnlyOtherRaces = ({ valid, checkers }: TestResult, { identity }: Sought): boolean =>
+  valid === false &&
+  identity?.race !== undefined &&
+  failuresOf(checkers).every(({ race }) => race !== undefined && race !== identity.race);
+
+type Run = Pick<TestResult, 'plan' | 'checkers'>;
+
+const soughtIn = (run: Run, sought: Sought, { symptom }: ReplayRules): Failure | undefined =>
+  symptom === 'any' ? failuresOf(run.checkers)[0] : withSymptomOf(run, sought);
+
+function withSymptomOf({ checkers }: Run, { identity, failure }: Omit<Sought, 'plan'>): Failure | undefined {
+  const like = (symptom: Symptom) => failuresOf(checkers).find((one) => isSameSymptom(symptom, symptomOf(one)));
+  return (identity && like(identity)) ?? like(symptomOf(failure));
+}
+
+/** The failure by which a run proves that the bug is still there. A whole test with another seed may have hit another bug. */
+export function provingFailure(
+  run: Run,
+  bug: Omit<Sought, 'plan'> & { readonly plan: TestPlan | undefined },
+): Failure | undefined {
+  const { plan } = run;
+  const hasItsEvents =
+    plan.reproduction !== undefined || (isSimulated(plan) && !bug.plan?.reproduction && plan.seed === bug.plan?.seed);
+  return hasItsEvents ? withSymptomOf(run, bug) : undefined;
+}
