@@ -8,7 +8,7 @@ import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json
 import { listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
-import { DamagedJournal } from './journal.ts';
+import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
 import type { Cause } from './record.ts';
 
 export const FAILED_REPLAYS = 'failed-replays.json';
@@ -21,14 +21,11 @@ export interface FailedReplay extends Cause {
   readonly run: string | null;
 }
 
-const kind = { checker: text, shape: text };
 const isList = listOf(
   object({
-    ...kind,
-    because: text,
-    race: optional(text),
+    ...CAUSE_FIELDS,
     target: text,
-    earlier: object({ ...kind, name: optional(text) }),
+    earlier: object({ checker: text, shape: text, name: optional(text) }),
     run: orNull(text),
   }),
 );

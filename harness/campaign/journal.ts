@@ -288,7 +288,15 @@ const isCampaignShape = object({
 } satisfies Fields<Campaign>);
 
 const outcome = oneOf<Outcome>({ valid: true, invalid: true, unknown: true, crashed: true, idle: true });
-const cause = object({ checker: text, shape: text, because: text, race: optional(text) } satisfies Fields<Cause>);
+/** A failure, as all files of a campaign store it. */
+export const CAUSE_FIELDS = {
+  checker: text,
+  shape: text,
+  because: text,
+  race: optional(text),
+  site: optional(object({ error: text, frames: listOf(text) })),
+} satisfies Fields<Cause>;
+const cause = object(CAUSE_FIELDS);
 const texts = listOf(text);
 const circumstances = object({
   before: texts,

@@ -8,6 +8,7 @@ import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import type { ErrorSite } from '../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
 import { failureOf } from '../runner/failure.ts';
@@ -84,6 +85,8 @@ export interface Cause {
   readonly because: string;
   /** The identity of a race of requests. */
   readonly race?: string;
+  /** The error of a node, and its place. */
+  readonly site?: ErrorSite;
 }
 
 /** Limited by the targets, situations and nemeses of a campaign, and not by the number of its runs. */

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { failedNodes } from './cluster-verdicts.ts';
 import { errorSiteOf } from './error-site.ts';
+import { failuresOf } from './failure.ts';
 
 const ENDED = 'server ended unexpectedly (exit code 1): listening on 4711\n';
 
@@ -37,8 +39,26 @@ test.each([
   ['Rust', `${ENDED}thread 'main' panicked at src/log.rs:5:9:\nterm 3 fell`, 'term # fell', ['log.rs:5']],
   ['a program without a stack', `${ENDED}12:00:01 bad checksum 0xa1`, '# bad checksum #', []],
 ])('reads the error of %s', (_, text, error, frames) => {
-  expect(errorSiteOf({ checker: 'nodes', shape: 'node-failed', because: `Node n1 failed at 1.2 s: ${text}` })).toEqual({
-    error,
-    frames,
-  });
+  const stored = { checker: 'nodes', shape: 'node-failed', because: `Node n1 failed at 1.2 s: ${text}` };
+  expect(errorSiteOf(stored)).toEqual({ error, frames });
+  const crashes = [text, 'out of order'].map((one) => ({ node: 'n1', timeNs: 1, error: one }));
+  const fresh = failuresOf({ nodes: { ...failedNodes(crashes), valid: false, because: 'Other words.' } });
+  expect(fresh.map(({ site }) => site)).toEqual([
+    { error, frames },
+    { error: 'out of order', frames: [] },
+  ]);
+});
+
+test('a logged defect has the site that 0.4.0 read from its sentence, whatever the sentence is now', () => {
+  const witness = [
+    { node: 'n1', message: 'AssertionError: term 3', invariant: 'a' },
+    { node: 'api', message: 'WARNING: DATA RACE', invariant: 'b' },
+  ];
+  const stored = [
+    'n1 logged a defect: AssertionError: term 3 (the first of 2 such lines)',
+    'Also, api logged a defect: WARNING: DATA RACE',
+  ].map((because) => errorSiteOf({ checker: 'logs', shape: 'a', because }));
+  expect(stored[0]?.error).toBe('# logged a defect: AssertionError: term #');
+  const fresh = failuresOf({ logs: { valid: false, because: 'Other words.', witness } });
+  expect(fresh.map(({ site }) => site)).toEqual(stored);
 });

@@ -1,16 +1,8 @@
-/**
- * Reads the error and its place from the failure of a node, without what differs from run to run. It takes the stored
- * text, because that is all that reproductions and journals have.
- */
+/** Reads the error and its place from what a node has printed, without what differs from run to run. */
 import { shortened } from '../core/errors.ts';
-import type { Failure } from '../plan/reproduction/reproduction.ts';
-
-export interface ErrorSite {
-  /** `TypeError: no entry #` */
-  readonly error: string;
-  /** `log.mjs:12`, the innermost first. */
-  readonly frames: readonly string[];
-}
+import { printable } from '../core/wording.ts';
+import { outputOfStored } from '../plan/reproduction/old-shapes.ts';
+import type { ErrorSite, Failure } from '../plan/reproduction/reproduction.ts';
 
 /** The innermost frame may be an assertion that many places use. */
 const FRAMES = 2;
@@ -22,13 +14,19 @@ const FRAME = /(?<![^\s("])([^\s("]+\.[a-z]\w*)(?::|", line )(\d+)/g;
 const OF_RUNTIME = /^node:|\/src\/runtime\//;
 /** The frames from here on differ with the fault that has started the node. */
 const OF_HARNESS = /\/harness\/(?:environments|definitions)\/|\/dist\/bundles\//;
-/** What the verdicts `nodes` and `logs` add to the text of a node. */
-const AROUND_ERROR = /^Node \S+ failed at [^:]*: |^Also, | \(the first of \d+ such lines\)$/g;
 
-/** Undefined for the failures of other checkers. */
-export function errorSiteOf({ checker, because }: Failure): ErrorSite | undefined {
-  if (checker !== 'nodes' && checker !== 'logs') return undefined;
-  const text = because.replaceAll(AROUND_ERROR, '').trim();
+/** Undefined unless a node has failed, or has logged a defect. */
+export function errorSiteOf(failure: Failure): ErrorSite | undefined {
+  if (failure.site !== undefined) return failure.site;
+  const output = outputOfStored(failure);
+  return output === undefined ? undefined : siteIn(output);
+}
+
+/** These words are part of the identities of stored bugs. They stay if the sentence of the verdict changes. */
+export const siteOfLogged = (node: string, line: string): ErrorSite => siteIn(`${node} logged a defect: ${line}`);
+
+export function siteIn(output: string): ErrorSite {
+  const text = printable(output).trim();
   const isPython = /File "[^"]+", line \d/.test(text);
   const found = isPython ? undefined : ERRORS.map((form) => form.exec(text)).find(Boolean);
   const stack = (found || isPython ? [...text.slice(found?.index).matchAll(FRAME)] : [])

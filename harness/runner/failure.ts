@@ -6,19 +6,20 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
 import { type Finding, kindNamed, UNNAMED_KIND, withOthers } from '../../histories/finding.ts';
-import { objectOf } from '../core/json.ts';
+import { type Json, objectOf } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
 import { printable } from '../core/wording.ts';
 import { kindOfStored } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { errorSiteOf } from './error-site.ts';
+import { siteIn, siteOfLogged } from './error-site.ts';
 import { notValid, type Verdicts } from './result.ts';
 
 /** The failure that made a run invalid: the first one, or the one of the requested checker. */
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {
   for (const [checker, verdict] of notValid(checkers)) {
     if (verdict.valid !== false || (requestedChecker !== undefined && checker !== requestedChecker)) continue;
-    return failureFrom(checker, verdict.finding, verdict.because);
+    const [first] = Array.isArray(verdict.witness) ? verdict.witness : [];
+    return { ...failureFrom(checker, verdict.finding, verdict.because), ...siteOf(checker, first) };
   }
   return undefined;
 }
@@ -26,6 +27,14 @@ export function failureOf(checkers: Verdicts, requestedChecker?: string): Failur
 export function failureFrom(checker: string, finding: Finding | undefined, because: string): Failure {
   const { kind: shape = UNNAMED_KIND, race } = finding ?? {};
   return { checker, shape, because, ...(race !== undefined && { race }) };
+}
+
+/** `witnessed` is one crash of `nodes`, or one line of `logs`. */
+function siteOf(checker: string, witnessed: Json | undefined): Pick<Failure, 'site'> {
+  const { node, error, message } = objectOf(witnessed);
+  if (checker === 'nodes' && typeof error === 'string') return { site: siteIn(error) };
+  if (checker === 'logs' && typeof message === 'string') return { site: siteOfLogged(String(node), message) };
+  return {};
 }
 
 /** The finding of this race, or else the first one of its checker. */
@@ -47,9 +56,7 @@ export const racesIn = (checkers: Verdicts): readonly Failure[] =>
 export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const first = Object.keys(checkers).flatMap((checker) => failureOf(checkers, checker) ?? []);
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
-  const alike = groupedBy([...first, ...later], (one) =>
-    JSON.stringify([one.checker, one.shape, one.race, errorSiteOf(one)]),
-  );
+  const alike = groupedBy([...first, ...later], (one) => JSON.stringify([one.checker, one.shape, one.race, one.site]));
   return [...alike.values()].flatMap((same) => same.slice(0, 1));
 }
 
@@ -58,14 +65,18 @@ function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined
   if (verdict?.valid !== false) return [];
   if (!Array.isArray(verdict.witness))
     return (verdict.finding?.others ?? []).map((one) => failureFrom(checker, one, one.headline));
-  return verdict.witness
-    .slice(1)
-    .map(objectOf)
-    .flatMap(({ error, invariant }, at) => {
-      if (checker === 'nodes') return { checker, shape, because: printable(String(error)) };
-      if (checker !== 'logs' && checker !== 'assertions') return [];
-      return { checker, shape: kindNamed(String(invariant)), because: verdict.finding?.details[at] ?? verdict.because };
-    });
+  return verdict.witness.slice(1).flatMap((witnessed, at) => {
+    const { error, invariant } = objectOf(witnessed);
+    const site = siteOf(checker, witnessed);
+    if (checker === 'nodes') return { checker, shape, because: printable(String(error)), ...site };
+    if (checker !== 'logs' && checker !== 'assertions') return [];
+    return {
+      checker,
+      shape: kindNamed(String(invariant)),
+      because: verdict.finding?.details[at] ?? verdict.because,
+      ...site,
+    };
+  });
 }
 
 export function failsAs(checkers: Verdicts, failure: Failure): boolean {

@@ -1,6 +1,7 @@
 /** What a file and the history of campaigns both keep of a bug. */
 import { listOf, number, object, optional, orNull, type Shape, text } from '../../../histories/shape.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
+import { CAUSE_FIELDS } from '../journal.ts';
 import { isCommit } from '../tested-code.ts';
 import type { Bug } from './bug.ts';
 
@@ -21,7 +22,7 @@ const isFinding = object({
     needs: optional(listOf(text)),
     isShrunk: (value) => typeof value === 'boolean',
   }),
-  failure: object({ checker: text, shape: text, because: text, race: optional(text) }),
+  failure: object(CAUSE_FIELDS),
   firstNight: night,
   nightBefore: night,
 });

@@ -1,6 +1,7 @@
 /**
  * Reads the `shape` of a failure in a reproduction or a campaign. Today it is the kind of the finding. Versions up to
- * 0.2 stored the name of an invariant, or the beginning of the checker's sentence without its numbers.
+ * 0.2 stored the name of an invariant, or the beginning of the checker's sentence without its numbers. Versions up to
+ * 0.4 had the error of a node only in that sentence.
  */
 import type { Kind } from '../../../checkers/kinds.ts';
 import { kindNamed } from '../../../histories/finding.ts';
@@ -14,6 +15,13 @@ export function kindOfStored({ checker, shape, because }: Failure): string | und
   if (checker === 'limits') return kindNamed(shape.replace(/ is$/, ' too high'));
   return SENTENCES.find(([of, pattern]) => of === checker && pattern.test(shape))?.[2];
 }
+
+/** What the verdicts `nodes` and `logs` added to the output of a node, up to 0.4.0. */
+const AROUND_OUTPUT = /^Node \S+ failed at [^:]*: |^Also, | \(the first of \d+ such lines\)$/g;
+
+/** The output of a node, for a failure that was stored without `site`. Undefined for other checkers. */
+export const outputOfStored = ({ checker, because }: Failure): string | undefined =>
+  checker === 'nodes' || checker === 'logs' ? because.replaceAll(AROUND_OUTPUT, '') : undefined;
 
 function oldShapeOf(because: string): string {
   const [clause = ''] = because.replaceAll(/\([^)]*\)/g, '').split(/[,:;]|\.(?!\d)/);

@@ -9,6 +9,7 @@ import { didYouMean } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import {
   DURATIONS,
+  type ErrorSite,
   FATES,
   type Failure,
   type MessageAddress,
@@ -64,14 +65,20 @@ export function parseReproduction(json: Json, file: string): Reproduction {
 }
 
 const failureIn = (fields: JsonReader): Failure => {
-  fields.allowOnly('checker', 'shape', 'because', 'race');
+  fields.allowOnly('checker', 'shape', 'because', 'race', 'site');
   return {
     checker: fields.text('checker'),
     shape: fields.text('shape'),
     because: fields.text('because'),
     ...(fields.has('race') && { race: fields.text('race') }),
+    ...(fields.has('site') && { site: errorSiteIn(fields.field('site')) }),
   };
 };
+
+function errorSiteIn(fields: JsonReader): ErrorSite {
+  fields.allowOnly('error', 'frames');
+  return { error: fields.text('error'), frames: fields.list('frames').map((frame) => frame.asText()) };
+}
 
 function originalIn(fields: JsonReader): Original {
   fields.allowOnly('seed', 'nemesis', 'nodes', 'concurrency', 'timeLimitSeconds');

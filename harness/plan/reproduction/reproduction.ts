@@ -78,6 +78,16 @@ export interface Failure {
   readonly because: string;
   /** The identity of a race of requests. Missing in files of 0.3.0. */
   readonly race?: string;
+  /** The error of a node that has failed or logged a defect, and its place. Missing in files up to 0.4.0. */
+  readonly site?: ErrorSite;
+}
+
+/** An error of a node, without what differs from run to run. */
+export interface ErrorSite {
+  /** `TypeError: no entry #` */
+  readonly error: string;
+  /** `log.mjs:12`, the innermost first. */
+  readonly frames: readonly string[];
 }
 
 export interface ScriptedOperation {
