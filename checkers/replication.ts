@@ -20,7 +20,7 @@ import type {
 import type { Checker } from './checker.ts';
 import type { Kind } from './kinds.ts';
 import { valueText } from './models/texts.ts';
-import { nothingToJudge, unknown } from './unknown.ts';
+import { nothingToJudge } from './unknown.ts';
 import { affecting, invalid, shownAs, type Timed, together, type Violation } from './violation.ts';
 
 /** The newest acknowledged version of each key, or a newer one, is on at least one replica at the end. */
@@ -30,7 +30,7 @@ export const acknowledgedWrites: Checker<VersionedOps> = {
   async check(history) {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
     const acknowledged = keys.flatMap(({ writes }) => writes.filter((write) => write.acknowledged)).length;
-    if (keys.length === 0) return unknown(REPLICAS_NOT_READ);
+    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
     const evidence = { keys: keys.length, acknowledged };
     const wrong = together(keys.flatMap((key) => judge(key) ?? []));
     if (wrong !== undefined) return { ...wrong, evidence };
@@ -109,7 +109,7 @@ export const convergence: Checker<VersionedOps> = {
     const invented = inventedIn(history);
     if (invented !== undefined) return invented;
     const keys = keyHistories(history).flatMap(({ final, ...rest }) => (final?.isQuiet ? [{ ...rest, final }] : []));
-    if (keys.length === 0) return unknown(REPLICAS_NOT_READ);
+    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
     const quietSeconds = Math.min(...keys.map(({ final }) => nsToSeconds(final.quietNs)));
     const evidence = { keys: keys.length, replicas: keys[0]?.final.states.length, quietSeconds };
     const diverged = keys.find(({ final: { states } }) => new Set(states.map(livingVersions)).size > 1);
@@ -190,7 +190,7 @@ export const lastWrite: Checker<VersionedOps> = {
   summary: 'No key ends with a value that a later acknowledged write had replaced.',
   async check(history) {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
-    if (keys.length === 0) return unknown(REPLICAS_NOT_READ);
+    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
     const evidence = { keys: keys.length };
     const violations: Violation[] = [];
     for (const { key, writes, final } of keys) {
@@ -231,7 +231,7 @@ export const siblings: Checker<VersionedOps> = {
   summary: 'Every acknowledged write is a sibling at the end, or was overwritten by a client that had seen it.',
   async check(history) {
     const keys = keyHistories(history).filter(({ final }) => final !== undefined);
-    if (keys.length === 0) return unknown(REPLICAS_NOT_READ);
+    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
     let [acknowledged, kept, most] = [0, 0, 0];
     const losses: Violation[] = [];
     for (const { key, writes, final } of keys) {

@@ -4,7 +4,7 @@
  * entry points: `consistency-harness/checkers` and `consistency-harness/histories`.
  */
 
-export type { AnyChecker, Checker, Evidence, Validity, Verdict } from '../checkers/checker.ts';
+export type { AnyChecker, Checker, Evidence, Item, Validity, Verdict } from '../checkers/checker.ts';
 export { linearizable } from '../checkers/linearizable/index.ts';
 export type { Model } from '../checkers/models/model.ts';
 export type { Finding, FindingOperation } from '../histories/finding.ts';

@@ -3,7 +3,6 @@
  * repair becomes the verdict `replay` of that run, so its summary, results, report and JUnit all say the same.
  */
 
-import { mergeValidity } from '../../checkers/checker.ts';
 import type { Op } from '../../histories/op.ts';
 import { reproductionPath, writeResults } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
@@ -19,6 +18,7 @@ import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failu
 import type { Nearby, TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { withDoubt } from '../runner/verdict/checklist.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { addReport } from './test.ts';
@@ -107,14 +107,7 @@ function storedRun(plan: TestPlan, options: ReplayOptions): Promise<TestResult> 
 }
 
 async function conclude(judged: TestResult, doubt: string | undefined, options: ReplayOptions): Promise<TestResult> {
-  const result: TestResult =
-    doubt === undefined
-      ? judged
-      : {
-          ...judged,
-          valid: mergeValidity([judged.valid, 'unknown']),
-          checkers: { replay: { valid: 'unknown', because: doubt }, ...judged.checkers },
-        };
+  const result = doubt === undefined ? judged : withDoubt(judged, 'replay', doubt);
   const { keepsValid = true, warn = warnByNode } = options;
   const kept = keepOrDrop(result, { ...options, keepsValid, keepsCutShort: true });
   const { run } = kept;

@@ -142,7 +142,7 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
     ({ promise, because }): NamedVerdict => ({
       kind: 'promise',
       name: promise,
-      verdict: nothingToJudge(because),
+      verdict: nothingToJudge(`It had no occasion, because ${because}.`),
       ...NOT_TRIED,
     }),
   );

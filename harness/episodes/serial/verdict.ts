@@ -20,8 +20,8 @@ import { NO_ANSWER } from './model.ts';
 
 export const SERIAL = 'serial';
 
-/** Begins the reason of a run that has random load, and no rules to judge it. */
-export const WITHOUT_RULES = 'The target has no rules, so only episodes can judge its answers and data.';
+/** The reason of a run that has random load, and no rules to judge it. */
+const WITHOUT_RULES = 'The target has no rules, so only episodes can judge its answers and data.';
 
 export const serialChecker: AnyChecker = {
   name: SERIAL,

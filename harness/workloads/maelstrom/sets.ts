@@ -97,7 +97,8 @@ function settledSet(adds: Dialect['adds']): Checker<SetOps> {
 }
 
 function explained(verdict: Verdict, { lost }: Fates): Verdict {
-  if (verdict.valid === 'unknown' && verdict.evidence?.finalReads === 0) return { ...verdict, because: NOT_SETTLED };
+  if (verdict.valid === 'unknown' && verdict.evidence?.finalReads === 0)
+    return { ...verdict, because: NOT_SETTLED, nothingToJudge: true };
   if (verdict.valid !== false) return verdict;
   const kind = verdict.finding?.kind;
   if (kind === 'duplicate-element') return stricter(verdict, 'does not notice duplicates in a read');
