@@ -2,7 +2,9 @@
  * Replays a failure: runs its plan, several times with real processes, and searches near it if that passes. It returns
  * what it saw. `judgeReplay` decides what that means, and the caller decides which runs are stored.
  */
+
 import type { Op } from '../../../histories/op.ts';
+import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
@@ -122,11 +124,12 @@ function passOf(result: TestResult, sought: Sought): Pick<ReplayEvidence, 'hasPa
 const undecidedIn = ({ checkers }: TestResult): string | undefined =>
   notValid(checkers).find(([, { valid }]) => valid === 'unknown')?.[1].because;
 
-/** A run goes on after a race, so that one hides no other. */
-const hasOnlyOtherRaces = ({ valid, checkers }: TestResult, { identity }: Sought): boolean =>
-  valid === false &&
-  identity?.race !== undefined &&
-  failuresOf(checkers).every(({ race }) => race !== undefined && race !== identity.race);
+/** A run goes on after a race, so that one hides no other, unless it contains it. */
+function hasOnlyOtherRaces({ valid, checkers }: TestResult, { identity }: Sought): boolean {
+  const sought = identity?.race;
+  if (valid !== false || sought === undefined) return false;
+  return failuresOf(checkers).every(({ race }) => race !== undefined && !mayContain(race, sought));
+}
 
 type Run = Pick<TestResult, 'plan' | 'checkers'>;
 

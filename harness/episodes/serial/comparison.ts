@@ -133,7 +133,7 @@ export class Comparison {
         doubt,
         nothingToJudge: [...this.#known.values()].every((one) => one.doubt === undefined),
       }),
-      ...(this.#undecided !== undefined && { doubt: this.#undecided }),
+      ...(this.#undecided !== undefined && { doubt: this.#undecided, nothingToJudge: false }),
     };
     const [{ referee }, worst] = [this.#host, races[0]?.episode];
     if (this.#check.decides && worst !== undefined && !referee.hasFound) referee.blame([worst]);

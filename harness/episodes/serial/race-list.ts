@@ -78,6 +78,22 @@ export class RaceList {
   }
 }
 
+/**
+ * Whether the race with the key `now` may contain the one with the key `earlier`. A key changes when a further place differs,
+ * and a difference in the data hides those in the answers.
+ */
+export function mayContain(now: string, earlier: string): boolean {
+  const [outer, inner] = [partsOfKey(now), partsOfKey(earlier)];
+  const isHidden = (inner.kind === 'answer' || inner.kind === 'intermediate') && byKind(outer, inner) < 0;
+  return includesAll(inner.names, outer.names) && (isHidden || inner.places.some((one) => outer.places.includes(one)));
+}
+
+/** Reproductions store only the key. */
+function partsOfKey(key: string): Pick<Identity, 'kind' | 'names' | 'places'> {
+  const [, kind, names = '', places = key] = /^(\w+) of (.*?): (.*)$/s.exec(key) ?? [];
+  return { kind: kind as RaceKind, names: names.split(', '), places: places.split(', ') };
+}
+
 function shown({ request, place, raced, serial }: Difference): SerialDifference {
   const short = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text);
   return { ...(request !== undefined && { request }), place, raced: short(raced), serial: short(serial) };
