@@ -20,7 +20,7 @@ export function withHints(verdicts: readonly NamedVerdict[], { test, history, re
   return verdicts.map((one) => {
     let { kind, name, verdict } = one;
     if (verdict.valid === true) return one;
-    if (one === firstViolation) verdict = withHintAtPromises(test, { [name]: verdict }, history)[name] ?? verdict;
+    if (one === firstViolation) verdict = withHintAtPromises(test, one, history);
     if (one === firstViolation && kind === 'checker') verdict = withHintAtNodes(test, verdict);
     if (kind === 'check' && name === 'liveness') verdict = withRecoveryDoubts(verdict, report?.recoveryDoubts);
     if (name === 'requests') verdict = withLikelyReasons(verdict, report);

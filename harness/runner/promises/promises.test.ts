@@ -65,6 +65,17 @@ test.each([
   expect(result.checkers.terms?.valid).toBe(valid);
 });
 
+test('a node may report term 0 until it has read its disk', async () => {
+  const start = ({ timers }: Runtime) => {
+    let term = 0;
+    for (const ms of [1, 5, 1_200]) timers.after(ms, () => (term = ms > 1 ? 3 : 0));
+    return { status: () => ({ role: 'follower', primary: false, term }) };
+  };
+  const { result } = await run({ start }, { nemesis: 'kill:all@3', timeLimitSeconds: 12, rate: 1, recoverySeconds: 1 });
+  expect(result.checkers.terms?.valid).toBe(true);
+  expect(result.tested?.warnings).toHaveProperty('term-never-falls');
+});
+
 test.each(['adversary', 'crash@0.2,disk@0.3,operator@0.3'])(
   'a correct Raft keeps its terms under %s',
   async (nemesis) => {

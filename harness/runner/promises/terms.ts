@@ -93,6 +93,12 @@ export class ReportedTerms {
         : { term, sinceNs: timeNs, last: step, isPastSynced: running?.last.isSynced ?? true };
     const floor = running ?? this.#stored.get(node);
     const hasFallen = floor !== undefined && term < floor.term;
+    // 0 may mean that the node is still reading its disk, until it acts in that term.
+    if (hasFallen && running === undefined && term === 0 && !status.primary && !step.hasSent) {
+      if (known?.last.damages === step.damages && !this.#emptied.has(node))
+        this.#findings.broken('risingTerms', fallOf(node, floor, tenure, RESTARTED), STARTING);
+      return;
+    }
     if (known !== undefined && (known.last.damages < step.damages || (hasFallen && this.#emptied.delete(node)))) {
       this.#forgottenTerm = Math.max(this.#forgottenTerm, known.term);
       this.#stored.delete(node);

@@ -13,7 +13,8 @@ test.each([
   const kill = { index: 0, time: 5, process: 'nemesis', type: 'info', f: 'start-kill', value } as Op;
   const operations = [1, 9].map((fromNs, id) => ({ id, role: 'culprit', process: 0, fromNs, text: 'dequeue' }));
   const verdict = invalid(kind, 'It is wrong.', { operations });
-  expect(withHintAtPromises(ofQueue, { 'total-queue': verdict }, [kill])).toMatchObject({
-    'total-queue': { valid: false, advice: expect.stringContaining(option) },
+  expect(withHintAtPromises(ofQueue, { name: 'total-queue', verdict }, [kill])).toMatchObject({
+    valid: false,
+    advice: expect.stringContaining(option),
   });
 });

@@ -14,7 +14,8 @@ import type { Promises } from '../../../targets/target.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
 import { DEFAULTS, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
-import { notValid, type Verdicts } from '../result.ts';
+import type { Verdicts } from '../result.ts';
+import type { NamedVerdict } from '../verdict/checklist.ts';
 
 /** The name of each promise's checker. */
 export const PROMISE_CHECKERS = {
@@ -121,10 +122,13 @@ export class PromiseFindings {
 }
 
 /** A store in memory fails by design if all its nodes die between the operations of a violation. The verdict stays. */
-export function withHintAtPromises({ plan, target }: Test, verdicts: Verdicts, history: readonly Op[]): Verdicts {
-  const [name, verdict] = notValid(verdicts)[0] ?? [];
-  if (plan.env === DEFAULTS.env || target.file === undefined || target.services !== undefined) return verdicts;
-  if (verdict?.valid !== false || !isFinding(verdict.finding)) return verdicts;
+export function withHintAtPromises(
+  { plan, target }: Test,
+  { name, verdict }: Pick<NamedVerdict, 'name' | 'verdict'>,
+  history: readonly Op[],
+): Verdict {
+  if (plan.env === DEFAULTS.env || target.file === undefined || target.services !== undefined) return verdict;
+  if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
   const [nodes, times] = [nodeNames(plan), verdict.finding.operations.map(({ fromNs }) => fromNs)];
   const classes = faultsIn(history)
     .filter(({ decidedNs, toNs }) => toNs > Math.min(...times) && decidedNs < Math.max(...times))
@@ -135,12 +139,12 @@ export function withHintAtPromises({ plan, target }: Test, verdicts: Verdicts, h
     ? (['survivesRestart', 'were killed'] as const)
     : (['survivesPowerFailure', 'lost power'] as const);
   if (!classes.some((one) => one === RESTART || one === POWER) || target.promises?.[field] !== undefined)
-    return verdicts;
+    return verdict;
   // A queue that repeats a value has lost none, and without the promise a campaign would no longer test these faults.
   const advice =
     name === 'total-queue' && verdict.finding.kind === 'duplicate-element'
       ? 'if the queue may deliver a value again, give its workload the option redelivers: true'
       : `if the system may lose data then, add promises: { ${field}: false } to the target`;
   const hint = `All nodes ${what} in between: ${advice}.`;
-  return { ...verdicts, [String(name)]: withAdvice(verdict, hint) };
+  return withAdvice(verdict, hint);
 }
