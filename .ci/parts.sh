@@ -148,6 +148,11 @@ ALTERNATIVES=(
 part_simulation() {
   lane=$(size '' campaign) step 'campaign' harness campaign --runs "$(size 100 10)" --store "$work/store"
   is_full || return 0
+  for target in raft locks quorum; do
+    for runs in 10 60 300; do
+      step "$target: campaign of $runs runs" harness campaign --target "$target" --runs "$runs" --store "$work/store"
+    done
+  done
   step 'raft: 100 seeds with all faults' \
     harness_test --nemesis all --test-count 100
   for target in locks quorum; do

@@ -44,7 +44,11 @@ test('a composed verdict names the checker that decided, and contains the verdic
 
 test('a checker that throws is unknown with the reason, but defects of the harness are thrown', async () => {
   const { verdicts } = await checkAll([throwing(new TypeError('oops'))], [], signal);
-  expect(verdicts.throwing).toEqual({ valid: 'unknown', because: 'The checker throwing threw: oops' });
+  expect(verdicts.throwing).toEqual({
+    valid: 'unknown',
+    because: 'The checker throwing threw: oops',
+    nothingToJudge: false,
+  });
   await expect(checkAll([throwing(new ReplayError('not a proof'))], [], signal)).rejects.toThrow(ReplayError);
   await expect(checkAll([throwing(new UserError('not built'))], [], signal)).rejects.toThrow(UserError);
   await expect(checkAll([good, good], [], signal)).rejects.toThrow('two checkers are named good');

@@ -16,6 +16,7 @@ const fault = (nemesis: string, bites: number): EventLine[] => [
 test('adds up the effects of each nemesis', async () => {
   const history = historyFrom([...fault('partition', 0), ...fault('partition', 5), ...fault('pause', 2)]);
   expect(await nemesisBites(plan).check(history, signal)).toEqual({
+    checklist: ['partition', 'pause'].map((name) => ({ kind: 'nemesis', name, state: 'held' })),
     valid: true,
     evidence: { nemeses: { partition: { faults: 2, bites: 5 }, pause: { faults: 1, bites: 2 } } },
   });

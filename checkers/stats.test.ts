@@ -16,6 +16,7 @@ test('counts the events of clients by function and type', async () => {
     [4, 'nemesis', 'info', 'cut'],
   ];
   expect(await stats.check(historyFrom(events), signal)).toEqual({
+    checklist: [{ kind: 'operation', name: 'read', state: 'held' }],
     valid: true,
     evidence: {
       all: { invoke: 2, ok: 1, fail: 1, info: 0 },

@@ -13,14 +13,15 @@ import { judge, levelChecks } from './judge.ts';
 const signal = new AbortController().signal;
 const stale = litmus(classics['stale read']?.history ?? '');
 
-test.each<[name: string, history: readonly Op<RegisterOps>[], because: string | RegExp]>([
-  ['no read', litmus('0 w x 1, 1 w x 2'), 'No read completed: there is nothing to judge.'],
-  ['no operations', [], 'No read completed: there is nothing to judge.'],
-  ['events that cannot be paired', stale.slice(1), /^The history cannot be paired: .*never invoked/],
-])('unknown: %s', async (_, history, because) => {
+test.each<[name: string, history: readonly Op<RegisterOps>[], because: string | RegExp, nothingToJudge: boolean]>([
+  ['no read', litmus('0 w x 1, 1 w x 2'), 'No read completed: there is nothing to judge.', true],
+  ['no operations', [], 'No read completed: there is nothing to judge.', true],
+  ['events that cannot be paired', stale.slice(1), /^The history cannot be paired: .*never invoked/, false],
+])('unknown: %s', async (_, history, because, nothingToJudge) => {
   expect(await consistency().check(history, signal)).toEqual({
     valid: 'unknown',
     because: expect.stringMatching(because),
+    nothingToJudge,
   });
 });
 

@@ -1,5 +1,8 @@
 /** Prepares a campaign for `decide`: the checklist of each recorded run, and what each entry demands. It decides nothing. */
+
 import type { Item } from '../../checkers/checker.ts';
+import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
+import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { crashed, undecided } from '../runner/verdict/checklist.ts';
@@ -14,7 +17,7 @@ export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly 
   entries.map((entry) => ({
     workloads: testsCorrectSystem(entry) ? entry.workloads : [],
     nemeses: testsCorrectSystem(entry) ? wantedNemeses(entry) : [],
-    needsEffects: isFixed(entry, 'nemeses') || runs >= MANY_RUNS,
+    needsEffects: isFixed(entry, 'nemeses') ? 'in each workload' : runs >= MANY_RUNS ? 'in some run' : 'nowhere',
     needsCompleteRun: shard.of > 1 ? 'in any entry' : 'in this entry',
     isRealTime: isRealTime(entry),
   }));
@@ -69,6 +72,18 @@ function wantedNamesOf(name: string, wanted: readonly string[]): readonly string
   const { sharpens, lastsWholeRun } = traitsOf(name);
   const ordinary = lastsWholeRun ? undefined : sharpens?.[name.slice(family.length + 1)];
   const names = [name, family, ordinary, ordinary && familyOf(ordinary)];
-  const direct = wanted.filter((one) => names.includes(one));
-  return direct.length > 0 ? direct : wanted.filter((one) => familyOf(one) === family);
+  const direct = wanted.filter((one) => names.includes(one) || (isAdversary(one) && showsEffectOf(name, one)));
+  // Trials are drawn in other orders, and old journals have only families.
+  const isVague = direct.length === 0 && (name === family || !isAdversary(name));
+  return isVague ? wanted.filter((one) => familyOf(one) === family) : direct;
+}
+
+/** One drawn adversary has the means of all named nemeses, so its kills say nothing about `adversary:partition`. */
+function showsEffectOf(name: string, adversary: string): boolean {
+  const means = meansFor(adversary);
+  if (!isAdversary(name)) return nemesesFor(means).some((one) => one.name === name);
+  const drawn = meansFor(name);
+  // It holds and repeats messages by itself, so no other nemesis can show that.
+  const hitsMessages = drawn.some((one) => means.includes(one) && nemesesFor([one]).length === 0);
+  return hitsMessages || drawn.every((one) => means.includes(one));
 }

@@ -1,4 +1,5 @@
 /** Turns the bugs of a night into what is stored and reported: their files, their rows in the history, and the findings. */
+
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { warnIfRefused } from '../core/errors.ts';
@@ -22,7 +23,8 @@ import type { KnownCause } from './cause-history.ts';
 import { classicOf } from './classics.ts';
 import type { BugRow } from './database.ts';
 import { planOfRecord } from './real-lane.ts';
-import type { FailureGroup } from './totals.ts';
+import type { RunRecord } from './record.ts';
+import type { CampaignPart, FailureGroup } from './totals.ts';
 
 /** The drawn runs that are not valid for one reason. */
 export interface Finding {
@@ -174,6 +176,12 @@ export function findingOf(tracked: TrackedBug, bug: Bug, cwd: string): readonly 
 export function doubtOf(campaign: Campaign, failing: FailureGroup, run: string | null): Finding {
   const plan = planOfRecord(campaign, failing.best);
   return { failing, replay: replayLine(plan), run, shrunk: null, regression: null };
+}
+
+export function withReplay(part: CampaignPart, campaign: Campaign, records: readonly RunRecord[]): CampaignPart {
+  const { entry, run, state } = part;
+  const record = state === 'not judged' && records.find((one) => one.entry === entry && one.number === run);
+  return record ? { ...part, replay: replayLine(planOfRecord(campaign, record)) } : part;
 }
 
 /** The history keeps the plan, because CI often keeps only that file. */

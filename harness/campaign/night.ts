@@ -27,6 +27,7 @@ import {
   isPlanted,
   rowOf,
   storeBug,
+  withReplay,
 } from './findings.ts';
 import type { KeptByShard } from './merge.ts';
 import type { RunRecord } from './record.ts';
@@ -121,7 +122,8 @@ export class NightOfCampaign {
     findings.sort(
       ({ failing: a }, { failing: b }) => Number(a.bug !== null) - Number(b.bug !== null) || b.times - a.times,
     );
-    const totals = { ...sums, failures, failedReplays: this.#failedReplays };
+    const parts = sums.parts.map((part) => withReplay(part, campaign, records));
+    const totals = { ...sums, parts, failures, failedReplays: this.#failedReplays };
     const own = tracked.filter((one) => !isPlanted(one));
     const causes = own.flatMap((one) => causeOf(one, resolve(store)));
     const { id, problem, hasRow } = this.#history;

@@ -14,8 +14,7 @@ import type { Circumstances } from '../runner/circumstances.ts';
 import { failureOf } from '../runner/failure.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { firstWith } from '../runner/verdict/decide.ts';
-import type { RunOutcome } from '../search/run-pool.ts';
-import { itemsIn } from '../search/run-pool.ts';
+import { itemsIn, type RunOutcome } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
 
 /**

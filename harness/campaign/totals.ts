@@ -8,7 +8,6 @@ import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
-import { replayLine } from '../plan/replay-line.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
@@ -19,7 +18,6 @@ import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
 import { isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
-import { planOfRecord } from './real-lane.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
 export interface Totals {
@@ -136,7 +134,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     ...changedMeaningsIn(records),
     ...trialsAndWarningsIn(records),
     toothless,
-    parts: parts.map((part) => withReplay(part, campaign, records)),
+    parts,
     failures: failuresIn(records),
     failedReplays: [],
     planted: plantedIn(campaign, records),
@@ -211,12 +209,6 @@ function untriedFamilies(
   const tried = effective.flatMap((family) => [family, ...(traitsOf(family).tries?.([], false) ?? [])]);
   const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
   return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
-}
-
-function withReplay(part: Part, campaign: Campaign, records: readonly RunRecord[]): CampaignPart {
-  const { entry, run, state } = part;
-  const record = state === 'not judged' && records.find((one) => one.entry === entry && one.number === run);
-  return record ? { ...part, replay: replayLine(planOfRecord(campaign, record)) } : part;
 }
 
 /** Groups runs by their symptom alone. The end of a campaign replaces the groups of invalid runs by its bugs. */

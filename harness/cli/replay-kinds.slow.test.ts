@@ -1,54 +1,19 @@
 /** The same reproduction as a file, in a folder and with --bisect, after good and bad repairs. */
+
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { storeTarget } from '../testing/cli/store-target.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 
 /** With `isEarly` the node answers before its sync. `throwsAt` counts its requests. */
-const store = ({ isEarly = false, throwsAt = 0 }): string => `
-  import { defineTarget } from 'consistency-harness';
-
-  const encode = (message) => new TextEncoder().encode(JSON.stringify(message));
-  const decode = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
-
-  export default defineTarget({
-    name: 'store',
-    workloads: ['rw-register'],
-    nodes: [1, 1],
-    start(runtime) {
-      const { network, disk } = runtime;
-      const values = new Map(decode(disk.read('values') ?? encode([])));
-      let count = 0;
-      network.receive((client, bytes) => {
-        const { id, f, key, value } = decode(bytes);
-        if (id <= (values.get(client) ?? 0)) return;
-        if (++count === ${throwsAt}) throw new Error('the queue of waiting answers is full');
-        if (f === 'write') disk.write('values', encode([...values.set(key, value).set(client, id)]));
-        const answer = encode({ id, value: values.get(key) ?? null });
-        if (${isEarly}) network.send(client, answer);
-        disk.sync('values', (error) => error || ${isEarly} || network.send(client, answer));
-      });
-    },
-    open({ runtime: { network, timers }, timeoutMs }) {
-      let last = 0;
-      return {
-        invoke: ({ f, value }) =>
-          new Promise((resolve, reject) => {
-            const id = ++last;
-            const timer = timers.after(timeoutMs, () => reject(new Error('no answer')));
-            network.receive((_from, bytes) => {
-              const answer = decode(bytes);
-              if (answer.id !== id) return;
-              timer.cancel();
-              resolve({ ...value, value: answer.value });
-            });
-            network.send('n1', encode({ id, f, ...value }));
-          }),
-      };
-    },
-  });`;
+const store = ({ isEarly = false, throwsAt = 0 }): string =>
+  storeTarget(`onRequest(_runtime, count) {
+    if (count === ${throwsAt}) throw new Error('the queue of waiting answers is full');
+    return ${isEarly} && 'answer before the sync';
+  }`);
 
 test.each([
   {

@@ -20,8 +20,7 @@ import { type Finished, outcomeOrThrow, runMany, type Task } from '../search/eng
 import { isCutShort, keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, type RunPool, runPool } from '../search/run-pool.ts';
 import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.ts';
-import type { Session } from './command.ts';
-import { exitCodeOf } from './command.ts';
+import { exitCodeOf, type Session } from './command.ts';
 import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
 import { Progress } from './progress.ts';

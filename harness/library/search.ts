@@ -158,6 +158,8 @@ function checked(options: SearchOptions = {}): SearchOptions {
   return rest;
 }
 
+const MOST_INCOMPLETE = 200;
+
 /** The runs of a search, of which one stands for its verdict. */
 class SearchedRuns {
   readonly counts = { runs: 0, valid: 0 };
@@ -165,14 +167,14 @@ class SearchedRuns {
   readonly #lists: Checklist[] = [];
   /** The last valid run, and the first of each other outcome. */
   readonly #byOutcome = new Map<Outcome, TestResult>();
-  /** The runs that have not judged all, by their numbers. */
+  /** The first runs that have not judged all, by their numbers. */
   readonly #incomplete = new Map<number | null, TestResult>();
 
   constructor(entry: Entry, named: readonly string[] | undefined) {
     this.#demands = {
       workloads: entry.workloads,
       nemeses: named ?? wantedNemeses(entry),
-      needsEffects: named !== undefined,
+      needsEffects: named === undefined ? 'nowhere' : 'in each workload',
       needsCompleteRun: 'with faults',
       isRealTime: isRealTime(entry),
     };
@@ -182,7 +184,7 @@ class SearchedRuns {
     const drawn = { entry: 0, number: this.counts.runs++, workload: result.plan.workload };
     this.#lists.push({ role: 'drawn', items: withWantedNames(checklistOf(result), this.#demands.nemeses), drawn });
     if (outcome === 'valid') this.counts.valid++;
-    if (outcome === 'idle') this.#incomplete.set(drawn.number, result);
+    if (outcome === 'idle' && this.#incomplete.size < MOST_INCOMPLETE) this.#incomplete.set(drawn.number, result);
     if (outcome === 'valid' || !this.#byOutcome.has(outcome)) this.#byOutcome.set(outcome, result);
   }
 

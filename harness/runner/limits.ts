@@ -2,8 +2,10 @@
  * Numbers of a run, and the limits that a plan sets for them (`--at-most longestGapMs=500`). They catch what is not
  * wrong but slow, such as needless elections.
  */
+
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Side } from '../../checkers/sides.ts';
+import { nothingToJudge } from '../../checkers/unknown.ts';
 import { invalid } from '../../checkers/violation.ts';
 import { kindNamed } from '../../histories/finding.ts';
 import type { Limits } from '../../targets/target.ts';
@@ -43,7 +45,7 @@ export function judgeLimits(limits: Limits, measured: Measured): Verdict {
   if (missing === undefined)
     return { valid: true, evidence: Object.fromEntries(entries.map((one) => [one.name, one])) };
   const because = `${missing.name} was not measured. This run has: ${Object.keys(measures).join(', ')}.`;
-  return { valid: 'unknown', because };
+  return nothingToJudge(because);
 }
 
 /** For the longest gap on a side of a partition: who was not served, and when. Otherwise empty. */

@@ -29,6 +29,11 @@ describe('harness test', () => {
           (name) => [name, expect.objectContaining({ valid: true })],
         ),
       ),
+      checklist: expect.arrayContaining([
+        { kind: 'checker', name: 'linearizable', state: 'held' },
+        { kind: 'operation', name: 'cas', state: 'held' },
+        { kind: 'nemesis', name: 'partition', state: 'held' },
+      ]),
       ops: { read: counts, write: counts, cas: counts },
       nemesis: { partition: { decisions: number, bites: number, noun: 'messages dropped' } },
       tested: expect.objectContaining({

@@ -59,7 +59,9 @@ export function untriedParts(
 export const partlyJudgedTexts = (night: Night): readonly string[] =>
   night.totals.parts
     .filter(
-      ({ state, kind, entry }) =>
-        state !== 'not judged' && kind === 'checker' && isTargetFile(night.campaign.entries[entry]?.target ?? ''),
+      ({ state, kind, entry, hasAttempts }) =>
+        state !== 'not judged' &&
+        (kind === 'checker' || (kind === 'promise' && hasAttempts)) &&
+        isTargetFile(night.campaign.entries[entry]?.target ?? ''),
     )
     .map((part) => `${entryName(night, part.entry)}, ${partName(part)}: unknown${reasonText(part)}`);

@@ -19,8 +19,8 @@ export interface Drawn {
 export interface Demands {
   readonly workloads: readonly string[];
   readonly nemeses: readonly string[];
-  /** Otherwise a nemesis without an effect is only listed. */
-  readonly needsEffects: boolean;
+  /** Where each of these nemeses must have an effect. */
+  readonly needsEffects: 'in each workload' | 'in some run' | 'nowhere';
   /** Where one run must have judged all its items. A shard may have got only a single run of the entry. */
   readonly needsCompleteRun: 'in any entry' | 'in this entry' | 'with faults';
   readonly isRealTime: boolean;
@@ -36,8 +36,10 @@ export interface Part extends Pick<Item, 'kind' | 'name'> {
   readonly workload?: string;
   /** Set if this is only about the runs with faults. */
   readonly withFaults?: true;
-  /** The number of runs that had it, and did not judge it. */
+  /** The number of runs that tried it in vain, or else of those that had it. */
   readonly runs: number;
+  /** Whether any of them has tried it. A promise may have had no occasion in all. */
+  readonly hasAttempts?: boolean;
   /** The most frequent reason. */
   readonly because: string;
   /** The number of the first run with that reason; null if no run had this part. */
@@ -94,7 +96,7 @@ interface Miss {
 function isReallyTried(misses: readonly Miss[], { isRealTime, nemeses, needsEffects }: Demands): boolean {
   const tries = misses.filter(
     ({ item: { kind, name, attempts } }) =>
-      attempts !== 0 && (kind !== 'nemesis' || (needsEffects && nemeses.includes(name))),
+      attempts !== 0 && (kind !== 'nemesis' || (needsEffects === 'in each workload' && nemeses.includes(name))),
   );
   const attempts = tries.reduce((sum, { item }) => sum + (item.attempts ?? 1), 0);
   if (attempts < ENOUGH.operations && tries.every(({ item }) => item.kind === 'operation')) return false;
@@ -103,7 +105,7 @@ function isReallyTried(misses: readonly Miss[], { isRealTime, nemeses, needsEffe
 
 /** Whether each nemesis should have had an effect by now. One may never be drawn, such as a partition of a single node. */
 const areNemesesDue = ({ length }: readonly Run[], { nemeses, needsEffects }: Demands): boolean =>
-  needsEffects && length >= Math.min(MANY_RUNS, ENOUGH.runsPerNemesis * nemeses.length);
+  needsEffects !== 'nowhere' && length >= Math.min(MANY_RUNS, ENOUGH.runsPerNemesis * nemeses.length);
 
 function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
   const missed = new Map<string, Miss[]>();
@@ -114,7 +116,8 @@ function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
     if (kind === 'nemesis' && !demands.nemeses.includes(name)) return [];
     const judges = ({ items }: Run): boolean =>
       items.some((one) => one.kind === kind && one.name === name && isJudged(one));
-    const isOverdue = kind === 'nemesis' && areNemesesDue(runs, demands) && !runs.some(judges);
+    const isDue = areNemesesDue(runs, demands) || (demands.needsEffects !== 'nowhere' && runsOf(misses) >= ENOUGH.runs);
+    const isOverdue = kind === 'nemesis' && isDue && !runs.some(judges);
     const found: Found[] = [];
     for (const scope of scopesOf(misses)) {
       const own = misses.filter(({ run }) => isIn(scope, run));
@@ -168,10 +171,12 @@ function workloadParts(ofEntry: readonly Run[], all: readonly Run[], demands: De
 }
 
 /** Only for people. Sentences that differ in their numbers count as one reason. */
-function reasonOf(misses: readonly Miss[]): Pick<Part, 'runs' | 'because' | 'run'> {
+function reasonOf(all: readonly Miss[]): Pick<Part, 'runs' | 'hasAttempts' | 'because' | 'run'> {
+  const tries = all.filter(({ item }) => item.attempts !== 0);
+  const misses = tries.length > 0 ? tries : all;
   const alike = groupedBy(misses, ({ item }) => item.because?.replaceAll(/\d+/g, ''));
   const { item, run } = firstOf(firstOf([...alike.values()].sort((a, b) => b.length - a.length)));
-  return { runs: runsOf(misses), because: item.because ?? '', run: run.number };
+  return { runs: runsOf(misses), hasAttempts: tries.length > 0, because: item.because ?? '', run: run.number };
 }
 
 /** A run can have several shapes of one nemesis. */

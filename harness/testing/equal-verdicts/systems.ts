@@ -1,10 +1,12 @@
-/** The rows of the table of equal verdicts: small correct and faulty systems. To add one, add an entry to `SYSTEMS`. */
+/** The rows of the table of equal verdicts: small systems with their verdicts. To add one, add an entry to `SYSTEMS`. */
 import type { Json } from '../../core/json.ts';
 
 export interface System {
   readonly name: string;
   /** The checker that refuses it. Undefined: the system is correct. */
   readonly fails?: string;
+  /** Set if something of it cannot be checked. */
+  readonly isUnknown?: true;
   /** The fields of its definition that are data. */
   readonly data: { readonly [field: string]: Json };
   /** The other fields, in JavaScript. They can use `DidNotHappen`, `workloads` and `sqlClient(pg)`. */
@@ -169,11 +171,11 @@ const inMemory = (workload: string, answer: string, data: System['data'] = {}) =
 });
 
 /** A protocol of one node with registers on its disk. It states that the number of its writes never falls. */
-const notebook = (answer: string, count: string) => ({
+const notebook = (answer: string, count: string, workload = "'rw-register'") => ({
   seconds: 3,
   hasMessages: true as const,
   data: { nodes: [1, 1] },
-  code: `workloads: ['rw-register'],
+  code: `workloads: [${workload}],
   start({ network, disk, invariant }) {
     const saved = JSON.parse(Buffer.from(disk.read('state') ?? '{"values":{},"writes":0}'));
     network.receive((client, bytes) => {
@@ -196,6 +198,15 @@ const notebook = (answer: string, count: string) => ({
       network.send(node, Buffer.from(JSON.stringify({ id: sent, ...operation })));
     }),
   }),`,
+});
+
+const withChecker = (name: string, result: string, count = 'writes') => ({
+  hasOwnCheckers: true as const,
+  ...notebook(
+    'held',
+    count,
+    `{ ...workloads.registers({ cas: false }), checkers: () => [{ name: '${name}', summary: 'Our rule.', check: async () => (${result}) }] }`,
+  ),
 });
 
 const inLockstep = (flaw: string) => ({
@@ -337,6 +348,31 @@ export const SYSTEMS: readonly System[] = [
   { name: 'protocol', ...notebook('held', 'writes') },
   { name: 'protocol-that-forgets', fails: 'linearizable', ...notebook("f === 'read' ? null : held", 'writes') },
   { name: 'protocol-whose-count-falls', fails: 'invariants', ...notebook('held', 'writes % 8') },
+  {
+    name: 'protocol-without-its-promised-term',
+    isUnknown: true,
+    ...notebook('held', 'writes'),
+    data: { nodes: [1, 1], promises: { risingTerms: true } },
+  },
+  { name: 'checker-that-returns-false', isUnknown: true, ...withChecker('audit', 'false') },
+  {
+    name: 'checker-that-never-decides',
+    isUnknown: true,
+    ...withChecker('audit', "{ valid: 'unknown', because: 'No luck.' }"),
+  },
+  {
+    name: 'checker-named-invariants',
+    fails: 'invariants',
+    ...withChecker('invariants', '{ valid: true }', 'writes % 8'),
+  },
+  {
+    name: 'register-that-refuses-writes',
+    isUnknown: true,
+    ...inMemory(
+      "'rw-register'",
+      "if (f === 'write') throw new DidNotHappen('read only'); return { ...value, value: null };",
+    ),
+  },
   { name: 'lockstep', ...inLockstep('none') },
   { name: 'lockstep-that-forgets', fails: 'linearizable', ...inLockstep('forgets') },
   { name: 'lockstep-that-panics', fails: 'nodes', ...inLockstep('raise') },

@@ -29,7 +29,7 @@ export function testCells(gateCells: readonly Cell[]): void {
   ).values()) {
     const [system, way] = [SYSTEMS.find(({ name }) => name === systemName), WAYS.find(({ name }) => name === wayName)];
     if (system === undefined || way === undefined) throw new Error(`the table has no cell ${systemName}, ${wayName}`);
-    const expected = system.fails === undefined ? 'valid' : 'invalid';
+    const expected = system.isUnknown ? 'unknown' : system.fails === undefined ? 'valid' : 'invalid';
     const obstacle = system.postgres && noPostgres;
     const isInGate = gateCells.some((cell) => cell[0] === systemName && cell[1] === wayName);
     test.skipIf(obstacle)(

@@ -26,6 +26,28 @@ const campaign = (project: Project, ...flags: string[]) =>
     ...['--key-count', '5', '--ops-per-key', '200', ...flags],
   ]);
 
+const takesPauses = ({ hasMessages, isUnknown }: System): boolean => (hasMessages ?? isUnknown) === true;
+
+/** The system is one entry, beside a correct Raft. */
+function night(project: Project, ...flags: string[]): Promise<Outcome> {
+  const load = { nemesis: ['pause'], 'time-limit': project.system.seconds, 'nemesis-interval': 0.5, rate: 50 };
+  const entries = ['raft', `./${project.file}`].map((target) => ({ target, ...load }));
+  writeFileSync(project.path('night.yaml'), JSON.stringify({ entries }));
+  return project.harness([
+    'campaign',
+    'night.yaml',
+    '--runs',
+    '12',
+    '--seed',
+    '1',
+    '--jobs',
+    '1',
+    '--most-kept',
+    '0',
+    ...flags,
+  ]);
+}
+
 /** `call` is an expression that calls the library, with `options` for the time limit. */
 const library = (call: string) => (project: Project) =>
   project.node([
@@ -150,6 +172,15 @@ export const WAYS: readonly Way[] = [
   }),
   way('--fail-fast', { run: (project) => test(project, '--fail-fast') }),
   way('campaign', { setting: JAVASCRIPT, run: campaign }),
+  way('campaign with faults and two entries', { fits: takesPauses, setting: JAVASCRIPT, run: night }),
+  way('merged shards with faults and two entries', {
+    fits: takesPauses,
+    setting: JAVASCRIPT,
+    async run(project) {
+      for (const index of [1, 2]) await night(project, '--shard', `${index}/2`, '--store', `shard-${index}`);
+      return project.harness(['campaign', 'merge', 'shard-1', 'shard-2', '--most-kept', '0']);
+    },
+  }),
   way('folder of regressions', {
     setting: JAVASCRIPT,
     fits: ({ fails }) => fails !== undefined,

@@ -7,6 +7,7 @@ testCells([
   ['protocol', 'adversary'],
   ['protocol-whose-count-falls', 'check'],
   ['protocol-that-forgets', 'report of a file'],
+  ['checker-that-never-decides', 'campaign with faults and two entries'],
   ['node-that-dies', 'check'],
   ['set-that-keeps-refused-adds', '.mjs'],
   ['set-with-outage', '--fail-fast'],
