@@ -17,6 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { Item } from '../../checkers/checker.ts';
 import { codeOf, storeError, withStoreError } from '../../histories/runs/json-file.ts';
 import { listOf, number, object, optional, orNull, positive, type Shape, text, whole } from '../../histories/shape.ts';
 import { AppendFile } from '../../histories/store.ts';
@@ -312,7 +313,10 @@ const item = object({
   state: oneOf({ broken: true, 'nothing to judge': true, undecided: true }),
   because: optional(text),
   attempts: optional(from0),
-});
+  isOptional: optional((value) => value === true),
+  mistakeOf: optional(text),
+  lacksLeader: optional((value) => value === true),
+} satisfies Fields<Item>);
 const isRecordShape = object({
   lane: oneOf({ simulated: true, real: true }),
   number: from0,

@@ -10,7 +10,7 @@ import { isMainThread } from 'node:worker_threads';
 import { PACKAGE_VERSION } from '../core/versions.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { currentNamespaces } from '../environments/real/inside.ts';
-import { exitWhenWritten, processIo } from './io.ts';
+import { EXIT, exitWhenWritten, processIo } from './io.ts';
 import { showsLargeHistory, trySmallCheck } from './small-check.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
@@ -29,7 +29,17 @@ export async function start(words: readonly string[] = process.argv.slice(2)): P
   const code = fabric === undefined ? undefined : await runInNamespaces(fabric);
   if (code !== undefined) process.exit(code);
   const { runCommandLine } = await import('./main.ts');
+  process.once('beforeExit', reportStandstill);
   await runCommandLine();
+  process.off('beforeExit', reportStandstill);
+}
+
+/** Node.js exits with 0 if it has nothing left to do, also while the command still waits for a promise. */
+function reportStandstill(): void {
+  process.stderr.write(
+    'There is no verdict, because the command waits for a promise that never settles: look for it in the checkers and other functions of your target.\n',
+  );
+  process.exitCode = EXIT.unknown;
 }
 
 /**

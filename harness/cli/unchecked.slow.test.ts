@@ -1,9 +1,13 @@
 /** Systems of which something was never checked, through the commands and the library. None of them may pass. */
+
 import { readFileSync } from 'node:fs';
+import { execa } from 'execa';
 import { expect, test } from 'vitest';
+import { readJournal } from '../campaign/journal.ts';
 import { run } from '../library/library.ts';
 import { search } from '../library/search.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
+import { root } from '../testing/built.ts';
 import { storeTarget } from '../testing/cli/store-target.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
@@ -19,6 +23,7 @@ async function campaign(words: string) {
   const { code, result } = await sandbox.json<CampaignReport>(
     `campaign ${words} --seed 1 --jobs 1 --store ${sandbox.path('store')}`,
   );
+  expect(readJournal(result.directory).records).toHaveLength(result.totals.runs);
   return { code, result, unjudged: result.totals.parts.filter(({ state }) => state === 'not judged') };
 }
 
@@ -95,6 +100,26 @@ test('a result that is no verdict also counts in a short run', ONLY_IN_FULL_RUN,
   const file = target(checker('audit', 'history.at(-1).time > 59e9 && { valid: true }'));
   const { code, result } = await sandbox.json(`test --target ${file} --seed 1`);
   expect([code, result.shortRuns?.isLast]).toEqual([2, true]);
+});
+
+test('a checker that never answers does not end the process with 0', ONLY_IN_FULL_RUN, async () => {
+  const words = ['test', '--target', target(checker('audit', 'new Promise(() => {})')), '--time-limit', '1'];
+  const ended = await execa(process.execPath, [`${root}/bin/harness.js`, ...words], {
+    cwd: sandbox.path(),
+    reject: false,
+  });
+  expect(ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('never settles') });
+});
+
+test('a reproduction is not repaired by removing its checker', ONLY_IN_FULL_RUN, async () => {
+  const file = target(checker('audit', "{ valid: !history.some(({ f }) => f === 'write') }"));
+  const { result } = await sandbox.json(`test --target ${file} --time-limit 1 --seed 1`, { isExplained: true });
+  target(checker('other', '{ valid: true }'), 'after.mjs');
+  const text = readFileSync(`${result.run}/reproduction.json`, 'utf8').replaceAll('target.mjs', 'after.mjs');
+  const path = sandbox.write('kept.json', text);
+  expect([(await sandbox.run(`replay ${path}`)).code, (await sandbox.run(`replay ${path} --bisect`)).code]).toEqual([
+    2, 125,
+  ]);
 });
 
 const [SOMETIMES, UNDER_FAULTS] = ['history.length % 4 === 0', "history.some(({ f }) => f.includes('kill'))"];

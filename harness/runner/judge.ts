@@ -45,8 +45,9 @@ import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
 import { unansweredVerdicts } from './outside-calls.ts';
 import { PROMISE_CHECKERS } from './promises/verdict.ts';
-import type { NemesisCounts, OpCounts } from './result.ts';
+import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
+import { START } from './start-collision.ts';
 import { checkedBy, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
@@ -81,7 +82,7 @@ export async function judgeRun(
   const ofCheckers: NamedVerdict[] = [];
   for (const { checker, ...item } of checkersOf(test, bounds)) {
     if (only === undefined || mayBeNamed(checker.name, only))
-      ofCheckers.push({ ...item, name: checker.name, verdict: await checkSafely(checker, judged, signal) });
+      ofCheckers.push({ ...item, name: String(checker.name), verdict: await checkSafely(checker, judged, signal) });
   }
   const verdicts = plan.reproduction ? withOptionalUnknowns(ofCheckers, plan.reproduction.failure.checker) : ofCheckers;
   const ops = Object.fromEntries(countsToJudge(history));
@@ -99,6 +100,7 @@ export async function judgeRun(
     const limits = judgeLimits(plan.limits, { plan, counts, durations, ops, operations, checkers, availability });
     found.push(...ofHarness({ limits }));
   }
+  if (report !== undefined && only === undefined) found.push(...ofHarness(missingChecker(test, found)));
   const all = report?.isLeaderless ? withMissedLeader(test, found) : found;
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
@@ -147,6 +149,18 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
     }),
   );
   return [...judged, ...untried];
+}
+
+/** The harness always watches these, and lists them only if it has seen something. */
+const UNLISTED = ['logs', 'assertions', START, ...Object.values(PROMISE_CHECKERS)];
+
+/** Without the checker that has failed, a reproduction would pass whatever the system does. */
+function missingChecker({ plan }: Test, found: readonly NamedVerdict[]): Verdicts {
+  const wanted = plan.reproduction?.failure.checker;
+  const names = [...UNLISTED, ...found.map(({ name }) => name)];
+  if (wanted === undefined || names.some((name) => mayBeNamed(name, wanted))) return {};
+  const because = `This run lacks the checker ${wanted}, which found the failure: restore it, or correct failure.checker in the reproduction.`;
+  return { replay: { valid: 'unknown', because } };
 }
 
 const NOT_TRIED = { isOptional: true, attempts: 0 } as const;

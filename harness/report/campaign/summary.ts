@@ -98,8 +98,12 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
       'No effect',
       list(toothless) && `${list(toothless)}, so the campaign cannot be valid: choose other faults with --nemesis`,
     ],
-    ['Not tried', [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached].join('; ')],
-    ['Not tried', list(untried)],
+    [
+      'Not tried',
+      [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached, list(untried)]
+        .filter(Boolean)
+        .join('; '),
+    ],
     ...each('Partly', partlyJudgedTexts(report)),
     [
       'Not tried',

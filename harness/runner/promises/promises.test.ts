@@ -98,6 +98,11 @@ test.each([
   });
 });
 
+test('a term that is at times no number leaves the promises undecided', async () => {
+  const { result } = await run(reporting((_node, isOdd) => ({ term: isOdd ? '1' : 2 })));
+  expect(result.checkers.terms).toMatchObject({ valid: 'unknown', nothingToJudge: false });
+});
+
 test('without a fault, the promise of a majority is not tried', async () => {
   const { result } = await run({});
   expect([result.valid, result.checkers.majority]).toEqual([true, undefined]);

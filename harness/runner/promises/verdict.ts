@@ -11,6 +11,7 @@ import type { Op } from '../../../histories/op.ts';
 import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import type { Promises } from '../../../targets/target.ts';
+import { excerptOf } from '../../core/errors.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
 import { DEFAULTS, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
@@ -40,6 +41,7 @@ export class PromiseFindings {
   readonly #violations = new Map<Checked, Violation>();
   readonly #unknown = new Map<Checked, Verdict & { readonly valid: 'unknown' }>();
   readonly #warnings = new Map<string, string>();
+  #oddTerm: string | undefined;
   readonly #reproduced: string | undefined;
 
   /** `reproduced` is the checker whose failure the run repeats, if it follows a reproduction. */
@@ -79,6 +81,11 @@ export class PromiseFindings {
       this.#unknown.set(promise, { valid: 'unknown', because: `${violation.because} ${doubt}`, nothingToJudge });
   }
 
+  /** A status has a term that is no number, so the other terms do not show that the promises were kept. */
+  unreadable(term: unknown): void {
+    this.#oddTerm ??= `a node reported ${excerptOf(term)} as its term: let the status return a number`;
+  }
+
   /**
    * Call this at the end of the run, with what has kept it from checking each promise. A reproduction only has to check the
    * promise that it broke.
@@ -86,9 +93,11 @@ export class PromiseFindings {
   conclude(obstacles: { readonly [promise in Checked]?: string | undefined }): void {
     for (const promise of this.#made) {
       const isAsked = this.#reproduced === undefined || this.#reproduced === PROMISE_CHECKERS[promise];
-      if (obstacles[promise] === undefined || this.#isJudged(promise) || !isAsked) continue;
-      const because = `The promise ${promise} could not be checked, because ${obstacles[promise]}.`;
-      this.#unknown.set(promise, { valid: 'unknown', because, nothingToJudge: true });
+      const lack = this.#isJudged(promise) ? undefined : obstacles[promise];
+      const obstacle = lack ?? (promise === 'majorityServes' ? undefined : this.#oddTerm);
+      if (obstacle === undefined || !isAsked) continue;
+      const because = `The promise ${promise} could not be checked, because ${obstacle}.`;
+      this.#unknown.set(promise, { valid: 'unknown', because, nothingToJudge: lack !== undefined });
     }
   }
 

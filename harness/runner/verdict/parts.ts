@@ -110,7 +110,8 @@ const areNemesesDue = ({ length }: readonly Run[], { nemeses, needsEffects }: De
 function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
   const missed = new Map<string, Miss[]>();
   for (const run of runs)
-    for (const item of run.items) if (!isJudged(item)) addTo(missed, `${item.kind} ${item.name}`, { item, run });
+    for (const item of run.items)
+      if (!isJudged(item) && item.mistakeOf !== 'harness') addTo(missed, `${item.kind} ${item.name}`, { item, run });
   return [...missed.values()].flatMap((misses) => {
     const { kind, name } = firstOf(misses).item;
     if (kind === 'nemesis' && !demands.nemeses.includes(name)) return [];
