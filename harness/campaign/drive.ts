@@ -4,7 +4,7 @@
  */
 
 import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
-import { START } from '../runner/start-collision.ts';
+import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
 import { outcomeWithAnyVictim, type RunPool, unjudgedOutcome } from '../search/run-pool.ts';

@@ -17,7 +17,7 @@ import { otherOptions } from '../core/options.ts';
 import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
 import { count, duration, joinNames, number, shellWord } from '../core/wording.ts';
 import { isStalled } from '../runner/last-statuses.ts';
-import { START } from '../runner/start-collision.ts';
+import { START } from '../runner/result.ts';
 import { nodeThatAnswered } from './answers.ts';
 import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';

@@ -45,9 +45,8 @@ import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
 import { unansweredVerdicts } from './outside-calls.ts';
 import { PROMISE_CHECKERS } from './promises/verdict.ts';
-import type { NemesisCounts, OpCounts, Verdicts } from './result.ts';
+import { type NemesisCounts, type OpCounts, START, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
-import { START } from './start-collision.ts';
 import { checkedBy, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
@@ -144,6 +143,7 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
     ({ promise, because }): NamedVerdict => ({
       kind: 'promise',
       name: promise,
+      key: Reflect.get(PROMISE_CHECKERS, promise),
       verdict: nothingToJudge(`It had no occasion, because ${because}.`),
       ...NOT_TRIED,
     }),
@@ -152,12 +152,12 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
 }
 
 /** The harness always watches these, and lists them only if it has seen something. */
-const UNLISTED = ['logs', 'assertions', START, ...Object.values(PROMISE_CHECKERS)];
+const UNLISTED = ['logs', 'assertions', START];
 
 /** Without the checker that has failed, a reproduction would pass whatever the system does. */
 function missingChecker({ plan }: Test, found: readonly NamedVerdict[]): Verdicts {
   const wanted = plan.reproduction?.failure.checker;
-  const names = [...UNLISTED, ...found.map(({ name }) => name)];
+  const names = [...UNLISTED, ...found.map(({ name, key = name }) => key)];
   if (wanted === undefined || names.some((name) => mayBeNamed(name, wanted))) return {};
   const because = `This run lacks the checker ${wanted}, which found the failure: restore it, or correct failure.checker in the reproduction.`;
   return { replay: { valid: 'unknown', because } };

@@ -162,6 +162,9 @@ export interface Repeats {
   readonly passed: number;
 }
 
+/** The checker of such a violation, and of a run that is unknown because its cluster did not start. */
+export const START = 'start';
+
 export type Verdicts = { readonly [checker: string]: Verdict };
 
 export type BadVerdict = Exclude<Verdict, { valid: true }>;

@@ -27,11 +27,11 @@ import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
 import { delegateRun } from './namespaced-run.ts';
-import type { TestResult } from './result.ts';
+import { START, type TestResult } from './result.ts';
 import type { Trying } from './run-options.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
-import { collisionIn, START } from './start-collision.ts';
+import { collisionIn } from './start-collision.ts';
 import { testedBy } from './tested.ts';
 import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
 

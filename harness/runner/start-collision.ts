@@ -14,9 +14,6 @@ import { deploy } from './deployment.ts';
 import { DeploymentSteps, type LiveOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
 
-/** The checker of such a violation, and of a run that is unknown because its cluster did not start. */
-export const START = 'start';
-
 /** A lack of ports, memory or time is more likely with more processes, and shows no bug. */
 const OF_THE_MACHINE =
   /\b(EADDRINUSE|ECONNREFUSED|ETIMEDOUT|ENOMEM|EMFILE|ENOSPC|SIGKILL|already in use|connection refused|out of memory|timed out|timeout(error)?)\b/i;

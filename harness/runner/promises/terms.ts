@@ -128,7 +128,7 @@ export class ReportedTerms {
   /** The status of a target in JavaScript can have anything as its term. */
   #termIn({ term, primary }: NodeStatus): number | undefined {
     const isNumber = Number.isFinite(term) || typeof term === 'bigint';
-    if (!isNumber && term !== undefined && term !== null) this.#findings.unreadable(term);
+    if (!isNumber && typeof term !== 'number' && term !== undefined && term !== null) this.#findings.unreadable(term);
     this.#seen.term ||= isNumber;
     this.#seen.leader ||= primary;
     this.#seen.termOfLeader ||= isNumber && primary;

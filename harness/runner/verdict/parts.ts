@@ -117,7 +117,8 @@ function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
     if (kind === 'nemesis' && !demands.nemeses.includes(name)) return [];
     const judges = ({ items }: Run): boolean =>
       items.some((one) => one.kind === kind && one.name === name && isJudged(one));
-    const isDue = areNemesesDue(runs, demands) || (demands.needsEffects !== 'nowhere' && runsOf(misses) >= ENOUGH.runs);
+    const isDue =
+      areNemesesDue(runs, demands) || (demands.needsEffects !== 'nowhere' && runsOf(triesIn(misses)) >= ENOUGH.runs);
     const isOverdue = kind === 'nemesis' && isDue && !runs.some(judges);
     const found: Found[] = [];
     for (const scope of scopesOf(misses)) {
@@ -173,12 +174,14 @@ function workloadParts(ofEntry: readonly Run[], all: readonly Run[], demands: De
 
 /** Only for people. Sentences that differ in their numbers count as one reason. */
 function reasonOf(all: readonly Miss[]): Pick<Part, 'runs' | 'hasAttempts' | 'because' | 'run'> {
-  const tries = all.filter(({ item }) => item.attempts !== 0);
+  const tries = triesIn(all);
   const misses = tries.length > 0 ? tries : all;
   const alike = groupedBy(misses, ({ item }) => item.because?.replaceAll(/\d+/g, ''));
   const { item, run } = firstOf(firstOf([...alike.values()].sort((a, b) => b.length - a.length)));
   return { runs: runsOf(misses), hasAttempts: tries.length > 0, because: item.because ?? '', run: run.number };
 }
+
+const triesIn = (misses: readonly Miss[]): readonly Miss[] => misses.filter(({ item }) => item.attempts !== 0);
 
 /** A run can have several shapes of one nemesis. */
 const runsOf = (misses: readonly Miss[]): number => new Set(misses.map(({ run }) => run)).size;
