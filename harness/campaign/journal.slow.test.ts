@@ -234,7 +234,7 @@ test('refuses to open a folder without a journal, and to replace an existing jou
 
 test('a short campaign names the faults without an effect, and a long one is unknown because of them', async () => {
   const { records } = await whole();
-  const paused = records.map(({ held: _, ...record }) => ({ ...record, entry: 0, bit: ['pause'] }));
+  const paused = records.map(({ held: _, ...record }) => ({ ...record, bug: null, bit: ['pause'] }));
   const totalsWith = (nodes: string, all = paused) =>
     totalsOf(
       campaign({
@@ -252,7 +252,7 @@ test('a short campaign names the faults without an effect, and a long one is unk
 test.each(['packet', 'partition'])('a campaign misses %s on one node only if the user has named it', async (name) => {
   const { records } = await whole();
   const many = Array(5)
-    .fill(records.map(({ held: _, ...record }) => ({ ...record, entry: 0, bit: ['pause'] })))
+    .fill(records.map(({ held: _, ...record }) => ({ ...record, bug: null, bit: ['pause'] })))
     .flat();
   const misses = (request: object) =>
     totalsOf(campaign({ entries: entriesOf({ target: ['raft'], ...request }, () => '') }), many).toothless.includes(

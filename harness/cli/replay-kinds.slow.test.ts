@@ -26,7 +26,7 @@ test.each([
   { name: 'a repair that crashes at once', code: { throwsAt: 1 }, exits: [1, 1, 125], states: ['new', 'not seen'] },
   { name: 'no repair', code: { isEarly: true }, exits: [1, 1, 1], states: ['still failing'] },
   { name: 'a repair', code: {}, exits: [0, 0, 0], states: ['repaired'] },
-])('after $name, file, folder and --bisect exit with $exits', inGate(1), async ({ code, exits, states, other }) => {
+])('after $name, file, folder and --bisect exit with $exits', inGate(/no repair/), async ({ code, exits, states, other }) => {
   const flags = '--seed 1 --nemesis crash@0.3 --op-timeout 0.1 --time-limit 5';
   const faulty = sandbox.write('before.mjs', store({ isEarly: true }));
   const { result } = await sandbox.json(`test --target ${faulty} ${flags}`, { isExplained: true });

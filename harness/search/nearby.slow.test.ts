@@ -52,7 +52,9 @@ test.each(outdated)('%s does not pass with its planted bug', inGate(2), async (n
 
 test('finds the same each time', async () => {
   const plan = stored('locks-expiry-outside-the-log.json');
-  expect(await search(plan)).toEqual(await search(plan));
+  const [first, second] = [await search(plan), await search(plan)];
+  const timeless = { ...first.found, result: { ...first.found?.result, wallMs: expect.any(Number) } };
+  expect(second).toEqual({ ...first, found: timeless });
 });
 
 test('tries the original test if no schedule fails', async () => {
