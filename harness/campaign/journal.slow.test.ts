@@ -283,7 +283,7 @@ test('the summary warns of runs without a fault, and says nothing about faults i
       },
       { style: styleOf(false), width: 80 },
     );
-  expect(summaryOf([])).toMatch(/^Not tried +nemesis pause$/m);
+  expect(summaryOf([])).toMatch(/^Not tried +nemesis pause; workload register,/m);
   const withFaults = (faults: number) => valid.map((record) => ({ ...record, faults, bit: [] }));
   const warns = (records: typeof valid) => /^Warning +No run had a fault/m.test(summaryOf(records));
   expect([[], withFaults(0), withFaults(1)].map(warns)).toEqual([false, true, false]);
