@@ -51,7 +51,7 @@ test('a checker that throws is unknown with the reason, but defects of the harne
   });
   await expect(checkAll([throwing(new ReplayError('not a proof'))], [], signal)).rejects.toThrow(ReplayError);
   await expect(checkAll([throwing(new UserError('not built'))], [], signal)).rejects.toThrow(UserError);
-  await expect(checkAll([good, good], [], signal)).rejects.toThrow('two checkers are named good');
+  expect(Object.keys((await checkAll([good, good], [], signal)).verdicts)).toEqual(['good', 'good (2)']);
 });
 
 test('every checker is listed under its own name', () => {

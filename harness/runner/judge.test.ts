@@ -205,7 +205,7 @@ describe('limits for numbers of a run', () => {
 
   test('a number that was not measured leaves the run unknown, and the message lists the others', async () => {
     const because = expect.stringMatching(/^votes was not measured\. This run has: .*elections/);
-    expect(await judged({ votes: 1 })).toEqual({ valid: 'unknown', because });
+    expect(await judged({ votes: 1 })).toEqual({ valid: 'unknown', because, nothingToJudge: true });
   });
 
   test.each(['longestOutageMs', 'messagesPerOperation'])('%s is unknown if no operation succeeded', async (name) => {
