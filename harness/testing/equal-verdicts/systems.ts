@@ -366,11 +366,13 @@ export const SYSTEMS: readonly System[] = [
     ...withChecker('invariants', '{ valid: true }', 'writes % 8'),
   },
   {
-    name: 'register-that-refuses-writes',
+    name: 'register-that-refuses-cas',
     isUnknown: true,
     ...inMemory(
-      "'rw-register'",
-      "if (f === 'write') throw new DidNotHappen('read only'); return { ...value, value: null };",
+      "'register'",
+      `if (f === 'cas') throw new DidNotHappen('not supported');
+      if (f === 'write') state.lists.set(value.key, value.value);
+      return { ...value, value: state.lists.get(value.key) ?? null };`,
     ),
   },
   { name: 'lockstep', ...inLockstep('none') },
