@@ -5,27 +5,11 @@ import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { type RaceKind, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
-import type { Ignored } from '../../../targets/api-definition.ts';
+import { type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { Sandbox } from '../../testing/cli.ts';
+import { backendTarget, type Case } from '../../testing/episodes/backend-target.ts';
 import { fewer, inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { reasonWithout } from '../../testing/sim/server/servers.ts';
-
-interface Case {
-  routes: object;
-  races: RaceKind[];
-  hasMore?: boolean;
-  needs?: Ignored;
-  schema?: string;
-  safeAt?: string;
-  group?: string;
-  error?: string;
-  hasRedis?: boolean;
-  isWide?: boolean;
-  replicas?: number;
-  request?: object;
-  fields?: object;
-}
 
 const FOLDER = fileURLToPath(new URL('../../testing/episodes/backends', import.meta.url));
 const { CASES }: { CASES: Record<string, Case> } = await import(join(FOLDER, 'cases.mjs'));
@@ -40,33 +24,14 @@ const FORMATS = {
   json: (target: object, lines: string) => `{\n${lines}\n${JSON.stringify(target).slice(1)}`,
 };
 
-function targetOf(name: string, { level = 'read committed', names = {}, spelling = 'plain', method = 'POST' } = {}) {
-  const { routes, hasRedis, replicas = 2, request, fields, schema: more = '' } = CASES[name] as Case;
-  const requestOf = (route: string) =>
-    route === 'open'
-      ? { request: 'POST /open' }
-      : { request: `${method} /${renamed(route, names)}/{{open.body.id}}`, fail: 409, ...request };
-  const schema = sandbox.write('schema.sql', renamed(readFileSync(join(FOLDER, 'schema.sql'), 'utf8') + more, names));
-  return {
-    name: 'backend',
-    services: {
-      db: { use: 'postgres', schema },
-      ...(hasRedis && { kv: 'redis' }),
-      api: { command: ['node', join(FOLDER, 'server.mjs')], replicas, port: 8080 },
-    },
-    environment: {
-      CASE: name,
-      LEVEL: level,
-      NAMES: JSON.stringify(names),
-      SPELLING: spelling,
-      DATABASE_URL: '{{db.url}}',
-      REDIS_URL: hasRedis && '{{kv.url}}',
-      PORT: '{{port}}',
-      HOST: '{{host}}',
-    },
-    requests: Object.fromEntries(Object.keys(routes).map((route) => [route, requestOf(route)])),
-    ...fields,
-  };
+function targetOf(name: string, variant: { level?: string; names?: object; spelling?: string; method?: string } = {}) {
+  const one = CASES[name] as Case;
+  const rename = (text: string): string => renamed(text, variant.names ?? {});
+  const schema = sandbox.write(
+    'schema.sql',
+    rename(readFileSync(join(FOLDER, 'schema.sql'), 'utf8') + (one.schema ?? '')),
+  );
+  return backendTarget(name, one, { ...variant, folder: FOLDER, schema, rename });
 }
 
 async function run(

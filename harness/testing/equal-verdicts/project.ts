@@ -74,7 +74,7 @@ export class Project {
   }
 }
 
-function targetFiles({ name, data, code = '', postgres }: System, file: string, setting: Setting) {
+export function targetFiles({ name, data, code = '', postgres }: System, file: string, setting: Setting) {
   const db = { use: 'postgres', schema: 'schema.sql', options: { ...postgres, ...setting.postgres } };
   const fields = { name, ...data, ...setting.fields, ...(postgres && { services: { db, ...Object(data.services) } }) };
   const usesSql = code.includes('sqlClient');

@@ -101,12 +101,19 @@ export const pairs: readonly Pair[] = [
 
 /** Runs seeds from `options.seed` on, until a run is not valid. */
 export function runPair(pair: Pair, version: 'correct' | 'faulty', options: TestOptions): Promise<TestResult> {
+  const target = defineTarget(definitionOf(pair, version, fileURLToPath(new URL('services', import.meta.url))));
+  return run(target, { ...optionsOf(pair), ...options });
+}
+
+export const optionsOf = (pair: Pair): TestOptions => ({ nodes: 1, keyCount: 1, ...pair.options });
+
+export function definitionOf(pair: Pair, version: 'correct' | 'faulty', services: string) {
   const [file, ...parameters] = pair.service.split(' ');
   const key = '{{key}}';
-  const target = defineTarget({
+  return {
     name: 'pair',
     ports: 8080,
-    local: { command: ['node', fileURLToPath(new URL(`services/${file}`, import.meta.url)), ...parameters] },
+    local: { command: ['node', `${services}/${file}`, ...parameters] },
     environment: { VERSION: version, ADDRESS: '{{address}}', FIRST: '{{first}}', PEERS: '{{peers}}' },
     ...(pair.contacts && { contacts: [...pair.contacts] }),
     operations: {
@@ -116,6 +123,5 @@ export function runPair(pair: Pair, version: 'correct' | 'faulty', options: Test
         cas: { request: 'POST /cas', body: { key, from: '{{from}}', to: '{{to}}' }, applied: 'body.result' },
       }),
     },
-  });
-  return run(target, { nodes: 1, keyCount: 1, ...pair.options, ...options });
+  };
 }

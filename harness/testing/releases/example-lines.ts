@@ -1,7 +1,11 @@
 /**
- * The command lines that record-examples.ts runs with a release, if it has their file. They are short, and a faulty system
+ * The command lines that run the examples of a release, and what they need. They are short, and a faulty system
  * fails many times in each run, because a later version makes other runs from the same seed.
  */
+import { existsSync } from 'node:fs';
+import { execaSync } from 'execa';
+import { programFor } from '../optional.ts';
+import { reasonWithout } from '../sim/server/servers.ts';
 
 /** Each variant is added to the first words. */
 const lines = (first: string, ...variants: readonly string[]): readonly string[] =>
@@ -15,6 +19,7 @@ const REAL = '--env local --fabric proxy';
 const BUSY = '--time-limit 1 --rate 200 --key-count 1';
 
 export const EXAMPLE_LINES: readonly string[] = [
+  test('accounts/target.yaml --episodes 30'),
   test(
     'booking/target.yaml --time-limit 0.3 --key-count 1',
     '--concurrency 1 --rate 200',
@@ -45,6 +50,11 @@ export const EXAMPLE_LINES: readonly string[] = [
     '--program worker.mjs',
   ),
   test('liferaft/target.yaml --nodes 3 --concurrency 1 --rate 10 --time-limit 3'),
+  test(
+    'lockstep/python/target.yaml --nodes 3 --time-limit 10 --rate 100 --nemesis disk:lose-unsynced --nemesis-interval 0.5',
+    '',
+    '--bug no-sync --test-count 20 --fail-fast --jobs 1',
+  ),
   test(`login/target.yaml ${REAL} --episodes 60`, '--repaired yes', '--repaired no'),
   test(
     'longest-chain/target.ts --nemesis partition:majority-minority --nemesis-interval 4 --time-limit 60 --rate 20',
@@ -94,3 +104,26 @@ export const EXAMPLE_LINES: readonly string[] = [
   test(`solo.ts ${BUSY}`, '--nodes 1', '--nodes 2'),
   test('workloads-api.ts --time-limit 1'),
 ].flat();
+
+/** The target file or the program that a line names. */
+export const fileIn = (line: string): string => /examples\/\S+/.exec(line)?.[0] ?? '';
+
+export const wordsOf = (line: string): readonly string[] =>
+  [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+
+const works = (program: string, word: string): boolean => !execaSync(program, [word], { reject: false }).failed;
+
+/** Whether this machine has what a file needs. The last three are optional in CI, too. */
+const NEEDS: readonly (readonly [file: RegExp, name: string, isInstalled: (checkout: string) => boolean])[] = [
+  [/accounts|charges|login|payments|postgres|saga/, 'PostgreSQL', () => reasonWithout('postgres') === undefined],
+  [/jobs/, 'Redis', () => reasonWithout('redis-server') === undefined],
+  [/nats/, 'nats-server', () => programFor('local', ['nats-server']) !== undefined],
+  [/tickets|gossip|python|\.py$/, 'python3', () => programFor('local', ['python3']) !== undefined],
+  [/unique-ids$/, 'Go', () => works('go', 'version')],
+  [/login/, 'gunicorn', () => works('gunicorn', '--version')],
+  [/liferaft/, '@markwylde/liferaft', (checkout) => existsSync(`${checkout}/node_modules/@markwylde/liferaft`)],
+];
+
+/** The program or package that this machine lacks for a line. */
+export const missingFor = (line: string, checkout: string): string | undefined =>
+  NEEDS.find(([file, , isInstalled]) => file.test(fileIn(line)) && !isInstalled(checkout))?.[1];

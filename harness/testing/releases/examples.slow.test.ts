@@ -1,15 +1,12 @@
 /** Runs the examples of each release, and the targets in its manual, with today's code. Their verdicts must not change. */
 
-import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { execaSync } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { build, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
-import { programFor } from '../optional.ts';
 import { inGate } from '../rows.ts';
-import { reasonWithout } from '../sim/server/servers.ts';
-import { type Examples, examplesOf, fileIn, judge, makeProject } from './examples.ts';
+import { fileIn, missingFor } from './example-lines.ts';
+import { type Examples, examplesOf, judge, makeProject } from './examples.ts';
 import { RELEASES } from './releases.ts';
 
 const sandbox = new Sandbox();
@@ -23,19 +20,6 @@ const IN_GATE = new RegExp(
     '9e83dc99.*two-generals',
   ].join('|'),
 );
-
-const works = (program: string, word: string): boolean => !execaSync(program, [word], { reject: false }).failed;
-
-/** Whether this machine has what a file needs. The last three are optional in CI, too. */
-const NEEDS: readonly (readonly [file: RegExp, isInstalled: () => boolean])[] = [
-  [/charges|login|payments|postgres|saga/, () => reasonWithout('postgres') === undefined],
-  [/jobs/, () => reasonWithout('redis-server') === undefined],
-  [/nats/, () => programFor('local', ['nats-server']) !== undefined],
-  [/tickets|gossip|\.py$/, () => programFor('local', ['python3']) !== undefined],
-  [/unique-ids$/, () => works('go', 'version')],
-  [/login/, () => works('gunicorn', '--version')],
-  [/liferaft/, () => existsSync(`${root}node_modules/@markwylde/liferaft`)],
-];
 
 const known = new Map<string, ReturnType<typeof judge>>();
 
@@ -61,8 +45,7 @@ describe.each(RELEASES)('examples of %s', (release) => {
   });
 
   for (const line of lines) {
-    const canRun = NEEDS.every(([file, isInstalled]) => !file.test(fileIn(line)) || isInstalled());
-    test.runIf(canRun)(line, inGate(IN_GATE), async () => {
+    test.skipIf(missingFor(line, root))(line, inGate(IN_GATE), async () => {
       const { because, ...judged } = await judgedToday(line, files);
       // More checkers may fail: later versions add some, and examples/payments has a second, rarer bug.
       const { valid, failing = [] } = verdicts[line] ?? {};

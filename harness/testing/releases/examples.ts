@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import type { Validity } from '../../../checkers/checker.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { root } from '../built.ts';
+import { fileIn, wordsOf } from './example-lines.ts';
 import { fixtureOf } from './releases.ts';
 
 export interface Judged {
@@ -24,9 +25,6 @@ export interface Examples {
 
 export const examplesOf = (release: string): Examples =>
   JSON.parse(readFileSync(fixtureOf(release, 'examples.json'), 'utf8'));
-
-/** The target file or the program that a line names. */
-export const fileIn = (line: string): string => /examples\/\S+/.exec(line)?.[0] ?? '';
 
 /** Fills an empty folder. The manuals name programs that the reader has to write, which are in manual-programs. */
 export function makeProject({ files }: Pick<Examples, 'files'>, folder: string): void {
@@ -48,7 +46,7 @@ export async function judge(line: string, { harness, project, flags }: Run): Pro
   const options = { cwd: project, env: { PATH: [join(project, 'examples'), process.env.PATH].join(delimiter) } };
   const file = join(project, fileIn(line));
   if (!existsSync(file)) await execa('go', ['build', '-o', file, `${file}.go`], options);
-  const words = [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  const words = wordsOf(line);
   const all = words.toSpliced(words.indexOf('test') + 1, 0, '--json', ...flags);
   const { stdout, stderr } = await execa('node', [join(harness, 'bin/harness.js'), ...all], {
     ...options,

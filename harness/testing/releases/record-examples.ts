@@ -12,8 +12,8 @@ import { dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { execa } from 'execa';
 import { blocksOf } from '../docs/blocks.ts';
-import { EXAMPLE_LINES } from './example-lines.ts';
-import { type Examples, examplesOf, fileIn, type Judged, judge, makeProject } from './examples.ts';
+import { EXAMPLE_LINES, fileIn } from './example-lines.ts';
+import { type Examples, examplesOf, type Judged, judge, makeProject } from './examples.ts';
 import { fixtureOf, RELEASES } from './releases.ts';
 
 /** The suite uses seed 1. */

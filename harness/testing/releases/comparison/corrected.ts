@@ -1,0 +1,6 @@
+/** The results that differ from those of the last release, because that release was wrong. The changelog has each reason, too. */
+import type { Correction } from './compare.ts';
+
+export const LAST_RELEASE = '8b5718e9';
+
+export const CORRECTED: readonly Correction[] = [];

@@ -1,0 +1,212 @@
+/**
+ * Turns the examples and the tables of test targets of a checkout into commands. The targets are those of that checkout,
+ * and the commands are always today's.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { backendTarget, type Case } from '../../episodes/backend-target.ts';
+import { targetFiles } from '../../equal-verdicts/project.ts';
+import type { System } from '../../equal-verdicts/systems.ts';
+import { programFor } from '../../optional.ts';
+import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
+import { reasonWithout } from '../../sim/server/servers.ts';
+import { EXAMPLE_LINES, fileIn, missingFor, wordsOf } from '../example-lines.ts';
+import { filesIn, inputsOf, type Row } from './side.ts';
+
+type Rows = readonly Omit<Row, 'tree'>[];
+
+const LOCKSTEP_NODE = 'harness/testing/lockstep-node.py';
+
+/** Each kind reads its rows from a path, which an old commit may lack. */
+const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path: string) => Rows | Promise<Rows>])[] =
+  [
+    ['history', 'histories/fixtures/answers', knownAnswers],
+    ['format', 'histories/fixtures/good', formats],
+    ['system', 'harness/testing/equal-verdicts', systems],
+    ['backend', 'harness/testing/episodes/backends', backends],
+    ['lockstep', LOCKSTEP_NODE, lockstep],
+    ['built-in', 'targets', builtIn],
+    ['planted', 'histories/regressions', plantedBugs],
+    ['pair', 'harness/testing/pairs', pairs],
+    ['example', 'examples', examples],
+  ];
+
+/** The rows of the other version, and those that today's checkout has added or changed. */
+export async function rowsOfBoth(other: string, today: string): Promise<readonly Row[]> {
+  const identityOf = (row: Row): string => row.definition ?? inputsOf(row);
+  const old = await rowsOf(other);
+  const known = new Map(old.map((row) => [row.name, identityOf(row)]));
+  const added = (await rowsOf(today)).filter((row) => known.get(row.name) !== identityOf(row));
+  return [...old, ...added.map((row) => ({ ...row, name: `new ${row.name}`, isNew: true }))];
+}
+
+async function rowsOf(tree: string): Promise<readonly Row[]> {
+  const all: Row[] = [];
+  for (const [kind, path, read] of KINDS) {
+    const absent = [{ name: 'all', words: [], obstacle: `the version has no ${path}` }];
+    const rows = existsSync(join(tree, path)) ? await read(tree, path) : absent;
+    all.push(...rows.map((row) => ({ ...row, name: `${kind}: ${row.name}`, tree })));
+  }
+  return all;
+}
+
+const TEST = 'test --json --seed 1 --no-shrink';
+const test = (target: string, flags: string) => wordsOf(`${TEST} --target ${target} ${flags}`);
+const campaign = (target: string, flags: string) =>
+  wordsOf(`campaign --json --seed 1 --jobs 1 --most-kept 0 --target ${target} ${flags}`);
+const withoutPython = () => (programFor('local', ['python3']) ? undefined : 'python3 is not installed');
+
+function knownAnswers(tree: string, folder: string): Rows {
+  const [, ...lines] = readFileSync(join(tree, folder, 'EXPECTED.tsv'), 'utf8')
+    .trim()
+    .split('\n');
+  return lines.map((line) => {
+    const [file = '', , given = '-'] = line.split('\t');
+    const [path, flags] = [join(folder, file), given === '-' ? [] : given.split(' ')];
+    return {
+      name: [file, ...flags].join(' '),
+      words: ['check', path, '--json', ...flags],
+      copies: [path],
+      mayBeRefused: true,
+    };
+  });
+}
+
+function formats(tree: string, folder: string): Rows {
+  return filesIn(tree, folder).map((path) => ({
+    name: basename(path),
+    words: ['check', path, '--json'],
+    copies: [path],
+    mayBeRefused: true,
+  }));
+}
+
+async function systems(tree: string, path: string): Promise<Rows> {
+  const { SYSTEMS, FILES }: { SYSTEMS: readonly System[]; FILES: Row['files'] } = await import(
+    join(tree, 'dist', path, 'systems.js')
+  );
+  return SYSTEMS.flatMap((system) => {
+    const text = String(targetFiles(system, 'target.mjs', {})['target.mjs']);
+    const definition = text.replaceAll(`${join(tree, 'dist', path)}/..`, '{{folder}}/harness/testing');
+    const usesPython = definition.includes(LOCKSTEP_NODE);
+    const programs = Object.entries(FILES ?? {}).filter(([name]) => definition.includes(name));
+    return Object.entries(commandsFor(system)).map(([way, words]) => ({
+      name: `${system.name}, ${way}`,
+      words,
+      definition: JSON.stringify([definition, programs, words]),
+      files: { ...FILES, 'target.mjs': definition },
+      copies: usesPython ? [LOCKSTEP_NODE] : [],
+      obstacle: usesPython ? withoutPython() : system.postgres && reasonWithout('postgres'),
+    }));
+  });
+}
+
+/** Nights, episodes and real runs with a fault have defaults and probes that a plain test lacks. */
+function commandsFor({ seconds, data, postgres, hasMessages, isUnknown }: System): Record<string, readonly string[]> {
+  const [file, time] = ['target.mjs', `--time-limit ${seconds}`];
+  const pauses = `${time} --nemesis pause --nemesis-interval 0.5 --rate 50`;
+  return {
+    test: test(file, time),
+    ...((hasMessages ?? isUnknown) && { campaign: campaign(file, `${pauses} --runs 6`) }),
+    ...(data.local !== undefined && { real: test(file, `${time} --env local --rate 100 --nemesis pause:n1@0.2`) }),
+    ...(postgres && data.requests !== undefined && { episodes: test(file, '--episodes 20') }),
+  };
+}
+
+async function backends(tree: string, folder: string): Promise<Rows> {
+  const { CASES }: { CASES: Record<string, Case> } = await import(join(tree, folder, 'cases.mjs'));
+  const tables = readFileSync(join(tree, folder, 'schema.sql'), 'utf8');
+  return Object.entries(CASES).flatMap(([name, one]) =>
+    [...new Set(['read committed', one.safeAt ?? 'read committed'])].map((level) => {
+      const target = backendTarget(name, one, { folder, schema: 'schema.sql', level });
+      const text = JSON.stringify({ ...target, ...(one.needs && { ignore: one.needs }) });
+      return {
+        name: one.safeAt ? `${name}, ${level}` : name,
+        words: test('target.json', '--episodes 30'),
+        definition: [text, one.schema, ...Object.values(one.routes)].join(),
+        files: { 'target.json': text, 'schema.sql': tables + (one.schema ?? '') },
+        copies: [folder],
+        obstacle: reasonWithout('postgres', ...(one.hasRedis ? ['redis-server'] : [])),
+      };
+    }),
+  );
+}
+
+function lockstep(_tree: string, path: string): Rows {
+  const target = {
+    name: 'notebook',
+    nodes: [1, 1],
+    workloads: ['rw-register'],
+    lockstep: { command: ['python3', '-X', 'utf8', path] },
+  };
+  const flaws = ['none', 'bytes', 'no-disk', 'leak', 'random', 'panic', 'raise', 'exit', 'forgets-and-prints'];
+  const faults = ['pause', 'clock', 'disk:lose-unsynced', 'disk:fail-sync'];
+  return [...flaws.map((flaw) => [flaw, 'kill']), ...faults.map((fault) => ['none', fault])].map(([flaw, fault]) => ({
+    name: `${flaw}, ${fault}`,
+    words: test('target.json', `--time-limit 3 --rate 20 --key-count 1 --op-timeout 0.2 --nemesis ${fault}@0.2`),
+    files: { 'target.json': JSON.stringify({ ...target, environment: { FLAW: flaw } }) },
+    copies: [path],
+    obstacle: withoutPython(),
+    mayBeRefused: flaw === 'exit' || flaw === 'raise',
+  }));
+}
+
+/** The simulated protocols without their planted bugs. */
+function builtIn(tree: string, folder: string): Rows {
+  const names = filesIn(tree, folder).flatMap((path) => /^targets\/([^/]+)\/monitor\.ts$/.exec(path)?.[1] ?? []);
+  return names.map((name) => ({ name, words: campaign(name, '--runs 5 --time-limit 5') }));
+}
+
+function plantedBugs(tree: string, folder: string): Rows {
+  const files = filesIn(tree, folder).filter((path) => path.endsWith('.json'));
+  return files.map((path) => ({
+    name: basename(path, '.json'),
+    words: ['replay', path, '--json', '--no-shrink'],
+    copies: [path],
+  }));
+}
+
+async function pairs(tree: string, folder: string): Promise<Rows> {
+  const load = (name: string) => import(join(tree, 'dist', folder, name));
+  const all: readonly Pair[] = [...(await load('pairs.js')).pairs, ...(await load('reported.js')).reportedPairs];
+  const flagOf = (option: string) =>
+    option
+      .replace(/Seconds$/, '')
+      .replaceAll(/[A-Z]/g, '-$&')
+      .toLowerCase();
+  const services = `${folder}/services`;
+  return all.flatMap((pair) =>
+    (['correct', 'faulty'] as const).map((version) => {
+      const flags = Object.entries(optionsOf(pair)).map(([option, value]) => `--${flagOf(option)} ${value}`);
+      return {
+        name: `${pair.mistake}, ${version}`,
+        words: test(
+          'target.json',
+          `${flags.join(' ')} ${version === 'faulty' ? '--test-count 30 --fail-fast --jobs 1' : ''}`,
+        ),
+        files: { 'target.json': JSON.stringify(definitionOf(pair, version, services)) },
+        copies: ['kit.mjs', pair.service.split(' ')[0]].map((file) => `${services}/${file}`),
+      };
+    }),
+  );
+}
+
+/** The targets in the manual have no file here: examples.slow.test.ts runs them. */
+function examples(tree: string, folder: string): Rows {
+  const files = filesIn(tree, folder);
+  const isGo = (line: string) => files.includes(`${fileIn(line)}.go`);
+  const rows: Rows = EXAMPLE_LINES.filter((line) => files.includes(fileIn(line)) || isGo(line)).map((line) => {
+    const [file, missing] = [fileIn(line), missingFor(line, tree)];
+    return {
+      name: line.slice(line.indexOf(file) + folder.length + 1),
+      words: wordsOf(line.replace('test', TEST)),
+      copies: [/^examples\/(?:lockstep\/)?[^/]+/.exec(file)?.[0] ?? file],
+      ...(isGo(line) && { build: ['go', 'build', '-o', file, `${file}.go`] as const }),
+      obstacle: missing && `${missing} is not installed`,
+    };
+  });
+  const others = files.filter(
+    (path) => /^examples\/(?!field\/).*\/target\.\w+$/.test(path) && !EXAMPLE_LINES.map(fileIn).includes(path),
+  );
+  return [...rows, ...others.map((name) => ({ name, words: [], obstacle: 'example-lines.ts has no line for it' }))];
+}
