@@ -7,6 +7,25 @@ if (major < 20 || (major === 20 && minor < 19) || major === 21 || (major === 22 
   );
   process.exit(254);
 }
+
+const buildState = new URL('../scripts/build-state.mjs', import.meta.url);
+// Only a checkout has that file. A command that starts itself again, in namespaces or in a thread, keeps its build.
+const mayBeOutdated =
+  process.getBuiltinModule('node:fs').existsSync(buildState) &&
+  process.env.HARNESS_IS_BUILT !== '1' &&
+  process.env.HARNESS_INSIDE === undefined &&
+  process.getBuiltinModule('node:worker_threads').isMainThread;
+
+if (mayBeOutdated) import(buildState).then(({ buildIfChanged }) => buildIfChanged()).then(run, refuse);
+else run();
+
+function refuse(error) {
+  process.stderr.write(`harness cannot be built from the sources of this checkout (${error.message}): correct them, or run \`npm ci\`.\n`);
+  // At 125, `git bisect run` skips the commit.
+  process.exit(process.argv.includes('--bisect') ? 125 : 254);
+}
+
+function run() {
 import('../dist/bundles/harness.js').then(
   ({ start }) => start(),
   (error) => {
@@ -18,3 +37,4 @@ import('../dist/bundles/harness.js').then(
     process.exit(isUnbuilt ? 254 : 255);
   },
 );
+}

@@ -56,8 +56,8 @@ const ADDONS = {
 const KEEP_MS = 3_600_000;
 const LIST = '.npmignore';
 
-export async function buildBundles(root) {
-  if (isUpToDate(root)) return;
+export async function buildBundles(root, changed = new Set()) {
+  if (changed.size === 0 && isUpToDate(root)) return;
   const startedAt = new Date();
   const created = await write(root, [
     bundle(root, CLI, { codeSplitting: { groups: [{ name: 'start', test: AT_START }] } }),

@@ -20,11 +20,11 @@ const NOT_MODULES = [
 ];
 const SETTINGS = ['package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'scripts/build-modules.mjs'];
 
-export async function buildModules(root) {
+export async function buildModules(root, changed) {
   const settings = SETTINGS.map((file) => path.join(root, file));
   for (const source of sourcesIn(root)) {
     const output = path.join(root, 'dist', path.relative(root, source).replace(/\.ts$/, '.js'));
-    if (!isNewerThan(output, [source, ...settings])) await compile(source, output);
+    if (!isNewerThan(output, [source, ...settings], changed)) await compile(source, output);
   }
   removeStale(root);
 }

@@ -13,14 +13,14 @@ const CORE = 'dist/checkers/linearizable/core.wasm';
 const DOCUMENT = 'index.html';
 const OTHER_SOURCES = ['package-lock.json', 'tsconfig.json', 'scripts/build-page.mjs', CORE];
 
-export async function buildReportPage(root) {
-  await buildPage(root, { from: 'harness/report/app', to: 'dist/harness/report/page.html' });
-  await buildPage(root, { from: 'harness/report/app/campaign', to: 'dist/harness/report/campaign.html' });
+export async function buildReportPage(root, changed) {
+  await buildPage(root, { from: 'harness/report/app', to: 'dist/harness/report/page.html', changed });
+  await buildPage(root, { from: 'harness/report/app/campaign', to: 'dist/harness/report/campaign.html', changed });
 }
 
-async function buildPage(root, { from, to }) {
+async function buildPage(root, { from, to, changed }) {
   const output = path.join(root, to);
-  if (isUpToDate(root, output, from)) return;
+  if (isUpToDate(root, output, from, changed)) return;
   const { viteSingleFile } = await import('vite-plugin-singlefile');
   const outputs = await bundle(root, from, {
     define: { CORE_WASM: JSON.stringify(readFileSync(path.join(root, CORE), 'base64')) },
@@ -32,10 +32,10 @@ async function buildPage(root, { from, to }) {
   replaceFile(output, withPolicy(String(page.source)));
 }
 
-export async function buildServePage(root) {
+export async function buildServePage(root, changed) {
   const [from, to] = ['harness/serve/app', 'dist/harness/serve/page'];
   const document = path.join(root, to, DOCUMENT);
-  if (isUpToDate(root, document, from)) return;
+  if (isUpToDate(root, document, from, changed)) return;
   const outputs = await bundle(root, from, {
     base: '/assets/',
     build: {
@@ -97,7 +97,7 @@ const listingSources = (root, from) => ({
   },
 });
 
-function isUpToDate(root, output, from) {
+function isUpToDate(root, output, from, changed) {
   if (!existsSync(sourceListOf(root, from))) return false;
   const listed = [...readFileSync(sourceListOf(root, from), 'utf8').split('\n'), ...OTHER_SOURCES];
   // Style sheets import each other without the bundler's modules.
@@ -105,7 +105,7 @@ function isUpToDate(root, output, from) {
     ...listed.map((file) => path.resolve(root, file)),
     ...STYLES.flatMap((one) => styleSheetsIn(path.join(root, one))),
   ];
-  return files.every((file) => existsSync(file)) && isNewerThan(output, files);
+  return files.every((file) => existsSync(file)) && isNewerThan(output, files, changed);
 }
 
 function styleSheetsIn(folder) {
