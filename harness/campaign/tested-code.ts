@@ -1,5 +1,5 @@
 /** Finds out which code a campaign tests, and tells whether its shards have tested the same. */
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { harnessVersions } from '../core/versions.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { settingsOf } from '../definitions/settings.ts';
@@ -23,23 +23,47 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
     const target = targetNamed(entry.target);
     return Object.entries(madeWith({ env: entry.env, settings: settingsOf(target, {}) }, target).code ?? {});
   });
-  const [folder = cwd] = entries.flatMap(({ target }) => targetNamed(target).location ?? []).map(dirname);
+  const [file] = entries.flatMap(({ target }) => targetNamed(target).location ?? []);
+  const folder = file === undefined ? cwd : dirname(file);
   const { execa } = await import('execa');
   const git = async (...words: string[]): Promise<string> =>
     (await execa('git', words, { cwd: folder, reject: false, timeout: GIT_TIMEOUT_MS })).stdout ?? '';
   const head = await git('rev-parse', 'HEAD');
   const commit = [env.HARNESS_COMMIT, head, env.GITHUB_SHA, env.CI_COMMIT_SHA].find(isCommit);
-  const changes = commit === head ? await git('--no-optional-locks', 'status', '--short', '--untracked-files=no') : '';
+  const status = (...words: string[]) => git('--no-optional-locks', 'status', '--short', ...words);
+  // Stores and built programs are often untracked. But a commit says nothing about a target file that it lacks.
+  const hasLocalChanges =
+    isCommit(head) &&
+    ((await status('--untracked-files=no')) !== '' ||
+      (file !== undefined && (await status('--untracked-files=all', '--', basename(file))) !== ''));
   return {
     madeWith: { ...harnessVersions(), ...(hashes.length > 0 && { code: Object.fromEntries(hashes) }) },
     ...(commit !== undefined && { commit }),
-    ...(changes !== '' && { hasLocalChanges: true }),
+    ...(hasLocalChanges && { hasLocalChanges }),
   };
 }
 
 /** A clause. What only one side knows is not compared. */
 export function codeDifference(one: TestedCode, other: TestedCode): string | undefined {
   if (one.commit && other.commit && one.commit !== other.commit) return `commits ${one.commit} and ${other.commit}`;
+  return isOneCleanCommit(one, other) ? undefined : byteDifference(one, other);
+}
+
+/** A sentence if two builds of one commit differ, as two jars do by their times. They count as the same code. */
+export function otherBuild(all: readonly TestedCode[]): string | undefined {
+  const [difference] = all.flatMap((one) =>
+    all.flatMap((other) => (isOneCleanCommit(one, other) && byteDifference(one, other)) || []),
+  );
+  return (
+    difference &&
+    `there are ${difference}; they count as the same code, because both are of one commit without local changes`
+  );
+}
+
+const isOneCleanCommit = (one: TestedCode, other: TestedCode): boolean =>
+  one.commit !== undefined && one.commit === other.commit && !one.hasLocalChanges && !other.hasLocalChanges;
+
+function byteDifference(one: TestedCode, other: TestedCode): string | undefined {
   const [a, b] = [one.madeWith?.code ?? {}, other.madeWith?.code ?? {}];
   const file = Object.keys(a).find((name) => Object.hasOwn(b, name) && a[name] !== b[name]);
   return file && `two versions of ${file} or of its imports`;

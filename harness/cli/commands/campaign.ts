@@ -11,7 +11,7 @@ import type { Campaign } from '../../campaign/campaign.ts';
 import { driveCampaign } from '../../campaign/drive.ts';
 import { readFailedReplays } from '../../campaign/failed-replays.ts';
 import { CAMPAIGNS, Journal, targetFilesIn } from '../../campaign/journal.ts';
-import { codeDifference, testedCode } from '../../campaign/tested-code.ts';
+import { codeDifference, otherBuild, testedCode } from '../../campaign/tested-code.ts';
 import { totalsOf } from '../../campaign/totals.ts';
 import { UserError } from '../../core/errors.ts';
 import { changesSince, harnessVersions } from '../../core/versions.ts';
@@ -79,7 +79,11 @@ const campaignMerge: Command = {
     // The number of a damaged shard cannot be read. If no shard is missing, another copy of the damaged one was found.
     const isWhole = merged.missing.length === 0;
     if (isWhole) for (const because of damaged) warn(`${because}; ignored, because all shards were found without it`);
-    const change = await otherCode(merged.campaign, session);
+    const change = await otherCode(
+      merged.campaign,
+      session,
+      shards.map((shard) => shard.campaign),
+    );
     if (change !== undefined) warn(`${change}; known bugs are not replayed`);
     const options = { limits, session, store };
     const replays = {
@@ -160,9 +164,12 @@ function warnOfChanges(journals: readonly { readonly campaign: Campaign }[], ses
   if (changes.size > 0) session.warn(`the earlier runs of this campaign may not repeat: ${[...changes].join('; ')}`);
 }
 
-/** A sentence if the code here is not that with which the campaign began. */
-async function otherCode(campaign: Campaign, { io }: Session): Promise<string | undefined> {
-  const difference = codeDifference(campaign, await testedCode(campaign, io));
+/** A sentence if the code here is not that with which the campaign began. Other bytes of the same code give a note. */
+async function otherCode(campaign: Campaign, session: Session, shards = [campaign]): Promise<string | undefined> {
+  const here = await testedCode(campaign, session.io);
+  const note = otherBuild([...shards, here]);
+  if (note !== undefined) session.warn(note);
+  const difference = codeDifference(campaign, here);
   return difference && `the code has changed since this campaign began: ${difference}`;
 }
 
