@@ -7,7 +7,7 @@ import { Sandbox } from '../cli.ts';
 import { inGate } from '../rows.ts';
 import { fileIn, missingFor } from './example-lines.ts';
 import { type Examples, examplesOf, judge, makeProject } from './examples.ts';
-import { RELEASES } from './releases.ts';
+import { releasesWith } from './releases.ts';
 
 const sandbox = new Sandbox();
 
@@ -35,7 +35,7 @@ function judgedToday(line: string, files: Examples['files']): ReturnType<typeof 
 
 beforeAll(build);
 
-describe.each(RELEASES)('examples of %s', (release) => {
+describe.each(releasesWith('examples.json'))('examples of %s', (release) => {
   const { files, verdicts } = examplesOf(release);
   const lines = Object.keys(verdicts);
 

@@ -5,7 +5,7 @@ import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { buildWithDeclarations, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { inGate } from '../rows.ts';
-import { copyProject, printedBy, RELEASES } from './releases.ts';
+import { copyProject, printedBy, releasesWith } from './releases.ts';
 
 const sandbox = new Sandbox();
 const node = (...words: string[]) => execa(process.execPath, words, { cwd: sandbox.path(), reject: false, all: true });
@@ -13,7 +13,7 @@ const harness = (line: string) => printedBy(line, sandbox.path());
 
 beforeAll(buildWithDeclarations);
 
-describe.each(RELEASES)('written for %s', (release) => {
+describe.each(releasesWith('project'))('written for %s', (release) => {
   beforeEach(() => copyProject(release, sandbox.path()));
 
   test('a program compiles, and its assertions hold', inGate(/85fa564|b3cee7bd|9e83dc99/), async () => {

@@ -1,6 +1,6 @@
 /** Finds what the releases have left in the folder fixtures: their surface, programs written for them, files that they stored. */
 
-import { cpSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,9 @@ const FIXTURES = fileURLToPath(new URL('fixtures', import.meta.url));
 export const RELEASES: readonly string[] = readdirSync(FIXTURES);
 
 export const fixtureOf = (release: string, ...names: readonly string[]): string => join(FIXTURES, release, ...names);
+
+export const releasesWith = (name: string): readonly string[] =>
+  RELEASES.filter((release) => existsSync(fixtureOf(release, name)));
 
 /** Copies the project of a release into an empty folder. */
 export function copyProject(release: string, folder: string): void {

@@ -1,6 +1,6 @@
 /** Opens the runs, reproductions and campaigns that releases have stored, with every command that reads them. */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { listRuns, openRun } from '../../../histories/index.ts';
 import { PACKAGE_VERSION, SIMULATION_VERSION } from '../../core/versions.ts';
@@ -12,7 +12,7 @@ import { Sandbox } from '../cli.ts';
 import { inGate } from '../rows.ts';
 import { fromPage, serverOf } from '../serve/serve.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
-import { copyProject, fixtureOf, printedBy, RELEASES } from './releases.ts';
+import { copyProject, fixtureOf, printedBy, releasesWith } from './releases.ts';
 
 const sandbox = new Sandbox();
 const jsonIn = (file: string) => JSON.parse(readFileSync(file, 'utf8'));
@@ -31,7 +31,7 @@ async function served(path: string) {
 
 beforeAll(build);
 
-const withSituations = RELEASES.filter((release) => existsSync(fixtureOf(release, 'situations.json')));
+const withSituations = releasesWith('situations.json');
 
 test.each(withSituations)('situations that %s lacks come last, because journals store their positions', (release) => {
   const released: Record<string, string[]> = jsonIn(fixtureOf(release, 'situations.json'));
@@ -40,7 +40,15 @@ test.each(withSituations)('situations that %s lacks come last, because journals 
   }
 });
 
-describe.each(RELEASES)('stored by %s', (release) => {
+test.each(releasesWith('accepted'))('a night stays green with the bug that %s has accepted', async (release) => {
+  cpSync(fixtureOf(release, 'accepted'), sandbox.path(), { recursive: true, verbatimSymlinks: true });
+  const flags = '--runs 2 --jobs 1 --nemesis none --time-limit 1 --rate 20 --concurrency 1 --key-count 1 --seed 1';
+  const night = await harness(`campaign --target ./target.mjs ${flags} --regressions ${sandbox.path('regressions')}`);
+  expect(night).toMatchObject({ code: 0, totals: { outcomes: { invalid: 2 } } });
+  expect((await harness('trends')).campaigns).toHaveLength(2);
+});
+
+describe.each(releasesWith('project'))('stored by %s', (release) => {
   const runs = listRuns(fixtureOf(release, 'project/store')).map(({ path }) => openRun(path));
   // Until the next release, the package has the version of the latest one.
   const { madeWith } = jsonIn(`${runs[0]?.path}/plan.json`);
