@@ -26,7 +26,7 @@ const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: tr
 const sharing = [
   `${pure}/*/**/*`,
   'bench/{checker,histories,transactions}/*',
-  'harness/campaign/{campaign,journal}',
+  'harness/campaign/{campaign,journal,tested-code}',
   'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,known-answers,other-tools}',
   'harness/cli/{progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
@@ -37,7 +37,8 @@ const sharing = [
   // These run the product only in other processes.
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
-  'harness/testing/releases/{examples,programs}',
+  'harness/testing/releases/{examples,programs,comparison/compare}',
+  'harness/testing/ci/checkout',
 ].map((name) => `${name}.slow.test.ts`);
 
 const withBuiltProduct = {

@@ -9,7 +9,7 @@ packages_of() {
   local databases='postgresql redis-server gcc libc6-dev'
   case $1 in
     readme | package | soak) echo "$faults" ;;
-    versions) echo "$faults $databases" ;;
+    versions) echo "$faults $databases $(size nats-server '')" ;;
     suites) echo "$faults $servers $databases openssh-server openssl sudo" && toolchains ;;
     processes) echo "$faults $servers" ;;
     # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
@@ -183,6 +183,8 @@ other_node() { if [[ $(node --version) == v20.* ]]; then echo 24; else echo 20.1
 part_versions() {
   lane=$(size '' versions) step 'the same runs, and stopped searches, on other versions of Node.js' \
     requiring servers npm run same-versions -- --seeds 1 $(size '' "$(other_node)")
+  is_full || return 0
+  step 'the same verdicts and JSON fields as the last release' requiring servers npm run same-verdicts
 }
 
 soak() { seeded npm run soak "$1" -- --count "$2" && harness clean; }

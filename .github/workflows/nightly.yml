@@ -35,6 +35,9 @@ jobs:
           - suites --shard 6/6
     steps:
       - uses: actions/checkout@v7
+        with:
+          # npm run same-verdicts builds the last release from git.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: '24'
