@@ -58,6 +58,7 @@ test.each<[string, number, Answer, Answer, Choices]>([
   ['no such row', 1, VALID, VALID, { listed, name: 'other' }],
   ['no Redis', 2, VALID, VALID, { obstacle: 'no Redis' }],
   ['both versions refuse', 2, [254], [254], {}],
+  ['both versions call it unknown', 2, [2, {}], [2, {}], {}],
   ['cannot read it', 2, [254], VALID, { isNew: true }],
   ['1 to do', 2, VALID, VALID, { isLate: true }],
 ])('prints "%s", and exits with %i', inGate(/lost a|corrected|Redis/), async (text, code, before, now, choices) => {

@@ -1,6 +1,6 @@
 /** Compares the results of two builds row by row, and their differences with the list of corrected results. */
 import type { Json } from '../../../core/json.ts';
-import { hasAnswer, REFUSED, type Result, type Row, type Side } from './side.ts';
+import { hasAnswer, isUnjudged, REFUSED, type Result, type Row, type Side } from './side.ts';
 
 export interface Correction {
   /** Why the old result was wrong. */
@@ -62,13 +62,14 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     ...listed.filter((one) => !found.includes(one)).map((one) => `stale in corrected.ts: ${one}`),
   ];
   if (wrong.length > 0) return ['FAILED', ...wrong, `(harness ${row.words.join(' ')})`];
-  return found.length > 0 ? ['corrected', ...found] : ['same'];
+  if (found.length > 0) return ['corrected', ...found];
+  return isUnjudged(now, row) ? ['not run', 'both versions call it unknown'] : ['same'];
 }
 
 function differencesOf(before: Result, now: Result): readonly string[] {
   const exits = before.code === now.code ? [] : [`exit ${before.code} -> ${now.code}`];
-  // A refusal has none of the fields of a verdict.
-  if ((before.code === REFUSED) !== (now.code === REFUSED)) return exits;
+  // A refusal or a crash has none of the fields of a verdict.
+  if (exits.length > 0 && [before, now].some(({ code }) => Number(code) >= REFUSED)) return exits;
   return [...exits, ...lostFields([before.json], [now.json], '').map((path) => `lost ${path.slice(1)}`)];
 }
 

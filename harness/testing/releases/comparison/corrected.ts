@@ -3,4 +3,56 @@ import type { Correction } from './compare.ts';
 
 export const LAST_RELEASE = '8b5718e9';
 
-export const CORRECTED: readonly Correction[] = [];
+/** The race is in `races` now. The other fields belong to a valid verdict of episodes. */
+const WARNING_IS_A_RACE = [
+  'exit 0 -> 1',
+  'lost checkers.serial.evidence',
+  'lost checkers.episodes.evidence.tried.serial.warnings',
+  'lost checkers.liveness',
+  'lost tested.episodes.serial.warnings',
+];
+
+export const CORRECTED: readonly Correction[] = [
+  {
+    because:
+      'No serial order gives the outcome. The release called it harmless by a guess that also passed damaged data, so these correct backends need `ignore`.',
+    differences: WARNING_IS_A_RACE,
+    rows: [
+      'backend: a lock-out that counts atomically',
+      'backend: a pending state',
+      'backend: a declined payment',
+      'backend: an audit of a conflict',
+      'backend: a session that counts its requests',
+      'backend: a rate limit in Redis',
+      'backend: a count of attempts in the same row',
+      'backend: an audit of retries',
+      'backend: a cache that counts its hits',
+      'backend: a cache in a table',
+      'backend: a cart that reads its answer',
+      'backend: a cart in Redis',
+    ],
+  },
+  {
+    because: 'The release called a promise valid that it had never checked.',
+    differences: ['exit 0 -> 2'],
+    rows: [
+      'new system: protocol-without-its-promised-term, test',
+      'new system: protocol-without-its-promised-term, campaign',
+    ],
+  },
+  {
+    because: 'The release crashed at a checker that returns no verdict.',
+    differences: ['exit 255 -> 2'],
+    rows: ['new system: checker-that-returns-false, test', 'new system: checker-that-returns-false, campaign'],
+  },
+  {
+    because: 'A checker of the same name hid the broken invariant.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new system: checker-named-invariants, test'],
+  },
+  {
+    because: 'A checker of the same name hid the broken invariant.',
+    differences: ['exit 2 -> 1'],
+    rows: ['new system: checker-named-invariants, campaign'],
+  },
+];

@@ -68,6 +68,7 @@ function knownAnswers(tree: string, folder: string): Rows {
       words: ['check', path, '--json', ...flags],
       copies: [path],
       mayBeRefused: true,
+      mayBeUnknown: true,
     };
   });
 }
@@ -78,6 +79,7 @@ function formats(tree: string, folder: string): Rows {
     words: ['check', path, '--json'],
     copies: [path],
     mayBeRefused: true,
+    mayBeUnknown: true,
   }));
 }
 
@@ -95,6 +97,7 @@ async function systems(tree: string, path: string): Promise<Rows> {
       words,
       definition: JSON.stringify([definition, programs, words]),
       files: { ...FILES, 'target.mjs': definition },
+      mayBeUnknown: system.isUnknown === true,
       copies: usesPython ? [LOCKSTEP_NODE] : [],
       obstacle: usesPython ? withoutPython() : system.postgres && reasonWithout('postgres'),
     }));
@@ -184,7 +187,7 @@ async function pairs(tree: string, folder: string): Promise<Rows> {
           'target.json',
           `${flags.join(' ')} ${version === 'faulty' ? '--test-count 30 --fail-fast --jobs 1' : ''}`,
         ),
-        files: { 'target.json': JSON.stringify(definitionOf(pair, version, services)) },
+        files: { 'target.json': JSON.stringify(definitionOf(pair, version, `{{folder}}/${services}`)) },
         copies: ['kit.mjs', pair.service.split(' ')[0]].map((file) => `${services}/${file}`),
       };
     }),

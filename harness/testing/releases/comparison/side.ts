@@ -33,8 +33,9 @@ export interface Row {
   readonly definition?: string;
   /** Why this machine cannot run it. */
   readonly obstacle?: string | undefined;
-  /** Set if exit code 254 is a result, and no sign of a missing program. */
+  /** Set if exit code 254 or 2 is a result, and no sign of a program that cannot start. */
   readonly mayBeRefused?: boolean;
+  readonly mayBeUnknown?: boolean;
   /** Set if the other version does not have it. */
   readonly isNew?: boolean;
 }
@@ -53,6 +54,8 @@ const TIMEOUT_MS = 600_000;
 /** Node.js also exits with 1 after an uncaught error, but prints no JSON then. */
 export const hasAnswer = ({ code, json }: Result, row: Row): boolean =>
   code === REFUSED ? row.mayBeRefused === true : code !== null && code <= 2 && json !== null;
+
+export const isUnjudged = ({ code }: Result, row: Row): boolean => code === 2 && !row.mayBeUnknown;
 
 export class Side {
   readonly #harness: string;
@@ -92,8 +95,8 @@ export class Side {
         timeout: TIMEOUT_MS,
       });
       const result = { code: timedOut ? null : (exitCode ?? null), json: jsonIn(stdout), error: stderr.slice(0, 300) };
-      // A refusal or a crash may be due to this machine, so the next call tries again.
-      if (hasAnswer(result, row) && Object(result.json).interrupted !== true) {
+      // Other results may be due to this machine, so the next call tries again.
+      if (hasAnswer(result, row) && !isUnjudged(result, row)) {
         mkdirSync(this.#folder, { recursive: true });
         writeFileAtomically(this.#fileOf(row), JSON.stringify({ name: row.name, ...result }));
       }
