@@ -20,21 +20,23 @@ if (mayBeOutdated) import(buildState).then(({ buildIfChanged }) => buildIfChange
 else run();
 
 function refuse(error) {
-  process.stderr.write(`harness cannot be built from the sources of this checkout (${error.message}): correct them, or run \`npm ci\`.\n`);
+  process.stderr.write(
+    `harness cannot be built from the sources of this checkout (${error.message}): correct them, or run \`npm ci\`.\n`,
+  );
   // At 125, `git bisect run` skips the commit.
   process.exit(process.argv.includes('--bisect') ? 125 : 254);
 }
 
 function run() {
-import('../dist/bundles/harness.js').then(
-  ({ start }) => start(),
-  (error) => {
-    const isUnbuilt =
-      error.code === 'ERR_MODULE_NOT_FOUND' && /[\\/]dist[\\/]bundles[\\/]harness\.js/.test(error.message);
-    process.stderr.write(
-      isUnbuilt ? 'harness is not built yet. Run `npm ci` or `npm run build` first.\n' : `${error.stack}\n`,
-    );
-    process.exit(isUnbuilt ? 254 : 255);
-  },
-);
+  import('../dist/bundles/harness.js').then(
+    ({ start }) => start(),
+    (error) => {
+      const isUnbuilt =
+        error.code === 'ERR_MODULE_NOT_FOUND' && /[\\/]dist[\\/]bundles[\\/]harness\.js/.test(error.message);
+      process.stderr.write(
+        isUnbuilt ? 'harness is not built yet. Run `npm ci` or `npm run build` first.\n' : `${error.stack}\n`,
+      );
+      process.exit(isUnbuilt ? 254 : 255);
+    },
+  );
 }

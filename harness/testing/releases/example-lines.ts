@@ -51,9 +51,9 @@ export const EXAMPLE_LINES: readonly string[] = [
   ),
   test('liferaft/target.yaml --nodes 3 --concurrency 1 --rate 10 --time-limit 3'),
   test(
-    'lockstep/python/target.yaml --nodes 3 --time-limit 10 --rate 100 --nemesis disk:lose-unsynced --nemesis-interval 0.5',
-    '',
-    '--bug no-sync --test-count 20 --fail-fast --jobs 1',
+    'lockstep/python/target.yaml --nodes 3',
+    '--time-limit 10 --rate 100 --nemesis disk:lose-unsynced --nemesis-interval 0.5',
+    '--bug no-sync --nemesis adversary:power+disk+steps=2000 --test-count 30 --jobs 1 --fail-fast',
   ),
   test(`login/target.yaml ${REAL} --episodes 60`, '--repaired yes', '--repaired no'),
   test(

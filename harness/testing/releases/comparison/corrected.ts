@@ -14,6 +14,23 @@ const WARNING_IS_A_RACE = [
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'The backend has a race, and the release gave only a warning.',
+    differences: WARNING_IS_A_RACE,
+    rows: [
+      'new backend: a loser that voids the payment of the winner',
+      'new backend: a refund for a loser that has paid nothing',
+      'new backend: a loser that leaves another value each time',
+      'new backend: a bonus of 1 in each attempt',
+      'new backend: a transfer without a transaction',
+      'new backend: a message that is sent twice with GET',
+    ],
+  },
+  {
+    because: 'Two clients get one ticket, and the release called that valid.',
+    differences: ['exit 0 -> 1', 'lost checkers.serial.evidence', 'lost checkers.liveness'],
+    rows: ['new backend: one ticket for two clients'],
+  },
+  {
     because:
       'No serial order gives the outcome. The release called it harmless by a guess that also passed damaged data, so these correct backends need `ignore`.',
     differences: WARNING_IS_A_RACE,
