@@ -8,6 +8,7 @@ import type { Random } from '../harness/core/random.ts';
 import { count, duration } from '../harness/core/wording.ts';
 import { LOAD_OVER } from '../histories/faults.ts';
 import { trialEvent, waitEvent } from '../histories/trials.ts';
+import type { NodeId } from '../targets/runtime.ts';
 import { familyOf, fieldsOf, isStop, nodesOf, textOf } from './decision.ts';
 import { type NemesisFamilies, nodesNamedBy } from './index.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily, RoundCounter, Scenario } from './nemesis.ts';
@@ -25,6 +26,8 @@ export interface Round {
   readonly moves: readonly Move[];
   /** The name under which the history notes its beginning. */
   readonly trial?: string;
+  /** The nodes that count as hit when it begins. */
+  readonly hit?: readonly NodeId[];
 }
 
 /** What the next decision has to know. */
@@ -101,7 +104,7 @@ export function scenarioNemesis(
       let { state } = (previous ?? {}) as Partial<Played>;
       if (state !== undefined && state.round === mostRounds) return undefined;
       if (state === undefined || state.at === roundOf(state).moves.length) {
-        state = nextRound(state, view, rounds.length);
+        state = nextRound(state, view, rounds);
         if (state.round === mostRounds) return noting(state, [LOAD_OVER], undefined);
         const { trial } = roundOf(state);
         if (trial !== undefined) return noting(state, [trialEvent(trial)], 0);
@@ -118,12 +121,24 @@ export function scenarioNemesis(
   };
 }
 
+/** Decides nothing after its round. Once the cluster has stalled, it only ends its faults. */
+export function singleRound(name: string, round: Round): Nemesis {
+  const nemesis = scenarioNemesis(name, name, [round]);
+  const isOver = ({ state: { at, hasStalled } }: Played): boolean =>
+    at === round.moves.length || (hasStalled === true && round.moves[at]?.phase !== 'stop');
+  return {
+    ...nemesis,
+    next: (view, previous, random) =>
+      previous && isOver(previous as Played) ? undefined : nemesis.next(view, previous, random),
+  };
+}
+
 const secondsOf = ({ moves }: Round): number => moves.reduce((sum, { waitMs = 0 }) => sum + waitMs, 0) / 1_000;
 
 /** The turn of each trial moves on by one node, however many trials there are. */
-function nextRound(before: State | undefined, view: ClusterView, trials: number): State {
-  const round = (before?.round ?? -1) + 1;
-  const memory = { turn: (round % trials) + Math.floor(round / trials), hit: [] };
+function nextRound(before: State | undefined, view: ClusterView, rounds: readonly Round[]): State {
+  const [round, trials] = [(before?.round ?? -1) + 1, rounds.length];
+  const memory = { turn: (round % trials) + Math.floor(round / trials), hit: rounds[round % trials]?.hit ?? [] };
   const [formerLeader] = rolesOf(view, memory).leader;
   return { last: {}, faultMs: 0, ...before, round, at: 0, memory: { ...memory, formerLeader } };
 }

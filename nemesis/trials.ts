@@ -7,14 +7,12 @@ import { familyOf } from './decision.ts';
 import type { NemesisFamilies } from './index.ts';
 import type { Nemesis, RoundCounter, TrialsFamily } from './nemesis.ts';
 import { parseShape } from './parameters.ts';
+import { PROBE } from './probe.ts';
 import { type Round, scenarioNemesis, stepsIn } from './scenario.ts';
 import { movesOf, StepError } from './scenario-steps.ts';
 
 export const TRIALS = 'trials';
 export const NO_PROBE = 'no-probe';
-/** The nodes that are left are a majority only together with the former victim. */
-export const PROBE_FAULT = 'pause:bystanders';
-const PROBE = [PROBE_FAULT, 'wait for 3 writes', 'heal all', 'wait for service'];
 const FAILOVER = ['wait for new leader', 'wait for 10 writes'];
 
 interface Trial {

@@ -42,7 +42,7 @@ import {
   type TestPlan,
   threadsOf,
 } from './plan.ts';
-import { withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
+import { asksForFinalProbe, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -73,6 +73,8 @@ export function planOf(options: PlanOptions): TestPlan {
   const withTrials = { ...options, nemesis: withPromisedTrials(options.nemesis, target, run) };
   const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options: withTrials }), target, run);
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
+  // The probe needs new clients at the nodes that are left, which only independent operations allow.
+  const { finalProbe = workload.independent !== undefined && asksForFinalProbe(nemesis, target, run) } = options;
   return {
     version: RUN_VERSION,
     target: target.name,
@@ -104,6 +106,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...readerShareOf(workload, options.readerShare),
     ...failoverOf(environment, options.failoverSeconds),
     ...((options.readBack ?? readsBackByDefault(isOwn, environment.name)) && { readBack: true }),
+    ...(finalProbe && { finalProbe }),
     ...zones,
   };
 }
@@ -126,6 +129,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     zones,
     rttMs,
     faultsVersion,
+    finalProbe,
     ...rest
   } = withoutOptions(options);
   const defaults = valuesOf(ROWS, ({ field, fallback }) => (options[field] === undefined ? fallback : undefined));

@@ -48,6 +48,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
   readonly concurrency: number;
   /** After each fault and each change of the leader, the keys in use are read before they are changed again. */
   readonly readBack?: true;
+  /** When the other faults are healed, `pause:bystanders` shows that each former victim counts again. */
+  readonly finalProbe?: true;
   /** The highest values of numbers that a run measures. */
   readonly limits?: Limits;
   /** The isolation level that transactions must have. Left out: the one that the target promises. */
@@ -62,6 +64,8 @@ export type PlanOptions = GivenValues & GivenOptions & ShortOptions & Pick<TestP
 interface ShortOptions {
   /** 1 for a stored plan without this field. Default: the newest one. */
   readonly faultsVersion?: number | undefined;
+  /** @internal Default: true for real nodes, if the target promises `majorityServes` and the run allows it. */
+  readonly finalProbe?: boolean | undefined;
   /** Upper limits for figures of the run, as in `--at-most`: `{ longestOutageMs: 500 }`. */
   readonly limits?: Limits | undefined;
   /** The isolation level that transactions must have. Default: the one that the target declares. */

@@ -3,7 +3,8 @@ import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
-import { isTrials, NO_PROBE, PROBE_FAULT, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { PROBE_FAULT } from '../../nemesis/probe.ts';
+import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { nemesesOf } from '../definitions/names.ts';
@@ -89,9 +90,21 @@ export function trialsWithin(
     )
     .filter(({ name, faults }) => isAllowed(trialsWith([name])) || faults.every((fault) => isAllowed(fault.name)))
     .map(({ name }) => name);
-  const probes =
-    target.promises?.majorityServes !== false && offers.has('pause') && (isAllowed(PROBE_FAULT) || isAllowed(TRIALS));
+  const probes = target.promises?.majorityServes !== false && allowsProbe(offers, isAllowed);
   return names.length === 0 || probes ? names : [...names, NO_PROBE];
+}
+
+const allowsProbe = (offers: Room['offers'], isAllowed: (name: string) => boolean): boolean =>
+  offers.has('pause') && (isAllowed(PROBE_FAULT) || isAllowed(TRIALS));
+
+/** Whether a run with these nemeses ends with a probe of their victims. Only the promise of the target asks for that. */
+export function asksForFinalProbe(nemesis: string, target: Target, plan: Promised & Room): boolean {
+  if (!target.promises?.majorityServes || target.services || plan.env === DEFAULTS.env || plan.nodes < 3) return false;
+  const isDeclined = nemesis.split(',').some((text) => wordsOfTrials(text).options.includes(NO_PROBE));
+  if (nemesis === DEFAULTS.nemesis || isDeclined) return false;
+  const probesWithin = (variant: Pick<Variant, 'faults'>) =>
+    allowsProbe(plan.offers, (name) => survives(variant, name)) ? [PROBE_FAULT] : [];
+  return promised(target, plan, probesWithin).length > 0;
 }
 
 type Room = Pick<TestPlan, 'nodes'> & Pick<Environment, 'offers'>;

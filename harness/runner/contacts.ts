@@ -29,7 +29,7 @@ export function contactOf(context: ContactContext, process: number): NodeId {
 
 /** Whether new clients may read from any node. The number of a process must then tell its contact. */
 export const hasVisitors = ({ plan, target }: ContactContext): boolean =>
-  Boolean(plan.failoverSeconds) ||
+  Boolean(plan.failoverSeconds || plan.finalProbe) ||
   plan.nemesis.split(/[,@]/).some((name) => isAdversary(name, target.nemeses) || isTrials(name, target.nemeses ?? {}));
 
 /** The node that the first process of this client's thread contacts. */

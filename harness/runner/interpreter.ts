@@ -85,6 +85,7 @@ export class Interpreter {
   #generator: Generator<Invocation> | undefined;
   /** Reads what a visitor has written last. The next visitors prefer it. */
   #readsOfVisit: Invocation[] = [];
+  #isSuspended = false;
   #mayLeave = false;
   #openOperations = 0;
   #wakeTimer: Timer | undefined;
@@ -108,6 +109,7 @@ export class Interpreter {
   run(generator: Generator<Invocation>, { atHome = false } = {}): Promise<void> {
     if (this.#finished !== undefined) throw new Error('the interpreter runs one generator at a time');
     this.#generator = generator;
+    this.#isSuspended = false;
     this.#mayLeave = !atHome;
     return new Promise<void>((resolve, reject) => {
       this.#finished = { resolve, reject };
@@ -126,6 +128,17 @@ export class Interpreter {
   stop(): void {
     this.#generator = undefined;
     if (this.#finished !== undefined) this.#step();
+  }
+
+  /** As `stop`, but the generator still gets the completions, so that `resume` can go on with it. */
+  suspend(): void {
+    this.#isSuspended = true;
+    if (this.#finished !== undefined) this.#step();
+  }
+
+  /** Runs the rest of the suspended generator. After `stop`, nothing is left. */
+  async resume(): Promise<void> {
+    if (this.#generator !== undefined) await this.run(this.#generator);
   }
 
   /**
@@ -178,7 +191,7 @@ export class Interpreter {
       process: (thread: Thread) => this.#workers.process(thread),
     };
     for (let draw = 1; draw <= MAX_DRAWS; draw++) {
-      const next = this.#generator?.op(context) ?? null;
+      const next = this.#isSuspended ? null : (this.#generator?.op(context) ?? null);
       if (next === null || next.scheduled === 'pending') return undefined;
       const { op } = next.scheduled;
       const isRead = reads.includes(op.f);
@@ -221,7 +234,7 @@ export class Interpreter {
       this.#workers.time = this.#options.clock.now();
       this.#takeCompletions();
       if (!this.#mayLeave && this.#openOperations >= MAX_OPEN_AT_HOME) return;
-      const next = this.#generator?.op(this.#workers) ?? null;
+      const next = this.#isSuspended ? null : (this.#generator?.op(this.#workers) ?? null);
       if (next === null) {
         if (this.#openOperations > 0) return;
         const settle = this.#finished;

@@ -78,6 +78,7 @@ export class LiveRun {
   readonly #terms: Deployment['terms'];
   readonly #isSilent: RunContext['isSilent'];
   readonly #majority: MajorityService | undefined;
+  readonly #hasProbe: boolean;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
@@ -134,9 +135,10 @@ export class LiveRun {
       hasLeaders: () => leaders.count !== undefined,
     };
     const judgesGaps = judgesWriteGaps(test);
+    this.#hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
     const progress = hasScenario || judgesGaps ? new ClusterProgress(sources) : undefined;
     this.#majority =
-      findings.isWatched('majorityServes') && !target.services && (progress || plan.env !== DEFAULTS.env)
+      findings.isWatched('majorityServes') && !target.services && (hasScenario || judgesGaps)
         ? new MajorityService({
             findings,
             history: judgesGaps ? progress : undefined,
@@ -197,14 +199,14 @@ export class LiveRun {
         : faults,
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
-      progress: hasScenario ? progress : undefined,
+      progress: hasScenario || this.#hasProbe ? progress : undefined,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
       endLoad: () => {
         this.#recorder.record({ process: 'nemesis', type: 'info', ...LOAD_OVER });
-        this.#interpreter.stop();
+        this.#endLoad();
       },
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
@@ -384,6 +386,8 @@ export class LiveRun {
   }
 
   #phases(): Promise<void> {
+    const majority = this.#hasProbe ? this.#majority : undefined;
+    const probing = majority && { majority, cluster: this.#cluster, contacts: contactsOf(this.#test) };
     const context: RunContext = {
       plan: this.#test.plan,
       workload: this.#test.workload,
@@ -403,6 +407,8 @@ export class LiveRun {
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
       isSilent: this.#isSilent,
+      probe: probing && (() => probeFormerVictims(context, probing)),
+      endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
       enter: (phase) => {
@@ -436,16 +442,12 @@ export class LiveRun {
       });
     }
     if (this.#script !== undefined) return runScript(context, this.#script);
-    const phases = runGeneratedPhases(context);
-    return context.plan.env === DEFAULTS.env ? phases : phases.then(() => this.#probe(context));
+    return runGeneratedPhases(context);
   }
 
-  /** A cluster that has not recovered is the concern of `liveness`. */
-  async #probe(context: RunContext): Promise<void> {
-    const hasRecovered = this.history.findLast(({ process }) => process !== 'nemesis')?.type === 'ok';
-    if (this.#majority === undefined || !hasRecovered || this.#hasFailed()) return;
-    await this.#closeClients();
-    await probeFormerVictims({ test: this.#test, cluster: this.#cluster, majority: this.#majority, context });
+  #endLoad(): void {
+    if (this.#hasProbe) this.#interpreter.suspend();
+    else this.#interpreter.stop();
   }
 
   get #isInterrupted(): boolean {

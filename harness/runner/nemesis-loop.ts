@@ -81,6 +81,28 @@ export class NemesisLoop {
     }
   }
 
+  /** Plays a scenario outside of the schedule, until it decides nothing more. If it is cut short, its steps are healed. */
+  async play(nemesis: Nemesis, goesOn: () => boolean): Promise<void> {
+    const { cluster, random, faults = cluster.faults } = this.#options;
+    const [{ clock }, own] = [cluster, random.fork(`play/${nemesis.name}`)];
+    let last: FaultOp | undefined;
+    const decide = (view: ClusterView): FaultOp | undefined => {
+      last = nemesis.next(view, last, own);
+      return last;
+    };
+    try {
+      while (goesOn()) {
+        await this.#inject({ timeNs: clock.now(), nemesis, decide });
+        if (last === undefined) return;
+        const nextNs = clock.now() + msToNs(nemesis.followUpMs?.(last) ?? 0);
+        await new Promise<void>((resolve) => clock.at(nextNs, resolve));
+      }
+    } finally {
+      for (const step of (last && nemesis.scenario?.steps) ?? [])
+        this.#recordHealing(step.name, await step.heal(faults as Faults, cluster.nodes, cluster.view().clients));
+    }
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#triggered.stop();
@@ -90,9 +112,9 @@ export class NemesisLoop {
   /**
    * Undoes all faults. The history has a `heal-all` event before and after it; the liveness checker expects progress
    * after the second one. Every nemesis heals, even if another one throws or the history cannot be written. Errors are
-   * thrown at the end.
+   * thrown at the end. `lastFaults` may inject faults into the healed cluster before the second event, and has to end them.
    */
-  async heal(isInterrupted = () => false): Promise<void> {
+  async heal(isInterrupted = () => false, lastFaults?: () => Promise<void>): Promise<void> {
     const { cluster, faults = cluster.faults } = this.#options;
     const nemeses = withSteps(this.#options.nemeses);
     const errors = new Set<unknown>();
@@ -108,7 +130,7 @@ export class NemesisLoop {
         scenario?.steps.some((step) => step.name === name),
       ))
         this.#rounds.get(one.name)?.add({ f: `heal-${name}`, value: { nemesis: name } }, outcome);
-      this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
+      this.#recordHealing(name, outcome);
     };
     const triggered = this.#triggered.finished();
     if (triggered !== undefined) await attempt(() => triggered);
@@ -125,7 +147,12 @@ export class NemesisLoop {
     }
     if (errors.size > 1) throw new AggregateError(errors, 'not every fault could be healed');
     for (const error of errors) throw error;
+    if (lastFaults !== undefined) await lastFaults();
     this.#record(HEAL_ALL, { phase: 'done' });
+  }
+
+  #recordHealing(name: string, outcome: FaultOutcome): void {
+    this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {

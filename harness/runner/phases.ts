@@ -36,6 +36,10 @@ export interface RunContext {
   hasFailed(): boolean;
   /** Whether a majority owes a write. Set if a scenario tests the promise that it serves. */
   readonly isSilent?: (() => boolean) | undefined;
+  /** Set if the run has a final probe, which resumes the load. */
+  readonly probe?: (() => Promise<void>) | undefined;
+  /** Ends the load, or suspends it until the probe. */
+  endLoad(): void;
   enter(phase: RunProgress['phase']): void;
   /** The longest delay of a timer since this phase began; 0 in the simulation. */
   latenessMs(): number;
@@ -63,7 +67,8 @@ export async function runGeneratedPhases(context: RunContext): Promise<void> {
 export async function healAndRecover(context: RunContext, outcomes: PromiseSettledResult<void>[] = []): Promise<void> {
   const { nemeses } = context;
   context.enter('healing');
-  outcomes.push(...(await Promise.allSettled([nemeses.heal(context.isInterrupted)])));
+  const probe = outcomes.every(({ status }) => status === 'fulfilled') ? context.probe : undefined;
+  outcomes.push(...(await Promise.allSettled([nemeses.heal(context.isInterrupted, probe)])));
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   if (context.isInterrupted() || context.hasFailed()) return;
   context.enter('recovering');
@@ -100,7 +105,7 @@ async function injectFaults({ nemeses, interpreter }: RunContext): Promise<void>
 }
 
 async function applyLoad(context: RunContext): Promise<void> {
-  const { plan, workload, interpreter, nemeses, readBack, isInterrupted } = context;
+  const { plan, workload, clock, interpreter, nemeses, readBack, isInterrupted } = context;
   const { rate, timeLimitSeconds } = plan;
   try {
     if (isInterrupted()) return;
@@ -116,9 +121,11 @@ async function applyLoad(context: RunContext): Promise<void> {
     const operations = clients(readBack?.addReads(load) ?? load);
     const seconds = timeLimitSeconds + (context.isSilent ? plan.recoverySeconds + 1 : 0);
     const cancel = context.isSilent && stopWhenServed(context, context.isSilent);
+    const suspension = context.probe && clock.at(clock.now() + secondsToNs(seconds), context.endLoad);
     try {
-      await interpreter.run(timeLimit(secondsToNs(seconds), operations));
+      await interpreter.run(suspension ? operations : timeLimit(secondsToNs(seconds), operations));
     } finally {
+      suspension?.cancel();
       cancel?.();
     }
   } finally {
@@ -127,10 +134,13 @@ async function applyLoad(context: RunContext): Promise<void> {
 }
 
 /** A silence at the time limit gets its time for recovery, or else no standstill near the end could be judged. */
-function stopWhenServed({ plan, clock, interpreter, nemeses }: RunContext, isSilent: () => boolean): () => void {
+function stopWhenServed({ plan, clock, endLoad, nemeses }: RunContext, isSilent: () => boolean): () => void {
   const look = (): void => {
     if (isSilent()) timer = clock.at(clock.now() + LOOK_NS, look);
-    else for (const part of [interpreter, nemeses]) part.stop();
+    else {
+      endLoad();
+      nemeses.stop();
+    }
   };
   let timer = clock.at(clock.now() + secondsToNs(plan.timeLimitSeconds), look);
   return () => timer.cancel();

@@ -9,7 +9,7 @@ import { waitOf } from '../../../histories/trials.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
-import { PROBE_FAULT } from '../../../nemesis/trials.ts';
+import { PROBE_FAULT } from '../../../nemesis/probe.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
@@ -35,7 +35,7 @@ interface MajorityOptions {
   hadStorm(): boolean;
 }
 
-export interface Silence {
+interface Silence {
   /** The answers of clients in that time. */
   readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'hasFailedBetween'>;
   readonly sinceMs: number;
@@ -50,7 +50,6 @@ export class MajorityService {
   /** The nodes that a fault has taken out, and that have not been needed since. */
   readonly unproven = new Set<NodeId>();
   readonly #gaps: WriteGaps | undefined;
-  #latestVictims: readonly NodeId[] = [];
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
   #mostLatenessMs = 0;
@@ -88,7 +87,6 @@ export class MajorityService {
       if (isChangeOfMembers(fault)) this.#membersChangedMs = this.#faultMs;
       this.#hasDamage ||= classOf(fault) === FAULTY_DISK;
       const { out } = outageOf(fault, this.#options.cluster.view().nodes);
-      if (out.length > 0) this.#latestVictims = out;
       for (const node of out) this.unproven.add(node);
     }
     if (progress !== undefined && waitOf(op) !== undefined) this.#judgeWait(progress, waitOf(op)?.ms ?? 0);
@@ -116,22 +114,18 @@ export class MajorityService {
     if (out === undefined) return;
     const isProbe = faults.length === 1 && faults[0]?.nemesis === PROBE_FAULT;
     const sinceMs = Math.max(this.#faultMs, progress.nowMs - waitedMs - 1);
-    this.judge({
-      progress,
-      sinceMs,
-      out,
-      probed: isProbe ? this.#latestVictims.filter((node) => !out.includes(node)) : [],
-    });
+    this.#judge({ progress, sinceMs, out, probed: isProbe ? [...this.unproven] : [] });
   }
 
-  judge({ progress, out, ...wait }: Silence): void {
+  #judge({ progress, out, ...wait }: Silence): void {
     const { findings, cluster, contacts } = this.#options;
     const [{ nodes, members }, majority] = [cluster.view(), this.#majorityWithout(out)];
     if (majority === undefined) return;
     const writtenMs = progress.writesSince(wait.sinceMs, out);
     const { sinceMs, untilMs } = longestGapIn([wait.sinceMs, ...writtenMs, progress.nowMs]);
     // One write shows that the former victims count, but excuses no silence.
-    const [ms, probed] = [Math.round(untilMs - sinceMs), writtenMs.length > 0 ? [] : wait.probed];
+    const probed = writtenMs.length > 0 ? [] : majority.filter((node) => wait.probed.includes(node));
+    const ms = Math.round(untilMs - sinceMs);
     if (writtenMs.length > 0 && ms < progress.limitMs) {
       if (out.length > 0 && members?.length === nodes.length) this.#membersChangedMs = undefined;
       if (out.length > 0) findings.checked('majorityServes');

@@ -6,7 +6,7 @@ import { type FaultTimeline, faultEventOf, isHealing } from '../../../histories/
 import type { Op } from '../../../histories/op.ts';
 import { isOperatorRequest } from '../../../nemesis/operator.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
-import { PROBE_FAULT } from '../../../nemesis/trials.ts';
+import { PROBE_FAULT } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { ClusterProgress } from '../progress.ts';
