@@ -72,9 +72,10 @@ export async function deploy<T>(
   const reached = (situation: string) => coverage.reached(situation);
   const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
   const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker);
+  const isPolled = program.kind === 'service' && program.status !== undefined;
   const terms =
     findings.isWatched('risingTerms') || findings.isWatched('oneLeaderPerTerm')
-      ? new ReportedTerms(findings)
+      ? new ReportedTerms(findings, { isPolled, knowsWrites: test.workload.independent !== undefined })
       : undefined;
   const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];

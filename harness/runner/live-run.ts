@@ -11,7 +11,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { type ClientError, isService } from '../../targets/target.ts';
 import type { DurationRecorder } from '../core/durations.ts';
 import { randomOf } from '../core/random.ts';
-import { nsToMs, secondsToNs } from '../core/time.ts';
+import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
@@ -131,12 +131,17 @@ export class LiveRun {
       cluster,
       loggedMs,
       contactOf: (process: number) => contactOf(test, process),
+      onWritten: (process: number, server: NodeId | undefined, invokedMs: number) =>
+        terms?.served(
+          server ?? recovery.movedTo(process % plan.concurrency) ?? contactOf(test, process),
+          msToNs(invokedMs),
+        ),
       isReadBack: () => !this.#readBack?.due.length,
       hasLeaders: () => leaders.count !== undefined,
     };
     const judgesGaps = judgesWriteGaps(test);
     this.#hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
-    const progress = hasScenario || judgesGaps ? new ClusterProgress(sources) : undefined;
+    const progress = hasScenario || judgesGaps || terms?.source.isPolled ? new ClusterProgress(sources) : undefined;
     this.#majority =
       findings.isWatched('majorityServes') && !target.services && (hasScenario || judgesGaps)
         ? new MajorityService({
@@ -144,6 +149,7 @@ export class LiveRun {
             history: judgesGaps ? progress : undefined,
             cluster,
             contacts: contactsOf(test),
+            knowsLeaders: !isService(target),
             latenessMs: () => nsToMs(this.#latenessNs),
             hadStorm: () => plan.env === DEFAULTS.env && cluster.report().stormNs !== undefined,
           })
@@ -288,6 +294,7 @@ export class LiveRun {
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
+      this.#terms?.conclude();
       this.#findings.conclude({
         ...this.#terms?.obstacles({ needsLeader: this.#script === undefined }),
         majorityServes: obstacleToMajority(this.#test),

@@ -26,6 +26,8 @@ interface Sources {
   contactOf(process: number): NodeId;
   isReadBack(): boolean;
   hasLeaders(): boolean;
+  /** A write has succeeded. `server` is set if the client tells which node has answered. */
+  onWritten(process: number, server: NodeId | undefined, invokedMs: number): void;
   /** When each awaited text was last logged. */
   readonly loggedMs?: ReadonlyMap<string, number>;
 }
@@ -75,6 +77,7 @@ export class ClusterProgress implements Progress {
     const [node, server] = [this.#sources.contactOf(process), this.#servers.get(process)];
     this.#servers.delete(process);
     this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite });
+    if (type === 'ok' && isWrite) this.#sources.onWritten(process, server, invokedMs);
   }
 
   get latestAnswer(): Answer | undefined {

@@ -220,8 +220,6 @@ export const etcd = defineTarget({
   summary: 'A real etcd cluster: registers, locks, transactions and watches',
   workloads: ['register', 'lock', 'leadership-lease', ...kvWorkloads],
   ...etcdDeployment,
-  // Its status has the term of the last applied entry, so a leader that has committed nothing reports an old one.
-  promises: { oneLeaderPerTerm: false },
   claims: etcdClaims,
   settings: etcdSettings,
   refuse: refuseEtcd,

@@ -31,6 +31,8 @@ interface MajorityOptions {
   /** Set if the whole history is judged, and not only the waits. */
   readonly history: ClusterProgress | undefined;
   readonly contacts: readonly NodeId[];
+  /** False if the status is polled, and may name a former leader. */
+  readonly knowsLeaders: boolean;
   latenessMs(): number;
   hadStorm(): boolean;
 }
@@ -154,7 +156,8 @@ export class MajorityService {
     const overdue = majority.filter((node) => (failedAfterMs.get(node) ?? 0) >= limitMs);
     // Followers may refuse by design. Unless the leader has failed, any node that was not asked may have served.
     const leaders = cluster.view().primaries.filter((node) => majority.includes(node));
-    const hasLeaderFailed = leaders.length > 0 && leaders.every((node) => overdue.includes(node));
+    const hasLeaderFailed =
+      this.#options.knowsLeaders && leaders.length > 0 && leaders.every((node) => overdue.includes(node));
     const isUnasked = (node: NodeId): boolean => overdue.length === 0 || (failedAfterMs.get(node) ?? 0) < limitMs / 2;
     const unasked = hasLeaderFailed ? undefined : majority.find((node) => contacts.includes(node) && isUnasked(node));
     const disturbance = this.#disturbance(this.#mostLatenessMs);

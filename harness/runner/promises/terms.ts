@@ -1,7 +1,7 @@
 /**
  * Judges the terms that nodes report. A polled status may show a default while the node starts, or a role and a term from
- * two moments, so it counts only when it has lasted (`see`). That of a simulated protocol counts at once (`step`). Both may
- * show a term before its sync.
+ * two moments, so it counts only with the evidence of status-reports.ts (`see`). That of a simulated protocol counts at once
+ * (`step`). Both may show a term before its sync.
  */
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
 import { FaultTimeline, faultEventOf, fieldsIn } from '../../../histories/faults.ts';
@@ -12,10 +12,9 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { msToNs } from '../../core/time.ts';
 import type { ProtocolStep } from '../../environments/environment.ts';
+import { isSteady, type Report, StatusReports } from './status-reports.ts';
 import type { PromiseFindings } from './verdict.ts';
 
-/** Longer than two polls. */
-const STEADY_NS = msToNs(250);
 /** After this time without a fault, a term is on the disk. */
 const STORED_NS = msToNs(1_000);
 
@@ -24,8 +23,21 @@ interface Shown {
   readonly sinceNs: number;
 }
 
-interface Report extends Shown {
-  readonly primary: boolean;
+type Claim = Pick<Report, 'node' | 'term' | 'sinceNs'>;
+
+/** A node has reported a lower term than it had stored. */
+interface Fall {
+  readonly from: Shown;
+  readonly to: Report;
+  /** If so, the node may have restarted, and show the terms of its log while it applies them. */
+  readonly followsFault: boolean;
+}
+
+interface StatusSource {
+  /** False for a protocol, whose whole status is read between two of its steps. */
+  readonly isPolled: boolean;
+  /** False if the workload does not name its reads, so that an operation which counts as a write may be none. */
+  readonly knowsWrites: boolean;
 }
 
 /** What the steps of a node have shown since its term last changed, or its process started. */
@@ -38,12 +50,15 @@ interface Tenure extends Shown {
 export class ReportedTerms {
   readonly #findings: PromiseFindings;
   readonly #timeline = new FaultTimeline();
-  readonly #latest = new Map<NodeId, Report>();
+  readonly source: StatusSource;
+  readonly #reports = new StatusReports();
   /** The highest term that each node must remember. */
   readonly #stored = new Map<NodeId, Shown>();
   /** The nodes that have reported a lower term than that, and not yet caught up. */
-  readonly #fallen = new Map<NodeId, Report>();
-  readonly #leaders = new Map<number, { readonly node: NodeId; readonly sinceNs: number }>();
+  readonly #fallen = new Map<NodeId, Fall>();
+  /** The reports that prove a fall if they were true. */
+  readonly #suspects = new Map<Report, Fall>();
+  readonly #leaders = new Map<number, Claim>();
   #newestLeader: Report | undefined;
   #faultNs = 0;
   /** A removed member comes back without its data, and a damaged disk may lose a term. That excuses one fall. */
@@ -51,9 +66,10 @@ export class ReportedTerms {
   readonly #tenures = new Map<NodeId, Tenure>();
   /** Up to this term, such a node may have forgotten its vote, and elect a second leader. */
   #forgottenTerm = Number.NEGATIVE_INFINITY;
-  readonly #seen = { term: false, leader: false, termOfLeader: false };
+  readonly #seen = { term: false, leader: false, termOfLeader: false, write: false };
 
-  constructor(findings: PromiseFindings) {
+  constructor(findings: PromiseFindings, source: StatusSource) {
+    this.source = source;
     this.#findings = findings;
   }
 
@@ -67,10 +83,39 @@ export class ReportedTerms {
     const fault = { f, value: decision ?? null };
     const { nodes } = fieldsIn(decision) ?? {};
     for (const node of this.#tenures.keys()) if (isChangeOfMembers(fault)) this.#emptied.add(node);
-    for (const node of this.#latest.keys()) {
+    for (const node of this.#reports.latest.keys()) {
       const isNamed = Array.isArray(nodes) && nodes.includes(node);
       if (isNamed ? classOf(fault) === FAULTY_DISK : isChangeOfMembers(fault)) this.#emptied.add(node);
     }
+  }
+
+  /** Call this when a write has succeeded at this node. */
+  served(node: NodeId, invokedNs: number): void {
+    this.#seen.write = this.source.knowsWrites;
+    this.#reports.served(node, invokedNs);
+  }
+
+  /** Call this after the last status. It judges the reports that a later one could have corrected. */
+  conclude(): void {
+    if (!this.source.isPolled) return;
+    if (this.source.knowsWrites) this.#reports.complete();
+    for (const [report, fall] of this.#suspects)
+      if (!this.#judgeFall(report, fall))
+        this.#suspect('risingTerms', fallOf(report.node, fall.from, fall.to, ''), false);
+    for (const [term, claims] of this.#reports.claims) {
+      this.#judgeClaims(term);
+      // The last report of a node that is down never ends, so the claims must overlap.
+      const open = claims.filter((claim) => claim.next === undefined && isSteady(claim));
+      const lasting = twoLeadersIn(open.filter(({ untilNs }) => open.every(({ sinceNs }) => sinceNs < untilNs)));
+      const violation = lasting ?? twoLeadersIn(claims);
+      if (violation !== undefined) this.#suspect('oneLeaderPerTerm', violation, lasting !== undefined);
+    }
+  }
+
+  /** A suspicion that lasts until the end, or that no write could have proven, leaves the promise undecided. */
+  #suspect(promise: 'risingTerms' | 'oneLeaderPerTerm', violation: Violation, lasts: boolean): void {
+    if (this.#seen.write && !lasts) this.#findings.broken(promise, violation, UNCONFIRMED);
+    else this.#findings.undecided(promise, violation, { doubt: UNCONFIRMED, nothingToJudge: !lasts });
   }
 
   /** Why the statuses so far cannot show a broken promise, and what to change. A repaired reproduction may elect nobody. */
@@ -115,14 +160,16 @@ export class ReportedTerms {
   see(node: NodeId, status: NodeStatus, nowNs: number): void {
     const [{ primary }, term] = [status, this.#termIn(status)];
     if (term === undefined) return;
-    const last = this.#latest.get(node);
-    const report = last?.term === term && last.primary === primary ? last : { term, primary, sinceNs: nowNs };
-    this.#latest.set(node, report);
-    const leads = primary && nowNs - report.sinceNs >= STEADY_NS;
-    if (leads) this.#seeLeader(node, report);
+    const report = this.#reports.see(node, { term, primary }, nowNs);
+    const leads = primary && isSteady(report);
+    if (leads) this.#findings.checked('oneLeaderPerTerm');
+    if (leads && this.source.isPolled) this.#judgeClaims(term);
+    else if (leads) this.#seeLeader(node, report);
     if (leads && report.sinceNs > (this.#newestLeader?.sinceNs ?? -1)) this.#newestLeader = report;
     if (term < (this.#stored.get(node)?.term ?? term) && this.#emptied.delete(node)) this.#stored.delete(node);
     this.#seeTerm(node, report, leads || this.#isCalm(report, nowNs));
+    const fall = this.#suspects.get(report);
+    if (fall !== undefined) this.#judgeFall(report, fall);
   }
 
   /** The status of a target in JavaScript can have anything as its term. */
@@ -140,17 +187,17 @@ export class ReportedTerms {
   }
 
   #seeLeader(node: NodeId, { term, sinceNs }: Shown): void {
-    const first = this.#leaders.get(term) ?? { node, sinceNs };
+    const first = this.#leaders.get(term) ?? { node, term, sinceNs };
     this.#leaders.set(term, first);
     this.#findings.checked('oneLeaderPerTerm');
     if (first.node === node) return;
-    const headline = `Two leaders in one term: ${first.node} reported at ${at(first.sinceNs)} that it leads in term ${term}, and ${node} at ${at(sinceNs)}.`;
-    const parts = { nodes: [first.node, node], timeNs: sinceNs, facts: { term } };
-    this.#findings.broken(
-      'oneLeaderPerTerm',
-      invalid('election-safety', headline, parts),
-      term <= this.#forgottenTerm ? FORGOTTEN : undefined,
-    );
+    const doubt = term <= this.#forgottenTerm ? FORGOTTEN : undefined;
+    this.#findings.broken('oneLeaderPerTerm', twoLeaders(first, { node, term, sinceNs }), doubt);
+  }
+
+  #judgeClaims(term: number): void {
+    const violation = twoLeadersIn(this.#reports.provenClaims(term));
+    if (violation !== undefined) this.#findings.broken('oneLeaderPerTerm', violation);
   }
 
   #seeTerm(node: NodeId, report: Report, isSettled: boolean): void {
@@ -161,16 +208,44 @@ export class ReportedTerms {
       return;
     }
     this.#findings.checked('risingTerms');
-    if (term < stored.term && !this.#fallen.has(node)) this.#fallen.set(node, report);
+    if (term < stored.term && !this.#fallen.has(node)) {
+      const followsFault = this.#faultNs > (report.previous?.sinceNs ?? 0);
+      this.#fallen.set(node, { from: stored, to: report, followsFault });
+    }
     const fall = this.#fallen.get(node);
     if (fall === undefined) return;
     // A node that still loads its log neither leads nor stays in an old term. 0 may mean that it does not know yet.
-    const hasNewLeader = this.#newestLeader?.term === term && this.#newestLeader.sinceNs > fall.sinceNs;
-    const isProven = (isSettled && primary) || ((isSettled || hasNewLeader) && term < stored.term && term > 0);
-    const then = isProven && primary ? ` Then it led in term ${term}.` : '';
-    this.#findings.broken('risingTerms', fallOf(node, stored, fall, then), isProven ? undefined : STARTING);
+    const hasNewLeader = this.#newestLeader?.term === term && this.#newestLeader.sinceNs > fall.to.sinceNs;
+    const isSuspect = (isSettled && primary) || ((isSettled || hasNewLeader) && term < stored.term && term > 0);
+    if (isSuspect) this.#suspects.set(report, fall);
+    else this.#findings.broken('risingTerms', fallOf(node, stored, fall.to, ''), STARTING);
     if (term === stored.term && isSettled) this.#fallen.delete(node);
   }
+
+  /** Returns whether the report proves the fall. */
+  #judgeFall(report: Report, fall: Fall): boolean {
+    if (this.source.isPolled && !this.#wasTrue(report, fall)) return false;
+    const then = report.primary ? ` Then it led in term ${report.term}.` : '';
+    this.#findings.broken('risingTerms', fallOf(report.node, fall.from, fall.to, then));
+    return true;
+  }
+
+  #wasTrue(report: Report, { to, followsFault }: Fall): boolean {
+    const claims = this.#reports.provenClaims(report.term);
+    if (report.primary) return claims.includes(report);
+    if (claims.some(({ currentNs = -1 }) => currentNs > to.sinceNs)) return true;
+    return followsFault ? this.#reports.hasStayed(report) : report.hasServed === true;
+  }
+}
+
+function twoLeadersIn([first, ...later]: readonly Claim[]): Violation | undefined {
+  const second = later.find(({ node }) => node !== first?.node);
+  return first && second && twoLeaders(first, second);
+}
+
+function twoLeaders(first: Claim, { node, term, sinceNs }: Claim): Violation {
+  const headline = `Two leaders in one term: ${first.node} reported at ${at(first.sinceNs)} that it leads in term ${term}, and ${node} at ${at(sinceNs)}.`;
+  return invalid('election-safety', headline, { nodes: [first.node, node], timeNs: sinceNs, facts: { term } });
 }
 
 /**
@@ -193,4 +268,5 @@ const NO_LEADER = 'no node reported that it leads: correct primary in the status
 const NO_TERM_OF_LEADER = 'no leader reported a number as its term: correct term in the status of the target';
 const RESTARTED = ' It restarted in between.';
 const FORGOTTEN = 'This is only a warning, because a node may have lost its vote with its data.';
+const UNCONFIRMED = 'That proves nothing, because a status may be old, and no write has confirmed this one.';
 const STARTING = 'This is only a warning, because the node may have answered before it had read its disk.';
