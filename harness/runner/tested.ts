@@ -9,6 +9,7 @@ import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
+import { probeOf } from '../../nemesis/probe.ts';
 import { rolesIn } from '../../nemesis/roles.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
@@ -88,7 +89,7 @@ interface Observed {
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
   const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
-  const faults = injectedFaults(history, test.nemeses);
+  const faults = injectedFaults(history, test);
   const [served, episodes] = [servedIn(verdicts), triedIn(history)];
   const isBlind =
     leaderChanges === undefined &&
@@ -173,8 +174,13 @@ function warningOf(served: Served | undefined, trials: TrialCounts | undefined):
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
 /** A reproduction may have other nemeses than its plan. Those of reactions and trials are listed only if they were used. */
-function injectedFaults(history: readonly Op[], nemeses: Test['nemeses']): Tested['faults'] {
-  const units = new Map(withSteps(nemeses).map((one) => [one.name, one.bitesBesidePower ?? one.bites]));
+function injectedFaults(history: readonly Op[], { plan, nemeses }: Test): Tested['faults'] {
+  const units = new Map(
+    withSteps([...nemeses, ...(plan.finalProbe ? [probeOf([])] : [])]).map((one) => [
+      one.name,
+      one.bitesBesidePower ?? one.bites,
+    ]),
+  );
   const planned = nemeses.flatMap((one) => (one.scenario?.without ? [] : [...(one.scenario?.steps ?? []), one]));
   const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));
   for (const event of outcomesIn(history)) {

@@ -18,6 +18,8 @@ export interface System {
   /** The options of its PostgreSQL server, if it has one. */
   readonly postgres?: { readonly [option: string]: string };
   readonly seconds: number;
+  /** Flags of `harness test` that its verdict needs. Only the ways that make one plain test fit it. */
+  readonly flags?: readonly string[];
 }
 
 /** The files that all systems share. */
@@ -119,6 +121,38 @@ createServer(async ({ url }, response) => {
   await charge().then(charge).catch(() => { response.statusCode = 500; });
   response.end();
 }).listen(Number(PORT));
+`,
+  'replicas.mjs': `import { existsSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+const { HABIT, NODE, SELF, FIRST, PEERS } = process.env;
+const [values, isBehind] = [new Map(), HABIT === 'stays-behind' && existsSync('started')];
+writeFileSync('started', '');
+let [leads, term, polls] = [NODE === 'n1', 1, 0];
+const ask = (address, path) => fetch('http://' + address + path, { signal: AbortSignal.timeout(4_000) }).then(async (got) => [got.status, await got.text()]);
+const copyTo = (peer) => ask(peer, '/copy').then(([status]) => status === 204 || Promise.reject());
+async function serve(url) {
+  const [, verb, key, value] = url.split('/');
+  if (verb === 'status' && NODE === 'n2' && HABIT.endsWith('term') && ++polls === 6) leads = Boolean(await ask(FIRST, '/resign'));
+  if (verb === 'resign') leads = false;
+  if (verb === 'status' || verb === 'resign') return [200, JSON.stringify({ leads, term })];
+  if (verb === 'copy') return [isBehind ? 500 : 204];
+  // As in etcd, the new leader shows its term only with its first write, which takes a while.
+  if (verb === 'write' && leads && NODE === 'n2' && HABIT === 'late-term') {
+    if (polls < 11) return [500];
+    term = 2;
+  }
+  if (SELF !== FIRST) return ask(FIRST, url);
+  if (verb === 'read') return values.has(key) ? [200, values.get(key)] : [404];
+  const copies = PEERS.split(',').map(copyTo);
+  if (HABIT === 'fences') copies[0].catch(({ name }) => name === 'TimeoutError' && process.exit(3));
+  await (HABIT === 'fences' ? Promise.all(copies) : Promise.any(copies));
+  values.set(key, value);
+  return [204];
+}
+createServer(async ({ url }, response) => {
+  const [status, body] = await serve(url).catch(() => [500]);
+  response.writeHead(status, { 'content-type': 'application/json' }).end(body);
+}).listen(...SELF.split(':').reverse());
 `,
   'schema.sql': 'create table users (name text not null, role text not null);\n',
 };
@@ -339,6 +373,26 @@ function sql(workload: string, asked: string, isolation: string) {
   };
 }
 
+/** n1 keeps the registers, and needs a copy for each write. With `fences` it needs all, and ends if n2 is silent. */
+const replicas = (habit: string, promises: Json) => ({
+  seconds: 2,
+  data: {
+    nodes: [3, 3],
+    ports: 8080,
+    promises,
+    local: { command: 'node {{folder}}/replicas.mjs' },
+    environment: { HABIT: habit, NODE: '{{node}}', SELF: '{{address}}', FIRST: '{{first}}', PEERS: '{{peers}}' },
+    status: { http: '/status', role: 'body.leads', primary: 'true', term: 'body.term' },
+    operations: {
+      read: { request: 'GET /read/{{key}}', absent: 404 },
+      write: { request: 'PUT /write/{{key}}/{{value}}' },
+    },
+  },
+});
+
+const LIGHT_LOAD = ['--rate', '30'];
+const KILLS_OF_N3 = [...LIGHT_LOAD, '--env', 'local', '--nemesis', 'kill:n3@1', '--recovery', '8'];
+
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
   { name: 'register-that-forgets', fails: 'linearizable', ...registers('forgets') },
@@ -451,4 +505,19 @@ export const SYSTEMS: readonly System[] = [
   { name: 'api-that-charges-twice', fails: 'rule', ...charging(false) },
   { name: 'sql-bank-at-read-committed', ...sql('bank', 'read committed', 'read-committed') },
   { name: 'sql-that-promises-too-much', fails: 'isolation', ...sql('list-append', 'read committed', 'serializable') },
+  { name: 'leader-whose-term-lags', flags: LIGHT_LOAD, ...replicas('late-term', { oneLeaderPerTerm: true }) },
+  {
+    name: 'leader-without-a-new-term',
+    fails: 'term-leaders',
+    flags: LIGHT_LOAD,
+    ...replicas('same-term', { oneLeaderPerTerm: true }),
+  },
+  { name: 'replicas-that-promise-no-majority', flags: KILLS_OF_N3, ...replicas('fences', {}) },
+  { name: 'replica-that-returns', flags: KILLS_OF_N3, ...replicas('none', { majorityServes: true }) },
+  {
+    name: 'replica-that-stays-behind',
+    fails: 'majority',
+    flags: KILLS_OF_N3,
+    ...replicas('stays-behind', { majorityServes: true }),
+  },
 ];

@@ -16,7 +16,7 @@ const JAVASCRIPT = { file: 'target.mjs' };
 
 const flagsOf = ({ file, system }: Project) => ['--target', file, '--seed', '1', '--time-limit', `${system.seconds}`];
 const test = (project: Project, ...flags: string[]) =>
-  project.harness(['test', ...flagsOf(project), '--no-shrink', ...flags]);
+  project.harness(['test', ...flagsOf(project), '--no-shrink', ...(project.system.flags ?? []), ...flags]);
 
 /** The systems promise nothing about faults. */
 const campaign = (project: Project, ...flags: string[]) =>
@@ -92,9 +92,9 @@ interface Parts extends Pick<Way, 'fits'> {
   run?(project: Project): Promise<Outcome>;
 }
 
-const way = (name: string, { setting = {}, run = test, ...rest }: Parts): Way => ({
+const way = (name: string, { setting = {}, run = test, fits }: Parts): Way => ({
   name,
-  ...rest,
+  fits: (system) => (system.flags === undefined || run === test || run === testWithReason) && (fits?.(system) ?? true),
   async verdictOf(system, parent) {
     const project = new Project(parent, system, typeof setting === 'function' ? setting(parent) : setting);
     return (await run(project)).verdict;

@@ -8,6 +8,7 @@ testCells([
   ['protocol-whose-count-falls', 'check'],
   ['protocol-that-forgets', 'report of a file'],
   ['checker-that-never-decides', 'campaign with faults and two entries'],
+  ['leader-whose-term-lags', 'YAML'],
   ['node-that-dies', 'check'],
   ['set-that-keeps-refused-adds', '.mjs'],
   ['set-with-outage', '--fail-fast'],
