@@ -74,6 +74,12 @@ export const HEAL_ALL = 'heal-all';
 /** The event of a nemesis that ends the load before its time limit. */
 export const LOAD_OVER = { f: 'load-over', value: { phase: 'done' } };
 
+/** The environment has started a node again that had ended by itself. It is no fault, so a reproduction does not list it. */
+export type Restart = { readonly node: string; readonly cause: 'restart-rule' | 'disk-errors' };
+export const restartEvent = (restart: Restart) => ({ f: RESTARTED, value: restart });
+export const isRestartEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === RESTARTED;
+const RESTARTED = 'restarted';
+
 /** Whether this is one of the two events around the healing, or that one which `phase` names. */
 export const isHealing = <V extends Vocabulary>(op: Op<V>, phase?: 'start' | 'done'): boolean =>
   op.f === HEAL_ALL && op.process === 'nemesis' && (phase === undefined || nemesisValue(op)?.phase === phase);

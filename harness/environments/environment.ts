@@ -5,6 +5,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
+import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState } from '../../histories/states.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
@@ -99,6 +100,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
+  /** @internal Called for each start of a node that no nemesis has asked for. */
+  readonly onRestart?: ((restart: Restart) => void) | undefined;
   /** @internal Receives each step of a protocol. Only the simulation reports them. */
   readonly onStep?: ((step: ProtocolStep) => void) | undefined;
   /** Receives the situations that nodes and clients report. Only the simulation reports them. */

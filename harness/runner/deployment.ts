@@ -1,3 +1,4 @@
+import type { Restart } from '../../histories/faults.ts';
 import type { Faults } from '../../nemesis/faults.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus } from '../../targets/target.ts';
@@ -43,6 +44,8 @@ export interface Deployment {
   readonly terms: ReportedTerms | undefined;
   /** When each text for which a scenario waits was last logged. */
   readonly loggedMs: ReadonlyMap<string, number>;
+  /** Restarts before the cluster is ready belong to its start, and are only in the logs. */
+  watchRestarts(listener: (restart: Restart) => void): void;
 }
 
 interface RunStart {
@@ -83,6 +86,10 @@ export async function deploy<T>(
   const seesSteps = promisesTerms && plan.env === DEFAULTS.env && program.kind === 'program';
   const needsStatus = waits.length > 0 || promisesTerms;
   const polled = new Map<NodeId, NodeStatus>();
+  let onRestart: ((restart: Restart) => void) | undefined;
+  const watchRestarts: Deployment['watchRestarts'] = (listener) => {
+    onRestart = listener;
+  };
   let cluster: Cluster | undefined;
   const onStatus = (node: NodeId, status: NodeStatus): void => {
     leaders.see(node, status);
@@ -122,6 +129,7 @@ export async function deploy<T>(
     // Searches do not show the count, and the simulation would ask for the status after each event.
     onStatus: options.isTrial && !needsStatus ? undefined : onStatus,
     onStep: seesSteps ? (step) => terms?.step(step) : undefined,
+    onRestart: (restart) => onRestart?.(restart),
     observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
     inTurn: options.inTurn,
@@ -138,7 +146,19 @@ export async function deploy<T>(
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);
     writer.clusterStarted();
-    return connect({ cluster, faults, script, coverage, leaders, durations, logs, findings, terms, loggedMs });
+    return connect({
+      cluster,
+      faults,
+      script,
+      coverage,
+      leaders,
+      durations,
+      logs,
+      findings,
+      terms,
+      loggedMs,
+      watchRestarts,
+    });
   } catch (error) {
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));

@@ -4,7 +4,7 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
-import { faultEventOf, LOAD_OVER } from '../../histories/faults.ts';
+import { faultEventOf, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
@@ -101,7 +101,19 @@ export class LiveRun {
     test: Test,
     options: LiveOptions,
     writer: RunWriter,
-    { cluster, faults, script, coverage, leaders, durations, logs, findings, terms, loggedMs }: Deployment,
+    {
+      cluster,
+      faults,
+      script,
+      coverage,
+      leaders,
+      durations,
+      logs,
+      findings,
+      terms,
+      loggedMs,
+      watchRestarts,
+    }: Deployment,
   ) {
     const { plan, target } = test;
     this.#test = test;
@@ -176,6 +188,9 @@ export class LiveRun {
       // Also after the end, when only the logs could give its credentials away.
       const event = eventOfCall(call);
       if (!this.#ended) this.#recorder.record({ process: 'nemesis', type: 'info', ...event });
+    });
+    watchRestarts((restart) => {
+      if (!this.#ended) this.#recorder.record({ process: 'nemesis', type: 'info', ...restartEvent(restart) });
     });
     const companion = this.#openCompanion();
     this.#companion = companion;

@@ -9,6 +9,7 @@
 
 import { functionOf, type KindOptions } from '../../checkers/each-kind.ts';
 import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
+import { isRestartEvent } from '../../histories/faults.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
 import type { NodeId } from '../../targets/runtime.ts';
@@ -64,7 +65,7 @@ export class Recovery {
   /** Call this for each event of the history. */
   record(op: Op): void {
     const { process, type, time } = op;
-    if (isCallEvent(op)) return;
+    if (isCallEvent(op) || isRestartEvent(op)) return;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
     } else if (type === 'invoke') this.#invokedAt.set(process, time);

@@ -5,7 +5,7 @@
  */
 
 import { healedAt, isRecoveryOver } from '../../checkers/nemesis.ts';
-import { decisionsIn, type FaultEvent } from '../../histories/faults.ts';
+import { decisionsIn, type FaultEvent, isRestartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
 import type { Json } from '../core/json.ts';
@@ -247,7 +247,9 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
     messages: [],
     original: originalOf(plan),
     ...healing,
-    untilMs: msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op))?.time ?? 0) + MARGIN_MS,
+    untilMs:
+      msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op))?.time ?? 0) +
+      MARGIN_MS,
   };
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
 }

@@ -7,6 +7,7 @@ import { cpSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Restart } from '../../../histories/faults.ts';
 import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import {
@@ -80,6 +81,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
       return new ServiceMachine({
         ...machineSetup,
         supervisor,
+        onRestart: deployment.request.onRestart,
         isFounder: founders.includes(id),
         installation: installation(service, founders),
         joining: (members) => installation(service.joining ?? service, members),
@@ -164,6 +166,7 @@ interface Installation {
 
 interface ServiceOptions extends MachineOptions {
   readonly supervisor: Supervisor;
+  readonly onRestart: DeployRequest['onRestart'];
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */
   readonly isFounder: boolean;
   readonly installation: Installation;
@@ -376,7 +379,7 @@ export class ServiceMachine extends Machine {
     const killed = this.kill();
     this.#ending = killed.catch(() => undefined);
     await killed;
-    if (this.#diskErrors.size === 0) await this.start();
+    if (this.#diskErrors.size === 0) await this.#restart('disk-errors');
   }
 
   /** Ends the other processes of the node, and starts it again after a delay, unless a fault has done so before. */
@@ -387,7 +390,11 @@ export class ServiceMachine extends Machine {
     if (restartMs === 'finished') return;
     this.log(`starts again in ${restartMs} ms, as its restart rule says`);
     await sleep(restartMs, undefined, { ref: false });
-    if (this.#incarnation === incarnation) await this.start();
+    if (this.#incarnation === incarnation) await this.#restart('restart-rule');
+  }
+
+  async #restart(cause: Restart['cause']): Promise<void> {
+    if (await this.start()) this.#options.onRestart?.({ node: this.id, cause });
   }
 
   get #disk(): MachineDisk {

@@ -106,6 +106,7 @@ export class SimCluster implements Cluster {
         ...options,
         supervisor,
         onStep: request.onStep,
+        onRestart: request.onRestart,
       });
       this.#hosts.set(id, host);
       network.attach(host);

@@ -4,6 +4,7 @@
  * are checked after each event.
  */
 
+import type { Restart } from '../../../histories/faults.ts';
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -29,6 +30,7 @@ interface NodeHostOptions {
   start(incarnation: Incarnation): HostedNode;
   readonly peers: readonly NodeId[];
   readonly invariants: Invariants | undefined;
+  readonly onRestart?: DeployRequest['onRestart'];
   readonly onStatus: DeployRequest['onStatus'];
   readonly onStep: DeployRequest['onStep'];
   readonly states: StateReporter | undefined;
@@ -240,7 +242,11 @@ export class NodeHost extends Host {
   #endAfterDiskErrors(error: unknown): void {
     this.incarnation?.runtime.log(`ended after errors of its disk: ${stackOf(error)}`);
     this.stop();
-    if (!this.disk.hasErrors) this.start();
+    if (!this.disk.hasErrors) this.#restart('disk-errors');
+  }
+
+  #restart(cause: Restart['cause']): void {
+    if (this.start()) this.#options.onRestart?.({ node: this.id, cause });
   }
 
   /** Whether the service has run once, or has a restart rule. Then it starts again, unless a fault does so before. */
@@ -255,7 +261,11 @@ export class NodeHost extends Host {
     this.#loseUnsynced('kill');
     if (restartMs === 'finished') return true;
     const ended = this.#incarnations;
-    scheduleAt(scheduler, scheduler.now + msToNs(restartMs), () => void (this.#incarnations === ended && this.start()));
+    scheduleAt(
+      scheduler,
+      scheduler.now + msToNs(restartMs),
+      () => void (this.#incarnations === ended && this.#restart('restart-rule')),
+    );
     return true;
   }
 

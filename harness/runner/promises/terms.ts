@@ -4,7 +4,7 @@
  * (`step`). Both may show a term before its sync.
  */
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
-import { FaultTimeline, faultEventOf, fieldsIn } from '../../../histories/faults.ts';
+import { FaultTimeline, faultEventOf, fieldsIn, isRestartEvent } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
@@ -77,6 +77,7 @@ export class ReportedTerms {
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
     this.#timeline.record(op);
+    if (isRestartEvent(op)) this.#faultNs = op.time;
     const { f, decision } = faultEventOf(op) ?? {};
     if (f === undefined || fieldsIn(decision) === undefined) return;
     this.#faultNs = op.time;

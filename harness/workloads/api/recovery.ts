@@ -8,6 +8,7 @@ import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { FEW } from '../../../checkers/each-kind.ts';
 import { hadFaults, healedAt, healingText, isRecoveryOver, underLoad } from '../../../checkers/nemesis.ts';
 import { isSentOnce } from '../../../histories/api-requests.ts';
+import { isRestartEvent } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { isCallEvent } from '../../../histories/outside-calls.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
@@ -35,7 +36,7 @@ export const withRefusalsAsService = (
     if (working.size === 0) return { valid: 'unknown', because: 'No request has ever succeeded.' };
     // A request that has never succeeded says nothing about the recovery.
     const judged = withoutUnsent(history).filter((op) =>
-      op.process === 'nemesis' ? !isRuleEvent(op) && !isCallEvent(op) : working.has(op.f),
+      op.process === 'nemesis' ? !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op) : working.has(op.f),
     );
     const judge = (isService: (op: Op) => boolean) =>
       liveness.check(
