@@ -102,7 +102,7 @@ export const isSteady = (report: Report): boolean => lengthNs(report) >= STEADY_
 
 const lengthNs = ({ sinceNs, untilNs }: Report): number => untilNs - sinceNs;
 const keptTerm = ({ previous, term }: Report): boolean => previous?.term === term;
-const keptRole = ({ previous, term }: Report): boolean => previous?.primary === true && previous.term < term;
+const keptRole = ({ previous, primary, term }: Report): boolean => previous?.primary === primary && previous.term < term;
 
 /** Whether the other field has followed: "follows in 6, leads in 6, leads in 8", or "leads in 6, leads in 8, follows in 8". */
 function wasCorrected(claim: Report): boolean {
