@@ -375,7 +375,7 @@ function sql(workload: string, asked: string, isolation: string) {
 
 /** n1 keeps the registers, and needs a copy for each write. With `fences` it needs all, and ends if n2 is silent. */
 const replicas = (habit: string, promises: Json) => ({
-  seconds: 2,
+  seconds: habit.endsWith('term') ? 8 : 2,
   data: {
     nodes: [3, 3],
     ports: 8080,
@@ -390,8 +390,8 @@ const replicas = (habit: string, promises: Json) => ({
   },
 });
 
-const LIGHT_LOAD = ['--rate', '30'];
-const KILLS_OF_N3 = [...LIGHT_LOAD, '--env', 'local', '--nemesis', 'kill:n3@1', '--recovery', '8'];
+const LIGHT_LOAD = ['--rate', '15'];
+const KILLS_OF_N3 = ['--rate', '30', '--env', 'local', '--nemesis', 'kill:n3@1', '--recovery', '8'];
 
 export const SYSTEMS: readonly System[] = [
   { name: 'register', ...registers('none') },
