@@ -2,17 +2,17 @@
  * Tests the disks of services with real processes: what survives a power failure, the other faults, and that programs
  * see the same as on another file system.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Random, randomOf } from '../../../core/random.ts';
 import { build } from '../../../testing/built.ts';
 import { type DiskTest, losesWhatWasNotSynced, withNode } from '../../../testing/environments/disk.ts';
 import { faultsOf } from '../../../testing/environments/environments.ts';
 import { programFor, reasonToSkip } from '../../../testing/optional.ts';
+import { fewer, SEED } from '../../../testing/rows.ts';
 import { local } from '../index.ts';
 import { findDiskObstacle } from './node-disk.ts';
 
@@ -24,6 +24,7 @@ const withLocalNode = (command: DiskTest['command'], body: Parameters<typeof wit
   withNode({ environment: local, command }, body);
 
 const node = (script: string) => [process.execPath, '-e', `const fs = require('fs');${script}`] as const;
+const CALLS = path.join(import.meta.dirname, '../../../testing/environments/file-calls.py');
 const IDLE = node(`console.log('ready'); setInterval(() => 0, 1000)`);
 
 describe.skipIf(reason !== undefined)(`disks of services${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
@@ -113,64 +114,27 @@ with open('file', 'a+b') as file:
     });
   });
 
-  test('programs see the same as on another file system', () =>
-    withLocalNode(IDLE, async (cluster) => {
-      const [disk = '', other] = [await cluster.run?.('n1', ['pwd']), fs.mkdtempSync(path.join(tmpdir(), 'harness-'))];
-      fs.rmSync(path.join(disk, 'config'));
-      try {
-        const [random, same] = [randomOf(7), randomOf(7)];
-        for (let i = 0; i < 3_000; i++) expect(change(disk, random)).toEqual(change(other, same));
-        expect(listing(disk)).toEqual(listing(other));
-        expect(Object.keys(listing(disk)).length).toBeGreaterThan(5);
-      } finally {
-        fs.rmSync(other, { recursive: true });
-      }
-    }));
-});
-
-/** Makes a random change, and returns the result or the code of the error. */
-function change(folder: string, random: Random): unknown {
-  const place = () =>
-    path.join(folder, ...Array.from({ length: random.between(1, 3) }, () => random.pick(['a', 'b', 'c'])));
-  const [one, another, at, size] = [place(), place(), random.int(20_000), random.int(10_000)];
-  const changes: readonly (() => unknown)[] = [
-    () => fs.mkdirSync(one),
-    () => fs.writeFileSync(one, 'x'.repeat(size)),
-    () => fs.appendFileSync(one, 'y'.repeat(size)),
-    () => fs.truncateSync(one, at),
-    () => fs.renameSync(one, another),
-    () => fs.linkSync(one, another),
-    () => fs.symlinkSync('a', one),
-    () => fs.unlinkSync(one),
-    () => fs.rmdirSync(one),
-    () => fs.chmodSync(one, 0o700 + random.int(64)),
-    () => fs.readFileSync(one, 'latin1'),
-    () => writeAt(one, at, 'z'.repeat(size)),
-  ];
-  try {
-    return random.pick(changes)();
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code;
-  }
-}
-
-function writeAt(file: string, position: number, text: string): void {
-  const descriptor = fs.openSync(file, 'r+');
-  try {
-    fs.writeSync(descriptor, text, position);
-  } finally {
-    fs.closeSync(descriptor);
-  }
-}
-
-function listing(folder: string): { readonly [file: string]: unknown } {
-  const files = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
-  return Object.fromEntries(
-    files.map((file) => {
-      const full = path.join(folder, file);
-      const { mode, size, nlink } = fs.lstatSync(full);
-      const isFile = fs.lstatSync(full).isFile();
-      return [file, isFile ? { mode, size, nlink, text: fs.readFileSync(full, 'latin1') } : { mode }];
-    }),
+  test.skipIf(python === undefined).each(Array.from({ length: fewer(12, 1) }, (_, i) => SEED + i))(
+    'random calls give the same as in an ordinary folder, also after a power failure: seed %i',
+    (seed) =>
+      withLocalNode(IDLE, async (cluster) => {
+        const [disk = '', other] = [
+          await cluster.run?.('n1', ['pwd']),
+          fs.mkdtempSync(path.join(tmpdir(), 'harness-')),
+        ];
+        const results = (folder: string, calls: number) =>
+          execFileSync(python ?? '', [CALLS, folder, String(seed), String(calls)], { encoding: 'utf8' }).split('\n');
+        fs.rmSync(path.join(disk, 'config'));
+        try {
+          const expected = results(other, 3_000);
+          expect(expected).toContain('100 scandir True');
+          expect(results(disk, 3_000)).toEqual(expected);
+          // Until the disk is mounted again, the kernel answers most reads from its cache.
+          await faultsOf(cluster, 'disk').loseUnsynced('n1');
+          expect(results(disk, 0)).toEqual(results(other, 0));
+        } finally {
+          fs.rmSync(other, { recursive: true });
+        }
+      }),
   );
-}
+});

@@ -90,6 +90,22 @@ describe('a power failure', () => {
     expect(tree(files)).toEqual({ log: `kept,${'x'.repeat(100 - bytes)}` });
   });
 
+  test.each(['lose', 'tear', 'reorder', 'lose-names'] as const)('of the kind %s keeps the holes of a file', (kind) => {
+    const files = diskFiles();
+    const number = write(files, 'map', 'first');
+    files.write(number, 2 ** 40, Buffer.from('far'));
+    files.syncAll();
+    files.write(number, 2 ** 35, Buffer.from('dropped'));
+    files.beginSync(number).drop?.(Infinity);
+    files.resize(number, 2 ** 42);
+    files.write(number, 2 ** 41, Buffer.from('unsynced'));
+    files.crash(kind, randomOf(1));
+    const { content } = files.find(number);
+    expect(Buffer.from(content.copy(2 ** 40 - 1, 2 ** 40 + 3)).toString()).toBe('\0far');
+    expect([...content.dataIn(0, 2 ** 41)].map(([position]) => position)).toEqual([0, 2 ** 40]);
+    expect(() => files.resize(number, 2 ** 60)).toThrow('EFBIG');
+  });
+
   test('keeps permissions, symlinks and hard links', () => {
     const files = diskFiles();
     const directory = files.create(ROOT, 'd', DIRECTORY);

@@ -6,22 +6,28 @@
 import { constants } from 'node:fs';
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
-import { GrowingBuffer } from '../../sim/growing-buffer.ts';
 import { HostFiles } from '../../sim/process/file-system.ts';
 import type { FileChange, FileEntry, FilePermissions } from '../../sim/process/protocol.ts';
+import { SparseBuffer } from '../../sim/sparse-buffer.ts';
 
 export const ROOT = 1;
+/** As on ext4. Much larger positions would not be exact as numbers. */
+const MAX_FILE_SIZE = 2 ** 44;
+const SET_GROUP_ID = 0o2000;
 
 type ErrorCode =
   | 'EEXIST'
+  | 'EFBIG'
   | 'EINVAL'
   | 'EIO'
   | 'EISDIR'
+  | 'ENAMETOOLONG'
   | 'ENOENT'
   | 'ENOSPC'
   | 'ENOSYS'
   | 'ENOTDIR'
   | 'ENOTEMPTY'
+  | 'EOPNOTSUPP'
   | 'ESTALE';
 
 export class FileError extends Error {
@@ -42,9 +48,11 @@ export interface Inode {
   readonly type: FileEntry['type'];
   /** Of a symlink. */
   readonly target: string;
-  readonly content: GrowingBuffer;
+  readonly content: SparseBuffer;
   /** Of a directory. */
   readonly names: Map<string, Inode>;
+  /** Of a directory other than the root. */
+  parent?: Inode;
   attributes: FileAttributes;
   /** Number of names that it has. */
   links: number;
@@ -63,6 +71,9 @@ export class DiskFiles {
   readonly #clock: () => number;
   #inodes = new Map<number, Inode>();
   #last = ROOT;
+  /** The names that each open directory had when its listing began, by its handle. */
+  readonly #listings = new Map<number, readonly string[]>();
+  #lastHandle = 0;
   /** While the disk is full, nothing that needs more space is possible. */
   readonly #space: { readonly isFull: boolean };
 
@@ -83,18 +94,41 @@ export class DiskFiles {
     return this.#directory(directory).names.get(name) ?? fail('ENOENT');
   }
 
+  openListing(): number {
+    return ++this.#lastHandle;
+  }
+
+  /**
+   * The entries from a position on, each with the position of the next one. Positions refer to the names at the beginning
+   * of the listing, so a program that deletes or creates files meanwhile gets each other entry exactly once.
+   */
+  *list(number: number, { handle, position }: { readonly handle: number; readonly position: number }) {
+    const directory = this.#directory(number);
+    const names = (position > 0 && this.#listings.get(handle)) || ['.', '..', ...directory.names.keys()];
+    this.#listings.set(handle, names);
+    const dots = [directory, directory.parent ?? directory];
+    for (let at = position, name = names[at]; name !== undefined; name = names[++at]) {
+      const inode = dots[at] ?? directory.names.get(name);
+      if (inode !== undefined) yield { name, inode, next: at + 1 };
+    }
+  }
+
+  closeListing(handle: number): void {
+    this.#listings.delete(handle);
+  }
+
   create(directory: number, name: string, { mode, user, group, target }: NewFile): Inode {
     const parent = this.#directory(directory);
     if (parent.names.has(name)) fail('EEXIST');
     if (this.#space.isFull) fail('ENOSPC');
     const number = ++this.#last;
     const entry = { type: typeOf(mode), target: target ?? '' };
-    const inode = inodeOf(number, entry, { mode, user, group, modifiedMs: this.#clock() });
+    const inode = inodeOf(number, entry, { ...inherited(parent, { mode, user, group }), modifiedMs: this.#clock() });
     this.#inodes.set(number, inode);
     this.#apply(['create', number, entry.type, entry.target]);
     this.#recordAttributes(inode);
     this.#apply(['link', directory, name, number], this.#touch(parent));
-    parent.names.set(name, inode);
+    setName(parent, name, inode);
     inode.links++;
     return inode;
   }
@@ -103,7 +137,7 @@ export class DiskFiles {
     const [parent, inode] = [this.#directory(directory), this.find(number)];
     if (parent.names.has(name)) fail('EEXIST');
     this.#apply(['link', directory, name, number], this.#touch(parent));
-    parent.names.set(name, inode);
+    setName(parent, name, inode);
     inode.links++;
     return inode;
   }
@@ -135,13 +169,13 @@ export class DiskFiles {
     this.#touch(source);
     this.#apply(['rename', from, to], this.#touch(target));
     source.names.delete(from[1]);
-    target.names.set(to[1], inode);
+    setName(target, to[1], inode);
     if (replaced !== undefined) this.#dropName(replaced);
   }
 
   write(number: number, position: number, bytes: Uint8Array): void {
     const inode = this.find(number);
-    if (this.#space.isFull && position + bytes.length > inode.content.length) fail('ENOSPC');
+    this.#checkRoom(inode, position + bytes.length);
     inode.content.write(position, bytes);
     // A copy. The method `slice` of a Buffer would return a view.
     this.#apply(['write', number, position, new Uint8Array(bytes)], this.#touch(inode));
@@ -149,7 +183,7 @@ export class DiskFiles {
 
   resize(number: number, length: number): void {
     const inode = this.find(number);
-    if (this.#space.isFull && length > inode.content.length) fail('ENOSPC');
+    this.#checkRoom(inode, length);
     inode.content.resize(length);
     this.#apply(['truncate', number, length], this.#touch(inode));
   }
@@ -186,6 +220,11 @@ export class DiskFiles {
     return loss;
   }
 
+  #checkRoom({ content }: Inode, length: number): void {
+    if (length > MAX_FILE_SIZE) fail('EFBIG');
+    if (this.#space.isFull && length > content.length) fail('ENOSPC');
+  }
+
   #apply(change: FileChange, wallMs?: number): void {
     this.#host.apply(change, wallMs);
     this.#onWrite?.(this.#host.nameOf(change));
@@ -218,21 +257,21 @@ export class DiskFiles {
 
   /** Shows the files that are on the host now. */
   #restore(): void {
-    const image = this.#host.image();
+    const image = this.#host.sparseImage();
+    this.#listings.clear();
     this.#inodes = new Map(
       image.map((entry) => {
         const { permissions = { mode: constants.S_IFDIR | 0o755, user: 0, group: 0 }, modifiedMs } = entry;
         const details = { type: entry.type, target: entry.type === 'symlink' ? entry.target : '' };
         const inode = inodeOf(entry.inode, details, { ...permissions, modifiedMs: modifiedMs ?? this.#clock() });
-        if (entry.type === 'file') inode.content.append(entry.content);
-        return [entry.inode, inode];
+        return [entry.inode, entry.type === 'file' ? { ...inode, content: entry.content } : inode];
       }),
     );
     for (const entry of image) {
       if (entry.type !== 'directory') continue;
       for (const [name, number] of entry.entries) {
         const inode = this.find(number);
-        this.find(entry.inode).names.set(name, inode);
+        setName(this.find(entry.inode), name, inode);
         inode.links++;
       }
     }
@@ -240,8 +279,19 @@ export class DiskFiles {
 }
 
 function inodeOf(number: number, { type, target }: Pick<Inode, 'type' | 'target'>, attributes: FileAttributes): Inode {
-  const [content, names] = [new GrowingBuffer(), new Map<string, Inode>()];
+  const [content, names] = [new SparseBuffer(), new Map<string, Inode>()];
   return { number, type, target, content, names, attributes, links: 0, lookups: 0 };
+}
+
+function setName(directory: Inode, name: string, inode: Inode): void {
+  directory.names.set(name, inode);
+  if (inode.type === 'directory') inode.parent = directory;
+}
+
+/** A directory with the bit setgid gives its group to new files, and also the bit to new directories. */
+function inherited({ attributes }: Inode, own: FilePermissions): FilePermissions {
+  if ((attributes.mode & SET_GROUP_ID) === 0) return own;
+  return { ...own, group: attributes.group, mode: own.mode | (typeOf(own.mode) === 'directory' ? SET_GROUP_ID : 0) };
 }
 
 /** Sockets and pipes are files without content. */

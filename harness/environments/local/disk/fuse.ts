@@ -6,10 +6,11 @@
  * The kernel passes each write on at once, and those to memory-mapped files at `msync` and when the process ends. It
  * does not pass on `sync` and `syncfs`, so files have to be synced one by one.
  */
+import { isUtf8 } from 'node:buffer';
 import { constants as files } from 'node:fs';
 import { constants as system } from 'node:os';
 import type { FaultyDisk } from './faulty-disk.ts';
-import { FileError, type Inode } from './files.ts';
+import { FileError, type Inode, ROOT } from './files.ts';
 
 const MAJOR = 7;
 /** The last change of a structure that is used here. */
@@ -17,6 +18,7 @@ const MINOR = 31;
 const HEADER_SIZE = 40;
 const REPLY_HEADER_SIZE = 16;
 const PAGE = 4096;
+const MAX_NAME_BYTES = 255;
 const MAX_WRITE = 256 * PAGE;
 /** The largest request is a write. */
 export const MAX_REQUEST = MAX_WRITE + PAGE;
@@ -87,24 +89,24 @@ function execute(disk: FaultyDisk, request: Request): Reply {
 
 const OPERATIONS: { readonly [operation: number]: Operation } = {
   // LOOKUP
-  1: ({ files }, { inode, body }) => entryOf(files.lookUp(inode, textIn(body, 0))),
+  1: ({ files }, { inode, body }) => entryOf(files.lookUp(inode, nameIn(body, 0))),
   // GETATTR
   3: ({ files }, { inode }) => attributesOf(files.find(inode)),
   // SETATTR
   4: setAttributes,
   // READLINK
-  5: ({ files }, { inode }) => Buffer.from(files.find(inode).target),
+  5: ({ files }, { inode }) => bytesOf(files.find(inode).target),
   // SYMLINK: the new name, and the target
   6(disk, request) {
-    const name = textIn(request.body, 0);
-    const target = textIn(request.body, Buffer.byteLength(name) + 1);
+    const name = nameIn(request.body, 0);
+    const target = textIn(request.body, bytesOf(name).length + 1);
     return entryOf(create(disk, request, { name, mode: files.S_IFLNK | 0o777, target }));
   },
   // MKNOD
-  8: (disk, request) => entryOf(create(disk, request, { name: textIn(request.body, 16), mode: u32(request.body, 0) })),
+  8: (disk, request) => entryOf(create(disk, request, { name: nameIn(request.body, 16), mode: u32(request.body, 0) })),
   // MKDIR
   9: (disk, request) =>
-    entryOf(create(disk, request, { name: textIn(request.body, 8), mode: files.S_IFDIR | u32(request.body, 0) })),
+    entryOf(create(disk, request, { name: nameIn(request.body, 8), mode: files.S_IFDIR | u32(request.body, 0) })),
   // UNLINK and RMDIR
   10: (disk, request) => remove(disk, request, false),
   11: (disk, request) => remove(disk, request, true),
@@ -112,13 +114,13 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
   12: (disk, request) => rename(disk, request, { flags: 0, namesAt: 8 }),
   45: (disk, request) => rename(disk, request, { flags: u32(request.body, 8), namesAt: 16 }),
   // LINK
-  13: (disk, { inode, body }) => entryOf(disk.use((all) => all.link(inode, textIn(body, 8), u64(body, 0)))),
+  13: (disk, { inode, body }) => entryOf(disk.use((all) => all.link(inode, nameIn(body, 8), u64(body, 0)))),
   // OPENDIR. OPEN is missing, so that the kernel opens files by itself.
-  27: () => new Struct(16).bytes,
+  27: ({ files }) => new Struct(16).u64(files.openListing()).bytes,
   // READ
   15({ files }, { inode, body }) {
     const position = u64(body, 8);
-    return files.find(inode).content.view(position, position + u32(body, 16));
+    return files.find(inode).content.copy(position, position + u32(body, 16));
   },
   // WRITE
   16(disk, { inode, body }) {
@@ -131,16 +133,19 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
   17: ({ isFull }) => statistics(isFull),
   // RELEASE, for files that CREATE has opened, and RELEASEDIR
   18: () => EMPTY,
-  29: () => EMPTY,
+  29({ files }, { body }) {
+    files.closeListing(u64(body, 0));
+    return EMPTY;
+  },
   // FSYNC and FSYNCDIR
   20: (disk, { inode }) => disk.sync(inode).then(() => EMPTY),
   30: (disk, { inode }) => disk.sync(inode).then(() => EMPTY),
   [INIT]: (_, { body }) => greeting(body),
   // READDIR
-  28: ({ files }, { inode, body }) => list(files.find(inode), u64(body, 8), u32(body, 16)),
+  28: list,
   // CREATE
   35(disk, request) {
-    const inode = create(disk, request, { name: textIn(request.body, 16), mode: u32(request.body, 4) });
+    const inode = create(disk, request, { name: nameIn(request.body, 16), mode: u32(request.body, 4) });
     return Buffer.concat([entryOf(inode), new Struct(16).u64(0).u32(KEEP_CACHE).bytes]);
   },
   // FALLOCATE
@@ -191,7 +196,7 @@ function create(disk: FaultyDisk, { inode, user, group }: Request, { name, ...fi
 }
 
 function remove({ files }: FaultyDisk, { inode, body }: Request, isDirectory: boolean): Uint8Array {
-  files.remove(inode, textIn(body, 0), isDirectory);
+  files.remove(inode, nameIn(body, 0), isDirectory);
   return EMPTY;
 }
 
@@ -204,8 +209,8 @@ function rename(
 ): Uint8Array {
   // The other flags exchange two names, or leave a mark for overlays.
   if ((flags & ~KEEP_OTHER) !== 0) throw new FileError('EINVAL');
-  const from = textIn(body, namesAt);
-  const to = textIn(body, namesAt + Buffer.byteLength(from) + 1);
+  const from = nameIn(body, namesAt);
+  const to = nameIn(body, namesAt + bytesOf(from).length + 1);
   files.rename([inode, from], [u64(body, 0), to], flags === KEEP_OTHER);
   return EMPTY;
 }
@@ -222,7 +227,7 @@ function setAttributes(disk: FaultyDisk, { inode, body }: Request): Uint8Array {
     ...(isSet(SET_MODE) && { mode: (mode & files.S_IFMT) | (u32(body, 68) & ~files.S_IFMT) }),
     ...(isSet(SET_USER) && { user: u32(body, 76) }),
     ...(isSet(SET_GROUP) && { group: u32(body, 80) }),
-    ...(isSet(SET_TIME) && { modifiedMs: u64(body, 40) * 1000 + Math.floor(u32(body, 60) / 1e6) }),
+    ...(isSet(SET_TIME) && { modifiedMs: Number(body.readBigInt64LE(40)) * 1000 + Math.floor(u32(body, 60) / 1e6) }),
     ...(isSet(SET_PRESENT_TIME) && { modifiedMs: Date.now() }),
   });
   return attributesOf(disk.files.find(inode));
@@ -233,30 +238,29 @@ const [KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE] = [1, 2, 16];
 /** Reserves space, or replaces a part of the file by zeros. */
 function allocate(disk: FaultyDisk, { inode, body }: Request): Uint8Array {
   const [start, length, mode] = [u64(body, 8), u64(body, 16), u32(body, 24)];
-  if ((mode & ~(KEEP_SIZE | PUNCH_HOLE | ZERO_RANGE)) !== 0) throw new FileError('EINVAL');
-  const size = disk.files.find(inode).content.length;
+  if ((mode & ~(KEEP_SIZE | PUNCH_HOLE | ZERO_RANGE)) !== 0) throw new FileError('EOPNOTSUPP');
+  const { content } = disk.files.find(inode);
   const end = start + length;
   disk.use((all) => {
-    if ((mode & KEEP_SIZE) === 0 && end > size) all.resize(inode, end);
-    const zeros = Math.min(end, size) - start;
-    if ((mode & (PUNCH_HOLE | ZERO_RANGE)) !== 0 && zeros > 0) all.write(inode, start, new Uint8Array(zeros));
+    if ((mode & KEEP_SIZE) === 0 && end > content.length) all.resize(inode, end);
+    if ((mode & (PUNCH_HOLE | ZERO_RANGE)) === 0) return;
+    for (const [position, bytes] of content.dataIn(start, end))
+      all.write(inode, position, new Uint8Array(bytes.length));
   });
   return EMPTY;
 }
 
 const ENTRY_SIZE = 24;
 
-/** `position` is the number of entries that were read before. */
-function list(directory: Inode, position: number, size: number): Buffer {
-  const entries = [['.', directory], ['..', directory], ...directory.names] as const;
+function list({ files }: FaultyDisk, { inode: directory, body }: Request): Buffer {
   const records: Uint8Array[] = [];
-  let left = size;
-  for (const [index, [name, inode]] of [...entries.entries()].slice(position)) {
-    const bytes = Buffer.from(name);
+  let left = u32(body, 16);
+  for (const { name, inode, next } of files.list(directory, { handle: u64(body, 0), position: u64(body, 8) })) {
+    const bytes = bytesOf(name);
     const record = new Struct(Math.ceil((ENTRY_SIZE + bytes.length) / 8) * 8);
     record
       .u64(inode.number)
-      .u64(index + 1)
+      .u64(next)
       .u32(bytes.length)
       .u32(inode.attributes.mode >>> 12);
     record.bytes.set(bytes, ENTRY_SIZE);
@@ -270,7 +274,8 @@ function list(directory: Inode, position: number, size: number): Buffer {
 function statistics(isFull: boolean): Uint8Array {
   const [blocks, files] = [2 ** 28, 2 ** 24];
   const free = isFull ? 0 : blocks / 2;
-  return new Struct(80).u64(blocks).u64(free).u64(free).u64(files).u64(files).u32(PAGE).u32(255).u32(PAGE).bytes;
+  return new Struct(80).u64(blocks).u64(free).u64(free).u64(files).u64(files).u32(PAGE).u32(MAX_NAME_BYTES).u32(PAGE)
+    .bytes;
 }
 
 /** The answer to a lookup, which the kernel will forget some time. */
@@ -284,9 +289,9 @@ const attributesOf = (inode: Inode): Uint8Array => appendAttributes(new Struct(1
 
 function appendAttributes(struct: Struct, { number, type, target, content, links, attributes }: Inode): Struct {
   const { mode, user, group, modifiedMs } = attributes;
-  const size = type === 'symlink' ? Buffer.byteLength(target) : content.length;
+  const size = type === 'symlink' ? bytesOf(target).length : content.length;
   const seconds = Math.floor(modifiedMs / 1000);
-  const nanoseconds = Math.floor(modifiedMs % 1000) * 1e6;
+  const nanoseconds = Math.floor(modifiedMs - seconds * 1000) * 1e6;
   struct
     .u64(number)
     .u64(size)
@@ -297,7 +302,7 @@ function appendAttributes(struct: Struct, { number, type, target, content, links
   // Programs know that a directory with one link does not tell how many directories are in it.
   return struct
     .u32(mode)
-    .u32(type === 'directory' ? 1 : links)
+    .u32(number === ROOT ? 1 : links)
     .u32(user)
     .u32(group)
     .u32(0)
@@ -309,7 +314,22 @@ const EMPTY = new Uint8Array(0);
 const u32 = (bytes: Buffer, at: number): number => bytes.readUInt32LE(at);
 /** Positions, sizes, times and inodes are small enough for a number. */
 const u64 = (bytes: Buffer, at: number): number => u32(bytes, at) + u32(bytes, at + 4) * 2 ** 32;
-const textIn = (bytes: Buffer, at: number): string => bytes.toString('utf8', at, bytes.indexOf(0, at));
+
+/** Linux allows any bytes in a name. One that is not UTF-8 is kept byte by byte, after this mark that no name can have. */
+const RAW = '\0';
+
+function textIn(body: Buffer, at: number): string {
+  const bytes = body.subarray(at, body.indexOf(0, at));
+  return isUtf8(bytes) ? bytes.toString() : RAW + bytes.toString('latin1');
+}
+
+const bytesOf = (text: string): Buffer =>
+  text.startsWith(RAW) ? Buffer.from(text.slice(1), 'latin1') : Buffer.from(text);
+
+function nameIn(body: Buffer, at: number): string {
+  if (body.indexOf(0, at) - at > MAX_NAME_BYTES) throw new FileError('ENAMETOOLONG');
+  return textIn(body, at);
+}
 
 /** A structure that is filled field by field. The rest is zero. */
 class Struct {

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss } from '../../disk-faults.ts';
-import { GrowingBuffer } from '../growing-buffer.ts';
+import { SparseBuffer } from '../sparse-buffer.ts';
 
 interface Write {
   readonly position: number;
@@ -19,15 +19,15 @@ const SECTOR = 512;
 export class FileData {
   /** Number of failed syncs that have dropped writes. */
   drops = 0;
-  #durable = new GrowingBuffer();
+  #durable = new SparseBuffer();
   #unsynced: (DataChange & { readonly number: number })[] = [];
   /** Writes that no sync will store, and the content with them, as processes read it. */
-  #dropped: { readonly writes: Write[]; readonly cache: GrowingBuffer } | undefined;
+  #dropped: { readonly writes: Write[]; readonly cache: SparseBuffer } | undefined;
 
-  /** Copies only what a process reads when it starts, so that writing stays linear. */
-  read(): Uint8Array {
+  /** Valid until the next change. It is put together only when a process starts, so that writing stays linear. */
+  read(): SparseBuffer {
     const isClean = this.#unsynced.length === 0;
-    return (this.#dropped?.cache ?? (isClean ? this.#durable : this.#withUnsynced())).copy();
+    return this.#dropped?.cache ?? (isClean ? this.#durable : this.#withUnsynced());
   }
 
   write(number: number, change: DataChange): void {
@@ -41,7 +41,7 @@ export class FileData {
   }
 
   clear(): void {
-    this.#durable = new GrowingBuffer();
+    this.#durable = new SparseBuffer();
     this.#unsynced = [];
     this.#dropped = undefined;
   }
@@ -78,8 +78,8 @@ export class FileData {
     };
   }
 
-  #withUnsynced(): GrowingBuffer {
-    const content = this.#durable.prefix(this.#durable.length);
+  #withUnsynced(): SparseBuffer {
+    const content = this.#durable.clone();
     for (const change of this.#unsynced) applyTo(content, change);
     return content;
   }
@@ -90,7 +90,7 @@ export class FileData {
     const { writes, cache } = this.#dropped;
     return writes.filter(({ position, bytes }) => {
       const end = position + bytes.length;
-      return Buffer.compare(cache.view(position, end), this.#durable.view(position, end)) !== 0;
+      return Buffer.compare(cache.copy(position, end), this.#durable.copy(position, end)) !== 0;
     });
   }
 
@@ -183,7 +183,7 @@ const sizeOf = (change: DataChange): number => (isWrite(change) ? change.bytes.l
 const sizeAfter = (size: number, change: DataChange): number =>
   isWrite(change) ? Math.max(size, change.position + change.bytes.length) : change.length;
 
-function applyTo(content: GrowingBuffer, change: DataChange): void {
+function applyTo(content: SparseBuffer, change: DataChange): void {
   if (isWrite(change)) content.write(change.position, change.bytes);
   else content.resize(change.length);
 }

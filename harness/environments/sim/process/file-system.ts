@@ -5,9 +5,11 @@
  * a file can be empty after a crash because it was renamed without fsync. Its default settings avoid this in some cases,
  * but a service must not rely on them. The simulation and the FUSE disks of real processes both use this model.
  */
+
 import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
+import type { SparseBuffer } from '../sparse-buffer.ts';
 import { type DataChange, FileData } from './file-data.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './protocol.ts';
 
@@ -143,7 +145,12 @@ export class HostFiles {
 
   /** The files that a new process sees. */
   image(): FileImage {
-    return this.#reachable('current').map((inode) => inode.entry());
+    return this.#reachable('current').map((inode) => inode.entry((content) => content.copy()));
+  }
+
+  /** The same, but holes stay holes. */
+  sparseImage(): readonly FileEntry<SparseBuffer>[] {
+    return this.#reachable('current').map((inode) => inode.entry((content) => content.clone()));
   }
 
   /** Begins a sync of a file or a directory. */
@@ -401,10 +408,10 @@ class Inode {
     if (--this.references === 0) this.data.clear();
   }
 
-  entry(): FileEntry {
+  entry<Content>(copyOf: (content: SparseBuffer) => Content): FileEntry<Content> {
     const { number: inode, type, modifiedMs, permissions } = this;
     const common = { inode, modifiedMs, permissions };
-    if (type === 'file') return { ...common, type, content: this.data.read() };
+    if (type === 'file') return { ...common, type, content: copyOf(this.data.read()) };
     if (type === 'symlink') return { ...common, type, target: this.target };
     return { ...common, type, entries: [...this.names.current].map(([name, { number }]) => [name, number]) };
   }

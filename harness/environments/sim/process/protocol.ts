@@ -271,14 +271,14 @@ export interface FilePermissions {
 /** The files of a host when a process starts. The first entry is the root directory. */
 export type FileImage = readonly FileEntry[];
 
-export type FileEntry = {
+export type FileEntry<Content = Uint8Array> = {
   readonly inode: number;
   /** Undefined if the file has not changed since the start of the host. */
   readonly modifiedMs?: number | undefined;
   /** Undefined if they are the usual ones. */
   readonly permissions?: FilePermissions | undefined;
 } & (
-  | { readonly type: 'file'; readonly content: Uint8Array }
+  | { readonly type: 'file'; readonly content: Content }
   | { readonly type: 'directory'; readonly entries: readonly (readonly [name: string, inode: number])[] }
   | { readonly type: 'symlink'; readonly target: string }
 );
