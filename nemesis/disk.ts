@@ -150,7 +150,6 @@ function diskFamily(plainKinds: typeof KINDS): BuiltInFamily<'disk' | 'file' | '
     takesService: true,
     stopsNodes: true,
     isCostly: true,
-    // A node that stops when its sync fails is correct, but would count as crashed.
     undrawnShapes: ['fail-sync', 'hang', 'corrupt', ...SHAPES_OF_SERVICES],
     powerShape: 'lose-unsynced',
     classics: ({ hasRealDisks }) =>

@@ -25,6 +25,8 @@ export interface NodeStatus {
   readonly primary: boolean;
   /** The term, epoch or ballot number, if the protocol has one. */
   readonly term?: number;
+  /** @internal The digits of a term beyond 2^53, which `term` can only round. */
+  readonly exactTerm?: string;
   /** The number of entries in its log, with those in a snapshot. `inspect` shows it if the cluster made no progress. */
   readonly logLength?: number;
   /** The version of the server, for the summary of runs in containers and on existing clusters. */
@@ -33,6 +35,12 @@ export interface NodeStatus {
   readonly members?: readonly NodeId[];
   readonly detail?: { readonly [name: string]: Json | undefined };
 }
+
+/** @internal */
+export const termFields = (term: number | bigint): Pick<NodeStatus, 'term' | 'exactTerm'> => ({
+  term: Number(term),
+  ...(typeof term === 'bigint' && !Number.isSafeInteger(Number(term)) && { exactTerm: String(term) }),
+});
 
 /** What a cluster promises beside the answers to its clients. If one of the first three is left out, its violation is a warning. */
 export interface Promises {

@@ -51,6 +51,12 @@ test('inspect offers the events of the node that gave the wrong answer', async (
   expect(nodes.size).toBe(2);
 });
 
+test.each(['1', '0', 'panic'])('a node may stop after a failed sync, with %s', async (how) => {
+  const { result } = await sandbox.json(`${targetWith(`stops-with-${how}`)} --nemesis disk:fail-sync@0.5`);
+  expect(result.valid).toBe(true);
+  expect(result.counts.starts).toBeGreaterThan(1);
+});
+
 test('a body arrives byte for byte, and the standard error is the log', async () => {
   expect((await sandbox.run(targetWith('bytes'))).code).toBe(0);
   expect(read('store/latest/nodes/n1.log')).toMatch(/started\n.* intact: True/);

@@ -28,6 +28,7 @@ import type {
   ServiceContext,
   ServiceProcess,
 } from '../../targets/target.ts';
+import { termFields } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { canExecute } from '../environments/executables.ts';
 import { asUser } from '../environments/launch/as-user.ts';
@@ -467,7 +468,7 @@ const statusBy =
     return {
       role: String(role),
       primary: String(role) === check.primary,
-      ...(Number.isFinite(term) ? { term } : {}),
+      ...(Number.isFinite(term) ? termFields(/^\d+$/.test(String(found)) ? BigInt(String(found)) : term) : {}),
     };
   };
 

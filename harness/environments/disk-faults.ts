@@ -33,7 +33,43 @@ class Fault {
   }
 }
 
+/** An orderly stop may take a while, and sync other files. */
+const STOPPING_MS = 5_000;
+
+/**
+ * The one rule for a process that ends by itself under disk faults. From an error of its disk on, that is no crash. The
+ * excuse ends with a sync that succeeds well after the last error, because the process has then chosen to go on.
+ */
+export class DiskErrors {
+  readonly #nowMs: () => number;
+  #lastMs: number | undefined;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  get excuseEnd(): boolean {
+    return this.#lastMs !== undefined;
+  }
+
+  failed(): void {
+    this.#lastMs = this.#nowMs();
+  }
+
+  synced(): void {
+    if (this.#lastMs !== undefined && this.#nowMs() - this.#lastMs >= STOPPING_MS) this.forget();
+  }
+
+  /** For a new process. */
+  forget(): void {
+    this.#lastMs = undefined;
+  }
+}
+
 export class DiskWithFaults {
+  readonly errors: DiskErrors;
+  /** Whether the host keeps un-synced writes when a process ends, as an operating system does. */
+  hasPageCache = false;
   protected readonly random: Random;
   readonly #slow = new Fault();
   readonly #failing = new Fault();
@@ -42,11 +78,20 @@ export class DiskWithFaults {
   readonly #hanging = new Fault();
   /** Each lets one sync go on. */
   readonly #held: (() => void)[] = [];
-  /** Whether a fault has made it return errors since the process started. */
-  hadErrors = false;
 
-  constructor(random: Random) {
+  constructor(random: Random, nowMs: () => number) {
     this.random = random;
+    this.errors = new DiskErrors(nowMs);
+  }
+
+  /** See `DiskErrors`. */
+  get excusesEnd(): boolean {
+    return this.errors.excuseEnd || this.#isVisiblyFull;
+  }
+
+  /** A program with an operating system needs no failed call to learn that: it can ask for the free space. */
+  get #isVisiblyFull(): boolean {
+    return this.isFull && this.hasPageCache;
   }
 
   get isFull(): boolean {
@@ -84,18 +129,16 @@ export class DiskWithFaults {
 
   /** The writes of a failed sync stay un-synced, and the next successful sync makes them durable. */
   failSync(probability: number): number {
-    this.hadErrors ||= probability > 0;
     return this.#failing.set(probability);
   }
 
   /** The writes of a failed sync stay readable, but never become durable. */
   loseFsync(probability: number): number {
-    this.hadErrors ||= probability > 0;
     return this.#dropping.set(probability);
   }
 
   setFull(isFull: boolean): number {
-    this.hadErrors ||= isFull;
+    if (this.#isVisiblyFull) this.errors.failed();
     return this.#full.set(Number(isFull));
   }
 

@@ -49,6 +49,8 @@ def step(event, line):
         return WRONG[flaw]
     misbehave()
     if event["event"] == "synced":
+        if event["error"] and flaw.startswith("stops-with-"):
+            return WRONG["panic"] if flaw.endswith("panic") else sys.exit(int(flaw[-1]))
         return [] if event["error"] else [answers[event["id"]]]
     if event["f"] == "changeMembers":
         return [{"effect": "ok", "id": event["id"], "value": {}}]
@@ -59,7 +61,10 @@ def step(event, line):
     forgets = "forgets" in flaw or (flaw == "tires" and operations > 8) or ("leak" in flaw and starts > 1)
     answer = {"value": None if forgets else values.get(key)} if event["f"] == "read" else {}
     answers.append({"effect": "ok", "id": event["id"], "value": {"result": 1} if flaw == "answer" else answer})
-    return [
+    # As floating-point numbers, all these terms are equal.
+    term = 2**63 - 1 - (flaw == "64-bit-falls" and len(answers) > 5)
+    large = [{"effect": "status", "role": "leader", "primary": True, "term": term}, {"effect": "timer", "name": "never", "ms": 2**64 - 1}]
+    return (large if "64-bit" in flaw else []) + [
         {"effect": "log", "text": os.urandom(8).hex() if "random" in flaw else ""},
         {"effect": "write", "file": "state", "data": json.dumps({} if "no-disk" in flaw else values)},
         {"effect": "sync", "file": "state", "id": len(answers) - 1},

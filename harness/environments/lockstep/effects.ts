@@ -8,11 +8,11 @@ import { ProtocolError, strayOutput } from './process.ts';
 
 interface Fields {
   send: { to: NodeId; body: JsonObject };
-  timer: { name: string; ms: number };
+  timer: { name: string; ms: number | bigint };
   cancel: { name: string };
   append: { file: string; data: string };
   write: { file: string; data: string };
-  sync: { file: string; id?: number | null };
+  sync: { file: string; id?: number | bigint | null };
   ok: { id: string; value: Json };
   fail: { id: string; error?: string | null };
   redirect: { id: string; to?: NodeId | null };
@@ -20,9 +20,9 @@ interface Fields {
   status: {
     role: string;
     primary: boolean;
-    term?: number | null;
+    term?: number | bigint | null;
     members?: readonly NodeId[] | null;
-    logLength?: number | null;
+    logLength?: number | bigint | null;
     detail?: JsonObject | null;
   };
   invariant: InvariantStatement;
@@ -40,7 +40,7 @@ export type Answer = Effect<'ok' | 'fail' | 'redirect' | 'unknown'>;
 const { boolean, listOf, text } = shape;
 const maybe = (fits: shape.Shape): shape.Shape => shape.optional(shape.orNull(fits));
 const present: shape.Shape = (value) => value !== undefined;
-const number: shape.Shape = (value) => typeof value === 'number';
+const number: shape.Shape = (value) => typeof value === 'number' || typeof value === 'bigint';
 
 const FIELDS: { readonly [N in keyof Fields]: { readonly [field in keyof Fields[N]]-?: shape.Shape } } = {
   send: { to: text, body: isObject },

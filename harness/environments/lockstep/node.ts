@@ -1,6 +1,6 @@
 /** `Runtime` over a pipe: turns the callbacks of one start of a node into events, and the program's effects into calls. */
 import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
-import type { NodeStatus, RunOptions } from '../../../targets/target.ts';
+import { type NodeStatus, type RunOptions, termFields } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { OutputTail } from '../real/output-tail.ts';
@@ -42,6 +42,7 @@ export class LockstepNode implements HostedNode {
   #process: LockstepProcess | undefined;
   #status: NodeStatus = { role: 'node', primary: false };
   #hasFiles = false;
+  #hadFailedSync = false;
   #steps = 0;
   #instantMs = 0;
   #stepsAtInstant = 0;
@@ -127,7 +128,8 @@ export class LockstepNode implements HostedNode {
     const { exitCode, steps, errorOutput } = program;
     program.close();
     if (KILLED.includes(exitCode)) return new ProtocolError('was killed from outside: check that memory suffices');
-    if (exitCode === 0) return new ProtocolError('ended with exit code 0: read events until the input ends');
+    if (exitCode === 0 && !this.#hadFailedSync)
+      return new ProtocolError('ended with exit code 0: read events until the input ends');
     const [lines, tail] = [linesOf(errorOutput), new OutputTail()];
     for (const line of lines) tail.add(line);
     const [reason = ''] = tail.text.split('\n', 1);
@@ -160,7 +162,7 @@ export class LockstepNode implements HostedNode {
     switch (effect.effect) {
       case 'timer':
       case 'cancel':
-        this.#setTimer(effect.name, effect.effect === 'timer' ? effect.ms : undefined);
+        this.#setTimer(effect.name, effect.effect === 'timer' ? Number(effect.ms) : undefined);
         return;
       case 'append':
       case 'write':
@@ -168,11 +170,12 @@ export class LockstepNode implements HostedNode {
         runtime.disk[effect.effect](effect.file, Buffer.from(effect.data));
         return;
       case 'sync':
-        runtime.disk.sync(effect.file, (error) =>
+        runtime.disk.sync(effect.file, (error) => {
+          this.#hadFailedSync ||= error !== undefined;
           this.#step(
             fieldsOf({ event: 'synced', file: effect.file, id: effect.id ?? null, error: error?.message ?? null }),
-          ),
-        );
+          );
+        });
         return;
       case 'status':
         for (const member of effect.members ?? []) this.#checkedNode(member);
@@ -247,8 +250,8 @@ function panicOf([message = '', ...stack]: readonly string[]): Error {
 const statusOf = ({ role, primary, term, members, logLength, detail }: Effect<'status'>): NodeStatus => ({
   role,
   primary,
-  ...(typeof term === 'number' && { term }),
-  ...(typeof logLength === 'number' && { logLength }),
+  ...(term !== undefined && term !== null && termFields(term)),
+  ...(logLength !== undefined && logLength !== null && { logLength: Number(logLength) }),
   ...(members && { members }),
   ...(detail && { detail }),
 });

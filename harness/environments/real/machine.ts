@@ -34,6 +34,9 @@ export interface MachineDisk extends WatchedDisk {
   yieldTo<T>(signalled: Promise<T>): Promise<T>;
   failSync(probability: number): Promise<number>;
   full(isFull: boolean): Promise<number>;
+  /** See `DiskErrors`. */
+  excusesEnd(): Promise<boolean>;
+  forgetErrors(): Promise<void>;
   /** Makes everything durable that was written before. */
   syncAll(): Promise<void>;
 }
@@ -290,11 +293,12 @@ export abstract class Machine {
     this.#options.log(text);
   }
 
-  protected recordCrash(error: string): void {
+  protected recordCrash(error: string, { isAfterDiskErrors = false } = {}): void {
     this.#isPaused = false;
     this.clock?.detach();
     this.#hasEnded = this.#isDamaged;
     if (this.#isDamaged) this.log(`after its files were damaged, ${error}`);
+    else if (isAfterDiskErrors) this.log(`after errors of its disk, ${error}`);
     else this.#options.onCrash({ node: this.id, timeNs: this.#options.runClock.now(), error });
   }
 

@@ -211,11 +211,15 @@ export class ProgramMachine extends Machine {
     if (this.#incarnation !== undefined) this.#incarnation.isStopping = true;
   }
 
-  #onEnded(incarnation: Incarnation, how: string): void {
+  async #onEnded(incarnation: Incarnation, how: string): Promise<void> {
     addCounts(this.#pastCounts, incarnation.state?.counts);
     if (this.#incarnation === incarnation) this.#incarnation = undefined;
     this.log(`process ended: ${how}${incarnation.isStopping ? ', as requested' : ''}`);
-    if (!incarnation.isStopping) this.recordCrash(`it ended unexpectedly (${how}): ${incarnation.child.tail.text}`);
+    if (incarnation.isStopping) return;
+    const { isAfterDiskErrors, child } = incarnation;
+    this.recordCrash(`it ended unexpectedly (${how}): ${child.tail.text}`, { isAfterDiskErrors });
+    // Otherwise the end of the fault starts it.
+    if (isAfterDiskErrors && this.#diskSettings.failureRate === 0 && !this.#diskSettings.isFull) await this.start();
   }
 
   /** Changes the disk settings. Returns the increase of this counter since the last call. */
@@ -257,6 +261,7 @@ class Incarnation {
   readonly connected: Promise<void>;
   state: NodeState | undefined;
   isStopping = false;
+  isAfterDiskErrors = false;
   readonly #answers = new Map<number, (lost: LostWrites | undefined) => void>();
   #commands = 0;
   #onUp = (): void => undefined;
@@ -283,6 +288,7 @@ class Incarnation {
     if ('state' in message) this.state = message.state;
     if (message.type === 'up') this.#onUp();
     if (message.type === 'connected') this.#onConnected();
+    if (message.type === 'disk') this.isAfterDiskErrors = message.excusesEnd;
     if (message.type !== 'answer') return;
     this.#answers.get(message.id)?.(message.lost);
     this.#answers.delete(message.id);

@@ -193,7 +193,7 @@ interface Incarnation {
   isStopping: boolean;
   status?: NodeStatus | undefined;
   /** Whether its disk has returned errors. Then it is right to end: etcd and PostgreSQL do so on purpose. */
-  hadDiskErrors: boolean;
+  hadDiskFaults: boolean;
 }
 
 /**
@@ -202,7 +202,7 @@ interface Incarnation {
  */
 export class ServiceMachine extends Machine {
   readonly #options: ServiceOptions;
-  #incarnation: Incarnation = { children: [], running: new Set(), isStopping: true, hadDiskErrors: false };
+  #incarnation: Incarnation = { children: [], running: new Set(), isStopping: true, hadDiskFaults: false };
   #version: 'given' | 'other' = 'given';
   #installation: Installation;
   #isPrepared = false;
@@ -371,7 +371,7 @@ export class ServiceMachine extends Machine {
   #setDiskErrors(fault: string, isActive: boolean): void {
     if (isActive) this.#diskErrors.add(fault);
     else this.#diskErrors.delete(fault);
-    this.#incarnation.hadDiskErrors ||= isActive;
+    this.#incarnation.hadDiskFaults ||= isActive;
   }
 
   /** Ends the other processes of the node. It starts again when the disk works, by itself or with the end of the fault. */
@@ -449,8 +449,9 @@ export class ServiceMachine extends Machine {
     }
     const left = await this.signal('kill');
     if (left !== undefined) this.log(`before the start, ${left}`);
-    const hadDiskErrors = this.#diskErrors.size > 0;
-    const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskErrors };
+    await this.disk?.forgetErrors();
+    const hadDiskFaults = this.#diskErrors.size > 0;
+    const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskFaults };
     this.#incarnation = incarnation;
     await this.#prepare();
     const { processes, upgraded = processes } = this.#installation;
@@ -534,7 +535,10 @@ export class ServiceMachine extends Machine {
     if (incarnation.isStopping) return;
     incarnation.running.delete(name);
     if (this.#membership === 'joining' || this.#membership === 'leaving') return;
-    if (incarnation.hadDiskErrors) return this.#endAfterDiskErrors();
+    if (incarnation.hadDiskFaults && (this.#diskErrors.has('power') || (await this.#disk.excusesEnd()))) {
+      // A fault may have killed or started the node while the disk answered.
+      return incarnation === this.#incarnation && !incarnation.isStopping ? this.#endAfterDiskErrors() : undefined;
+    }
     const what = isDaemon ? 'as a daemon' : how;
     const isFailure = isDaemon || how !== 'exit code 0';
     const next = supervisor.ended(this.id, { isFailure, how: what, nowMs: runClock.now() / 1e6 });

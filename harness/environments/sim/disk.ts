@@ -24,12 +24,10 @@ export class HostDisk extends DiskWithFaults {
   #scales: readonly { readonly layer: string; readonly meanNs: number; slowed: number }[] = [];
   /** The file system of a service. Programs use `file` instead. */
   fileSystem: Pick<DiskFile, 'crash'> | undefined;
-  /** Whether the host keeps un-synced writes when a process ends, as an operating system does. */
-  hasPageCache = false;
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
-  constructor(random: Random, fixedSyncNs?: number) {
-    super(random);
+  constructor(random: Random, nowMs: () => number, fixedSyncNs?: number) {
+    super(random, nowMs);
     this.#fixedSyncNs = fixedSyncNs;
   }
 

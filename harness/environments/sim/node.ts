@@ -78,7 +78,7 @@ export class NodeHost extends Host {
     this.context.counts.starts++;
     this.hasEndedAfterDamage = false;
     this.#hasSent = false;
-    this.disk.hadErrors = this.disk.hasErrors;
+    this.disk.errors.forget();
     const { peers, invariants } = this.#options;
     const label = `node/${this.id}/${++this.#incarnations}`;
     const incarnation = new Incarnation(this, label, peers, invariants?.checkerFor(this, this.#incarnations));
@@ -238,10 +238,11 @@ export class NodeHost extends Host {
     else steps.finish(this.id, status, event === 'start' ? event : causeOfStep(event), this.disk.hasUnsyncedWrites);
   }
 
-  /** A service is right to end when its disk returns errors. It starts again when the disk works. */
+  /** A node is right to end when its disk returns errors. It starts again when the disk works. */
   #endAfterDiskErrors(error: unknown): void {
     this.incarnation?.runtime.log(`ended after errors of its disk: ${stackOf(error)}`);
     this.stop();
+    if (!this.disk.hasPageCache) this.#loseUnsynced('kill');
     if (!this.disk.hasErrors) this.#restart('disk-errors');
   }
 
@@ -277,7 +278,7 @@ export class NodeHost extends Host {
       this.kill('kill');
       return;
     }
-    if (this.disk.hasPageCache && this.disk.hadErrors) {
+    if (this.disk.excusesEnd) {
       this.#endAfterDiskErrors(error);
       return;
     }
@@ -338,7 +339,7 @@ function stateOf(host: NodeHost, clock: ClockError | undefined): NodeState {
     paused,
     ...(status === undefined ? {} : { role: status.role, primary: status.primary }),
     ...(!up && host.hasFinished && { role: FINISHED }),
-    ...(status?.term === undefined ? {} : { term: status.term }),
+    ...(status?.term === undefined ? {} : { term: Number(status.term) }),
     ...(clock === undefined ? {} : { clock }),
   };
 }

@@ -19,7 +19,7 @@ import type { PromiseFindings } from './verdict.ts';
 const STORED_NS = msToNs(1_000);
 
 interface Shown {
-  readonly term: number;
+  readonly term: number | bigint;
   readonly sinceNs: number;
 }
 
@@ -58,14 +58,14 @@ export class ReportedTerms {
   readonly #fallen = new Map<NodeId, Fall>();
   /** The reports that prove a fall if they were true. */
   readonly #suspects = new Map<Report, Fall>();
-  readonly #leaders = new Map<number, Claim>();
+  readonly #leaders = new Map<number | bigint, Claim>();
   #newestLeader: Report | undefined;
   #faultNs = 0;
   /** A removed member comes back without its data, and a damaged disk may lose a term. That excuses one fall. */
   readonly #emptied = new Set<NodeId>();
   readonly #tenures = new Map<NodeId, Tenure>();
   /** Up to this term, such a node may have forgotten its vote, and elect a second leader. */
-  #forgottenTerm = Number.NEGATIVE_INFINITY;
+  #forgottenTerm: number | bigint = Number.NEGATIVE_INFINITY;
   readonly #seen = { term: false, leader: false, termOfLeader: false, write: false };
 
   constructor(findings: PromiseFindings, source: StatusSource) {
@@ -146,7 +146,7 @@ export class ReportedTerms {
       return;
     }
     if (known !== undefined && (known.last.damages < step.damages || (hasFallen && this.#emptied.delete(node)))) {
-      this.#forgottenTerm = Math.max(this.#forgottenTerm, known.term);
+      if (known.term > this.#forgottenTerm) this.#forgottenTerm = known.term;
       this.#stored.delete(node);
     } else if (hasFallen) this.#findings.broken('risingTerms', fallOf(node, floor, tenure, running ? '' : RESTARTED));
     this.#findings.checked('risingTerms');
@@ -174,12 +174,13 @@ export class ReportedTerms {
   }
 
   /** The status of a target in JavaScript can have anything as its term. */
-  #termIn({ term, primary }: NodeStatus): number | undefined {
+  #termIn({ term, exactTerm, primary }: NodeStatus): number | bigint | undefined {
     const isNumber = Number.isFinite(term) || typeof term === 'bigint';
     if (!isNumber && typeof term !== 'number' && term !== undefined && term !== null) this.#findings.unreadable(term);
     this.#seen.term ||= isNumber;
     this.#seen.leader ||= primary;
     this.#seen.termOfLeader ||= isNumber && primary;
+    if (exactTerm !== undefined) return BigInt(exactTerm);
     return isNumber ? term : undefined;
   }
 

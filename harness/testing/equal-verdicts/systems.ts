@@ -243,7 +243,7 @@ const withChecker = (name: string, result: string, count = 'writes') => ({
   ),
 });
 
-const inLockstep = (flaw: string) => ({
+const inLockstep = (flaw: string, data: System['data'] = {}) => ({
   seconds: 3,
   hasMessages: true as const,
   data: {
@@ -251,6 +251,7 @@ const inLockstep = (flaw: string) => ({
     workloads: ['rw-register'],
     lockstep: { command: ['python3', `${import.meta.dirname}/../lockstep-node.py`] },
     environment: { FLAW: flaw },
+    ...data,
   },
 });
 
@@ -519,5 +520,11 @@ export const SYSTEMS: readonly System[] = [
     fails: 'majority',
     flags: KILLS_OF_N3,
     ...replicas('stays-behind', { majorityServes: true }),
+  },
+  { name: 'lockstep-with-64-bit-terms', ...inLockstep('64-bit', { promises: { risingTerms: true } }) },
+  {
+    name: 'lockstep-whose-64-bit-term-falls',
+    fails: 'terms',
+    ...inLockstep('64-bit-falls', { promises: { risingTerms: true } }),
   },
 ];

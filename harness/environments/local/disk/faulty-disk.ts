@@ -3,6 +3,7 @@
  * failed sync the writes stay un-synced, and the next successful sync makes them durable, unless `loseFsync` has
  * dropped them.
  */
+import type { Random } from '../../../core/random.ts';
 import { type CrashKind, type CrashLoss, DiskWithFaults } from '../../disk-faults.ts';
 import { DiskFiles, FileError } from './files.ts';
 import { DiskWatch } from './watch.ts';
@@ -19,6 +20,11 @@ export class FaultyDisk extends DiskWithFaults {
   /** Each of these aborts a sync that waits. */
   readonly #waiting = new Set<() => void>();
 
+  constructor(random: Random) {
+    super(random, () => performance.now());
+    this.hasPageCache = true;
+  }
+
   /** Syncs a file or a directory. */
   async sync(inode: number): Promise<void> {
     const file = this.files.beginSync(inode);
@@ -27,6 +33,7 @@ export class FaultyDisk extends DiskWithFaults {
     while (this.#holdsSyncs) await this.#held();
     if (this.#isOff || this.drawFailure(file, file.lastWrite)) return this.#fail();
     file.makeDurable(file.lastWrite);
+    this.errors.synced();
     this.#saw('sync', file.name);
     await this.watch.hold?.ended;
   }
@@ -63,6 +70,7 @@ export class FaultyDisk extends DiskWithFaults {
 
   /** A node without power must not see the error: it could tell its peers, as no real one can. */
   async #fail(): Promise<never> {
+    this.errors.failed();
     if (this.#isOff) await new Promise((resume) => setTimeout(resume, STOP_MS));
     throw new FileError('EIO');
   }

@@ -56,6 +56,11 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
       return disk.failSync(command.probability);
     case 'fill':
       return disk.setFull(command.isFull);
+    case 'forget-errors':
+      disk.errors.forget();
+      return 0;
+    case 'excuses-end':
+      return Number(disk.excusesEnd);
     case 'sync-all':
       disk.files.syncAll();
       return 0;

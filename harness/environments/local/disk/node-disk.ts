@@ -16,7 +16,7 @@ import { DEVICE, MOUNT } from '../../real/mounts.ts';
 import { tryCommand } from '../netns.ts';
 
 export type DiskCommand =
-  | { readonly do: 'sync-all' | 'power-off' | 'release' }
+  | { readonly do: 'sync-all' | 'power-off' | 'release' | 'forget-errors' | 'excuses-end' }
   | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
   | { readonly do: 'hang'; readonly isHung: boolean }
   | { readonly do: 'yield'; readonly begins: boolean }
@@ -179,6 +179,14 @@ export class NodeDisk implements MachineDisk {
 
   full(isFull: boolean): Promise<number> {
     return this.#count({ do: 'fill', isFull });
+  }
+
+  async excusesEnd(): Promise<boolean> {
+    return (await this.#count({ do: 'excuses-end' })) > 0;
+  }
+
+  async forgetErrors(): Promise<void> {
+    await this.#send({ do: 'forget-errors' });
   }
 
   async syncAll(): Promise<void> {

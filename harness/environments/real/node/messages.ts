@@ -73,6 +73,8 @@ export type FromNode =
   | { readonly type: 'up'; readonly state: NodeState }
   /** The node is connected with all its peers. */
   | { readonly type: 'connected' }
+  /** See `DiskErrors`. It is sent before the program sees the error. */
+  | { readonly type: 'disk'; readonly excusesEnd: boolean; readonly state: NodeState }
   | { readonly type: 'state'; readonly state: NodeState }
   | { readonly type: 'answer'; readonly id: number; readonly lost: LostWrites | undefined; readonly state: NodeState };
 

@@ -3,10 +3,12 @@
  * executes commands of the runner. An exception in the program ends the process, and the stack goes to stderr, which
  * the runner reads. The process also ends when the runner is gone.
  */
+
 import type { LostWrites } from '../../../../nemesis/faults.ts';
 import type { Disk, Network, NodeId, Runtime } from '../../../../targets/runtime.ts';
 import type { Program, RunningNode } from '../../../../targets/target.ts';
 import { randomOf } from '../../../core/random.ts';
+import { DiskErrors } from '../../disk-faults.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import { stackOf } from '../../stack.ts';
 import { MessageServer, PeerConnection } from '../wire.ts';
@@ -43,13 +45,20 @@ export async function runNode(setup: NodeSetup, channel: Channel, find: FindProg
   const disk = new ProcessDisk({ directory, counters, settings, random: random.fork('disk') });
   const network = new ProcessNetwork(setup, counters, () => send({ type: 'connected' }));
   const measured: [name: string, ms: number][] = [];
+  const errors = new DiskErrors(() => machineNs() / 1e6);
+  const onSync = (ms: number, error?: Error): void => {
+    measured.push(['sync', ms]);
+    const before = errors.excuseEnd;
+    errors[error === undefined ? 'synced' : 'failed']();
+    if (errors.excuseEnd !== before) send({ type: 'disk', excusesEnd: errors.excuseEnd, state: state() });
+  };
   const runtime: Runtime = {
     self: setup.self,
     peers: setup.peers,
     clock,
     timers: clock,
     network,
-    disk: withTimedSyncs(disk, (ms) => measured.push(['sync', ms])),
+    disk: withTimedSyncs(disk, onSync),
     measured: (name, ms) => void measured.push([name, ms]),
     random: random.fork('program'),
     log: (event, detail) => log(setup, event, detail === undefined ? '' : ` ${JSON.stringify(detail)}`),
@@ -86,14 +95,14 @@ function execute(
   }
 }
 
-const withTimedSyncs = (disk: Disk, took: (ms: number) => void): Disk => ({
+const withTimedSyncs = (disk: Disk, took: (ms: number, error?: Error) => void): Disk => ({
   read: (file) => disk.read(file),
   write: (file, bytes) => disk.write(file, bytes),
   append: (file, bytes) => disk.append(file, bytes),
   sync(file, done) {
     const startNs = machineNs();
     disk.sync(file, (...error) => {
-      took((machineNs() - startNs) / 1e6);
+      took((machineNs() - startNs) / 1e6, ...error);
       done(...error);
     });
   },
