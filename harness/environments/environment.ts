@@ -29,6 +29,7 @@ import type { CausalEvent } from './causality.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
+import type { OnPartFailure, PartFailure } from './own-parts.ts';
 import type { ServiceRecord } from './service-records.ts';
 
 /** Where clusters run. It deploys them, and says which faults it offers. */
@@ -83,6 +84,8 @@ export interface DeployRequest extends GivenOptions {
   beforeStart?(cluster: Cluster): void;
   /** Starts the replicas of named services one after the other. Default: at once. */
   readonly inTurn?: { readonly service: string; readonly gapMs: number } | undefined;
+  /** @internal Called when a part of the harness fails, such as a disk or a proxy. */
+  readonly onPartFailure?: OnPartFailure | undefined;
   /** @internal Asks for `Cluster.gate`. */
   readonly needsGate?: boolean | undefined;
   /** @internal Receives what passes the gate of real processes. */
@@ -273,6 +276,8 @@ export interface ClusterReport {
    * unknown.
    */
   readonly undecided?: readonly string[];
+  /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
+  readonly failedPart?: (PartFailure & { readonly timeNs: number }) | undefined;
   /** When the network began to lose messages that multiplied. Nobody has asked for that, so the later history is not judged. */
   readonly stormNs?: number | undefined;
   /**

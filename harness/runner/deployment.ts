@@ -18,6 +18,7 @@ import { zonesOf } from '../environments/zones.ts';
 import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
+import { PartFailedAtStart, PartWatch } from './failed-part.ts';
 import { refuseImpossible } from './impossible.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { NodeLogs } from './node-logs.ts';
@@ -39,6 +40,7 @@ export interface Deployment {
   readonly leaders: LeaderChanges;
   readonly durations: DurationRecorder;
   readonly logs: NodeLogs;
+  readonly parts: PartWatch;
   readonly findings: PromiseFindings;
   /** Undefined if the target promises nothing about terms. */
   readonly terms: ReportedTerms | undefined;
@@ -74,7 +76,9 @@ export async function deploy<T>(
   const durations = new DurationRecorder((node, text) => writer.warnOf(node, text));
   const reached = (situation: string) => coverage.reached(situation);
   const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
-  const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker);
+  let cluster: Cluster | undefined;
+  const nowNs = (): number => cluster?.clock.now() ?? 0;
+  const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker, nowNs);
   const isPolled = program.kind === 'service' && program.status !== undefined;
   const terms =
     findings.isWatched('risingTerms') || findings.isWatched('oneLeaderPerTerm')
@@ -90,7 +94,7 @@ export async function deploy<T>(
   const watchRestarts: Deployment['watchRestarts'] = (listener) => {
     onRestart = listener;
   };
-  let cluster: Cluster | undefined;
+  const parts = new PartWatch((timeNs) => ({ ...logs.verdicts(timeNs), ...findings.verdictsBefore(timeNs) }));
   const onStatus = (node: NodeId, status: NodeStatus): void => {
     leaders.see(node, status);
     // The status of a service is repeated until its next poll is answered.
@@ -111,6 +115,7 @@ export async function deploy<T>(
     fabric,
     neededFaults: new Set(nemeses.flatMap(({ needs }) => needs)),
     needsGate: hasEpisodes(plan),
+    onPartFailure: (failure) => parts.note(failure, nowNs()),
     onTraffic: options.onTraffic,
     killLosesWrites: plan.faultsVersion === undefined,
     beforeStart(cluster) {
@@ -123,8 +128,8 @@ export async function deploy<T>(
     onServer: (name, version) => writer.addServer(name, version),
     log(node, line) {
       writer.log(node, line);
-      logs.read(node, line);
-      for (const text of logTexts) if (line.includes(text)) loggedMs.set(text, nsToMs(cluster?.clock.now() ?? 0));
+      logs.read(node, line, nowNs());
+      for (const text of logTexts) if (line.includes(text)) loggedMs.set(text, nsToMs(nowNs()));
     },
     // Searches do not show the count, and the simulation would ask for the status after each event.
     onStatus: options.isTrial && !needsStatus ? undefined : onStatus,
@@ -154,6 +159,7 @@ export async function deploy<T>(
       leaders,
       durations,
       logs,
+      parts,
       findings,
       terms,
       loggedMs,
@@ -163,7 +169,7 @@ export async function deploy<T>(
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));
     logs.discard();
-    throw error;
+    throw parts.failed === undefined || options.abandon?.aborted ? error : new PartFailedAtStart(parts.failed);
   }
 }
 

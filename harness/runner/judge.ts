@@ -34,11 +34,12 @@ import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
 import { SERIAL, serialChecker } from '../episodes/serial/verdict.ts';
 import { episodesChecker } from '../episodes/verdict.ts';
-import { hasEpisodes, nodeNames } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, nodeNames } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
 import { withExtents } from './extent.ts';
+import { OWN_PARTS, verdictOnPart } from './failed-part.ts';
 import { needsFinalReads } from './failure.ts';
 import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
@@ -72,38 +73,43 @@ export async function judgeRun(
   { only, ...bounds }: CheckingOptions = {},
 ): Promise<JudgedRun> {
   const { plan, nemeses } = test;
-  const undecided = report && undecidedVerdicts(report);
-  if (undecided !== undefined) return undecidedRun(history, undecided);
+  const breakdown = report && firstBreakdown(test, report);
+  if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
   const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
-  const stormNs = report?.stormNs;
-  const beforeStorm = stormNs === undefined ? history : asStopped(history.filter(({ time }) => time < stormNs));
-  const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, beforeStorm));
+  const trusted = breakdown ? asStopped(history.filter(({ time }) => time < breakdown.timeNs)) : history;
+  const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
   for (const { checker, ...item } of checkersOf(test, bounds)) {
     if (only === undefined || mayBeNamed(checker.name, only))
       ofCheckers.push({ ...item, name: String(checker.name), verdict: await checkSafely(checker, judged, signal) });
   }
-  const verdicts = plan.reproduction ? withOptionalUnknowns(ofCheckers, plan.reproduction.failure.checker) : ofCheckers;
+  const wanted = report?.failedPart ? exceptions.name : plan.reproduction?.failure.checker;
+  const verdicts = wanted === undefined ? ofCheckers : withOptionalUnknowns(ofCheckers, wanted);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const found = [
-    ...ofHarness(stormNs === undefined ? {} : { simulation: STORM }),
+    ...ofHarness(breakdown?.verdicts ?? {}),
     ...withPromises(ofHarness(ofCluster), report),
     ...withHints(verdicts, { test, history, report }),
     ...ofHarness(unansweredVerdicts(history)),
   ];
-  if (report !== undefined && plan.limits !== undefined && stormNs === undefined) {
+  if (report !== undefined && plan.limits !== undefined && breakdown === undefined) {
     const measured = verdicts.find(({ kind, name }) => kind === 'check' && name === 'availability');
     const availability = measured?.verdict ?? (await availabilityOf(test).check(history, signal));
     const [{ counts, durations }, { checkers }] = [report, checkedBy(verdicts)];
     const limits = judgeLimits(plan.limits, { plan, counts, durations, ops, operations, checkers, availability });
     found.push(...ofHarness({ limits }));
   }
-  if (report !== undefined && only === undefined) found.push(...ofHarness(missingChecker(test, found)));
+  if (report !== undefined && only === undefined && breakdown === undefined)
+    found.push(...ofHarness(missingChecker(test, found)));
   const all = report?.isLeaderless ? withMissedLeader(test, found) : found;
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
-  const isStopped = stopsEarly && all.some(({ verdict }) => verdict.valid === false) && hasEndedEarly(test, history);
+  const isStopped =
+    stopsEarly &&
+    !report?.failedPart &&
+    all.some(({ verdict }) => verdict.valid === false) &&
+    hasEndedEarly(test, history);
   const { valid, checkers, checklist } = checkedBy(isStopped ? withOptionalUnknowns(all, exceptions.name) : all);
   return {
     valid,
@@ -186,6 +192,18 @@ function hasEndedEarly({ plan }: Test, history: readonly Op[]): boolean {
 export function levelOf({ plan, target }: Test): { readonly level?: LevelName } {
   const level = plan.level ?? target.isolation?.(plan.settings);
   return level === undefined ? {} : { level };
+}
+
+/** From when on the run says nothing about the system, and why. */
+function firstBreakdown({ plan }: Test, report: ClusterReport): { timeNs: number; verdicts: Verdicts } | undefined {
+  const { failedPart, stormNs } = report;
+  const undecided = undecidedVerdicts(report);
+  if (undecided !== undefined) return { timeNs: -Infinity, verdicts: undecided };
+  if (failedPart !== undefined && failedPart.timeNs <= (stormNs ?? Infinity)) {
+    const name = plan.env === DEFAULTS.env ? 'simulation' : OWN_PARTS;
+    return { timeNs: failedPart.timeNs, verdicts: { [name]: verdictOnPart(failedPart) } };
+  }
+  return stormNs === undefined ? undefined : { timeNs: stormNs, verdicts: { simulation: STORM } };
 }
 
 /** Set if the simulation was not faithful, or a machine was lost. Nothing is judged, because that could cause a violation. */

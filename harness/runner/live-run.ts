@@ -74,6 +74,7 @@ export class LiveRun {
   readonly #leaders: LeaderChanges;
   readonly #durations: DurationRecorder;
   readonly #logs: NodeLogs;
+  readonly #parts: Deployment['parts'];
   readonly #findings: PromiseFindings;
   readonly #terms: Deployment['terms'];
   readonly #isSilent: RunContext['isSilent'];
@@ -109,6 +110,7 @@ export class LiveRun {
       leaders,
       durations,
       logs,
+      parts,
       findings,
       terms,
       loggedMs,
@@ -125,6 +127,7 @@ export class LiveRun {
     this.#leaders = leaders;
     this.#durations = durations;
     this.#logs = logs;
+    this.#parts = parts;
     this.#findings = findings;
     this.#terms = terms;
     const random = randomOf(plan.seed);
@@ -305,7 +308,11 @@ export class LiveRun {
   /** Runs all phases, stops the cluster, and returns what it reports, with the verdicts on its logs. */
   async complete(): Promise<ClusterReport> {
     try {
-      const report = await this.#runAndStop();
+      const report = await this.#runAndStop().catch((error: unknown) => {
+        // For example, a fault cannot start a node whose disk is gone.
+        if (this.#parts.failed === undefined) throw error;
+        return this.#cluster.report();
+      });
       await this.#logs.readFiles(this.#cluster.nodes);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
@@ -318,7 +325,7 @@ export class LiveRun {
       const unchecked = untried.map(({ promise, because }) => `the promise ${promise}, because ${because}`);
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
       const notReached = [...(report.notReached ?? []), ...unchecked];
-      return {
+      return this.#parts.trusted({
         ...report,
         notReached,
         untriedPromises: untried,
@@ -327,7 +334,7 @@ export class LiveRun {
         logs,
         loggedErrors,
         isLeaderless: this.leaderChanges === undefined,
-      };
+      });
     } finally {
       await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
     }
@@ -477,7 +484,8 @@ export class LiveRun {
   }
 
   get #cannotGoOn(): boolean {
-    return this.#failure !== undefined || this.#isOutOfMemory || Boolean(this.#cluster.lostMachines?.length);
+    const hasLostPart = this.#parts.failed !== undefined || Boolean(this.#cluster.lostMachines?.length);
+    return this.#failure !== undefined || this.#isOutOfMemory || hasLostPart;
   }
 
   #hasFailed(): boolean {

@@ -89,17 +89,18 @@ export class NodeLogs {
     this.#reached = reached;
   }
 
-  read(node: NodeId, line: string): void {
+  /** The lines of log files have no known time. */
+  read(node: NodeId, line: string, timeNs = Infinity): void {
     const at = line.indexOf(MARK);
-    if (at >= 0) this.#assertion(node, line.slice(at));
-    else this.#ordinaryLine(node, line);
+    if (at >= 0) this.#assertion(node, line.slice(at), timeNs);
+    else this.#ordinaryLine(node, line, timeNs);
   }
 
-  #ordinaryLine(node: NodeId, line: string): void {
+  #ordinaryLine(node: NodeId, line: string, timeNs: number): void {
     this.#countError(node, line);
     const pattern = this.#forbidden.find((one) => one.test(line));
     if (pattern === undefined || this.#allowed.some((one) => one.test(line))) return;
-    this.#defects.add({ node, message: line.trim(), invariant: pattern.source });
+    this.#defects.add({ node, message: line.trim(), invariant: pattern.source }, timeNs);
   }
 
   #countError(node: NodeId, line: string): void {
@@ -153,7 +154,7 @@ export class NodeLogs {
     if (this.#temporary !== undefined) rmSync(this.#temporary, { recursive: true, force: true });
   }
 
-  #assertion(node: NodeId, text: string): void {
+  #assertion(node: NodeId, text: string, timeNs: number): void {
     const assertion = assertionIn(text);
     // SDKs also list the assertions that were not evaluated yet.
     if (assertion?.message === undefined || assertion.hit === false) return;
@@ -162,22 +163,20 @@ export class NodeLogs {
     const isBroken = type === 'always' ? condition !== true : type === 'reachability' && mustHit === false;
     if (isBroken) {
       const values = details === undefined || details === null ? '' : ` ${JSON.stringify(details)}`;
-      this.#broken.add({ node, message: `${message}${values}`, invariant: hideReversibly(message) });
+      this.#broken.add({ node, message: `${message}${values}`, invariant: hideReversibly(message) }, timeNs);
     } else if (condition === true) {
       this.#reached(message);
     }
   }
 
   /** Verdicts by the names of their checkers. Without any assertion, there is none on assertions. */
-  verdicts(): { readonly [checker: string]: Verdict } {
+  verdicts(beforeNs?: number): { readonly [checker: string]: Verdict } {
+    const logs = this.#defects.verdict((message) => `logged a defect: ${message}`, beforeNs);
+    const broken = this.#broken.verdict((message) => `reported a false assertion: ${message}`, beforeNs);
+    const evaluated = this.#evaluated.size;
     return {
-      ...(this.#defects.count > 0 && { logs: this.#defects.verdict((message) => `logged a defect: ${message}`) }),
-      ...(this.#evaluated.size > 0 && {
-        assertions:
-          this.#broken.count > 0
-            ? this.#broken.verdict((message) => `reported a false assertion: ${message}`)
-            : { valid: true, evidence: { evaluated: this.#evaluated.size } },
-      }),
+      ...(logs && { logs }),
+      ...(evaluated > 0 && { assertions: broken ?? { valid: true, evidence: { evaluated } } }),
     };
   }
 }
@@ -195,18 +194,21 @@ async function* withoutSecrets(chunks: AsyncIterable<string>): AsyncGenerator<st
 
 /** The first finding of each invariant. */
 class Findings {
-  readonly #first = new Map<string, Finding>();
+  readonly #first = new Map<string, { readonly finding: Finding; readonly timeNs: number }>();
   count = 0;
 
-  add(finding: Finding): void {
+  add(finding: Finding, timeNs: number): void {
     this.count++;
     if (!this.#first.has(finding.invariant) && this.#first.size < MAX_FINDINGS)
-      this.#first.set(finding.invariant, finding);
+      this.#first.set(finding.invariant, { finding, timeNs });
   }
 
-  verdict(describe: (message: string) => string): Verdict {
-    const [first, ...others] = this.#first.values();
-    if (first === undefined) throw new Error('no finding, no verdict');
+  verdict(describe: (message: string) => string, beforeNs: number | undefined): Verdict | undefined {
+    const found = [...this.#first.values()].flatMap(({ finding, timeNs }) =>
+      beforeNs === undefined || timeNs < beforeNs ? finding : [],
+    );
+    const [first, ...others] = found;
+    if (first === undefined) return undefined;
     const times = this.count === 1 ? '' : ` (the first of ${this.count} such lines)`;
     const details = others.map(({ node, message }) => `Also, ${node} ${describe(message)}`);
     return {
@@ -214,7 +216,7 @@ class Findings {
         nodes: [first.node],
         details,
       }),
-      witness: [...this.#first.values()].map((finding) => ({ ...finding })),
+      witness: found.map((finding) => ({ ...finding })),
     };
   }
 }

@@ -17,6 +17,7 @@ import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
+import { PartFailedAtStart } from './failed-part.ts';
 import { failsAs } from './failure.ts';
 import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
 import { type JudgedRun, judgeRun } from './judge.ts';
@@ -250,6 +251,7 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   const steps = new DeploymentSteps(options.onStep);
   const connect = (deployment: Deployment) => new LiveRun(test, options, writer, deployment);
   const run = await deploy({ test, options, writer, steps }, connect).catch(async (error: unknown) => {
+    if (error instanceof PartFailedAtStart) return { start: hideSecretsIn(error.verdict) };
     const collision = await collisionIn(error, test, options);
     if (collision !== undefined) return { start: collision };
     if (error instanceof StartFailure && options.signal?.aborted === true) return { start: INTERRUPTED_START };

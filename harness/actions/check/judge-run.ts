@@ -19,6 +19,7 @@ import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
 import { beforeLostNode } from '../../runner/cluster-verdicts.ts';
+import { OWN_PARTS } from '../../runner/failed-part.ts';
 import { judgeRun } from '../../runner/judge.ts';
 import { withLostWrite } from '../../runner/lost-write.ts';
 import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
@@ -127,8 +128,8 @@ const without = (verdicts: Verdicts, names: readonly Json[]): Verdicts =>
   Object.fromEntries(Object.entries(verdicts).filter(([name]) => !names.includes(name)));
 
 function merged(stored: Verdicts, judged: Verdicts): Verdicts {
-  // The history does not show that a machine was lost or the simulation was not faithful, and the system would be blamed.
-  if ('machines' in stored || 'simulation' in stored) return stored;
+  // The history does not show that a machine, the simulation or another part has failed, and the system would be blamed.
+  if ('machines' in stored || 'simulation' in stored || OWN_PARTS in stored) return stored;
   // Nor does it show that the faults of the leader hit other nodes.
   const { nemesis } = stored;
   // A run that a violation has stopped does not list the checkers that needed its end.

@@ -48,7 +48,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     gateProxy?.close();
     outsidePorts?.close();
     await removeFromEngine(engine, run);
-    if (disks?.ok) for (const disk of disks.disks.values()) disk.close();
+    if (disks?.ok) for (const disk of disks.disks.values()) await disk.close();
     stopWatchdog();
     entry.close();
     release();
@@ -85,7 +85,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     };
     if (program.kind === 'service') {
       const content = { folder: entry.folder, contentOf: (node: NodeId) => ({ engine, run, ...containerAt(node) }) };
-      disks = await openDisks(request, content, (why) => base.ineffectiveFaults.push(why));
+      disks = await openDisks(request, content);
     }
     const deployment: ContainerDeployment = {
       base,

@@ -24,23 +24,22 @@ interface DiskContent {
 export const whyNoDisks = async (): Promise<string | undefined> =>
   process.getuid?.() === 0 ? findDiskObstacle() : 'only root can mount disks for containers: run the harness as root';
 
-/** Mounts the disks below `folder`. `report` is called if a disk stops working later. */
+/** Mounts the disks below `folder`. */
 export async function openDisks(
   request: DeployRequest,
   { folder, contentOf }: { readonly folder: string; contentOf(node: NodeId): DiskContent },
-  report: (why: string) => void,
 ): Promise<DiskChoice> {
   if (request.neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
   const obstacle = await whyNoDisks();
   if (obstacle !== undefined) return { ok: false, reason: obstacle };
-  const choice = await chooseDisks(request, (node) => join(folder, node), report);
+  const choice = await chooseDisks(request, (node) => join(folder, node));
   if (!choice.ok) return choice;
   const disks = [...choice.disks.values()];
   const areVisible = await Promise.all(
     [...choice.disks].map(([node, disk]) => fillDisk(disk.directory, contentOf(node))),
   );
   if (areVisible.every(Boolean)) return choice;
-  for (const disk of disks) disk.close();
+  for (const disk of disks) await disk.close();
   const reason =
     'the container engine does not see disks that the harness mounts: run both directly on the same machine, not in a container or virtual machine';
   return { ok: false, reason };

@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../../targets/runtime.ts';
+import { type OnPartFailure, OwnPart } from '../own-parts.ts';
 import { CallCutter } from './call-cutter.ts';
 import type { Command, Cut, Cutter, Halves, StatementError } from './cutter.ts';
 import { PostgresCutter } from './postgres-cutter.ts';
@@ -45,10 +46,15 @@ export interface GateListener {
 }
 
 export class Gate {
+  readonly part: OwnPart;
   /** Sentences without a full stop about connections whose statements have passed unseen. */
   readonly obstacles = new Set<string>();
   readonly #connections = new Set<Connection>();
   #listener: GateListener | undefined;
+
+  constructor(onFailure?: OnPartFailure) {
+    this.part = new OwnPart('the gate', onFailure);
+  }
 
   /** Without a listener, all passes. What the last one has held passes now. */
   listen(listener: GateListener | undefined): void {
@@ -58,6 +64,7 @@ export class Gate {
 
   open(route: Route, pipes: Pipes): Connection {
     const connection: Connection = new Connection(route, pipes, {
+      part: this.part,
       arrived: (statement) => this.#listener?.arrived(statement) ?? false,
       answered: (statement) => this.#listener?.answered(statement) ?? false,
       closed: () => {
@@ -73,6 +80,7 @@ export class Gate {
 const CUTTERS = { postgres: PostgresCutter, redis: RedisCutter, outside: CallCutter };
 
 interface Owner extends GateListener {
+  readonly part: OwnPart;
   obstructed(why: string): void;
 }
 
@@ -105,6 +113,14 @@ export class Connection {
   }
 
   fromClient(bytes: Buffer): void {
+    this.#owner.part.guard(() => this.#readClient(bytes));
+  }
+
+  fromServer(bytes: Buffer): void {
+    this.#owner.part.guard(() => this.#readServer(bytes));
+  }
+
+  #readClient(bytes: Buffer): void {
     for (const cut of this.#cutter.fromClient(bytes)) {
       const statement = { ...cut, connection: this };
       this.#waiting.push(statement);
@@ -117,7 +133,7 @@ export class Connection {
     if (this.#cutter.obstacle !== undefined) this.#owner.obstructed(this.#cutter.obstacle);
   }
 
-  fromServer(bytes: Buffer): void {
+  #readServer(bytes: Buffer): void {
     for (const { cut, isEmpty, error } of this.#cutter.fromServer(bytes)) {
       const statement = this.#unanswered.get(cut);
       this.#unanswered.delete(cut);

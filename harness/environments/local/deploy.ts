@@ -45,7 +45,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     bypasses?.close();
     gateProxy?.close();
     outsidePorts?.close();
-    if (diskChoice?.ok) for (const disk of diskChoice.disks.values()) disk.close();
+    if (diskChoice?.ok) for (const disk of diskChoice.disks.values()) await disk.close();
     await fabric?.close();
     entry.close();
     release();
@@ -53,12 +53,16 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   let cluster: RealCluster | undefined;
   try {
     const clocks = chooseClock(software.clock);
-    fabric = await buildFabric(request.fabric, nodes, { random: random.fork('fabric'), ports: software.ports });
+    fabric = await buildFabric(request.fabric, nodes, {
+      random: random.fork('fabric'),
+      ports: software.ports,
+      onFailure: request.onPartFailure,
+    });
     const clockChoice = await clocks;
     const wrapCommand = killWithParent(fabric.name);
     const directory = (node: NodeId): string => join(entry.folder, node);
     const ineffectiveFaults: string[] = [];
-    diskChoice = await chooseDisks(request, directory, (why) => ineffectiveFaults.push(why));
+    diskChoice = await chooseDisks(request, directory);
     const processes = new Map<NodeId, NodeProcesses>();
     const clock = new RealClock();
     gateProxy = await GateProxy.open({ request, fabric, clock });

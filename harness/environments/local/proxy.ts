@@ -4,11 +4,13 @@
  * connections, also in one direction, but cannot lose packets. Each node must be configured with its own addresses for
  * its peers.
  */
+
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import type { Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { freshSeed, type Random, randomOf } from '../../core/random.ts';
+import { type OnPartFailure, OwnPart } from '../own-parts.ts';
 import {
   type Accept,
   type DirectConnection,
@@ -29,8 +31,8 @@ const EFFECTS: ReadonlySet<LinkEffect> = new Set(['cut', 'one-way', 'delay', 'ji
 export const proxyFabric: FabricKind = {
   name: 'proxy',
   probe: async () => ({ ok: true, detail: 'cuts and delays connections; cannot lose packets' }),
-  async build(nodes, { random, ports = DEFAULT_PORTS }) {
-    const fabric = new ProxyFabric(nodes, await freePorts(nodes.length * ports), new Directions(random));
+  async build(nodes, { random, ports = DEFAULT_PORTS, onFailure }) {
+    const fabric = new ProxyFabric(nodes, await freePorts(nodes.length * ports), new Directions(random, onFailure));
     await fabric.open(ports);
     return fabric;
   },
@@ -100,7 +102,7 @@ class ProxyFabric implements Fabric {
     if (!this.#nodes.includes(to)) {
       // All nodes have one address, so only the port tells who calls. Requests give the port of the runner to any node.
       const callers = [...this.#nodes, RUNNER];
-      const own = await Promise.all(callers.map((from) => this.#serve((socket) => accept(from, socket))));
+      const own = await Promise.all(callers.map((from) => this.#serve(from, to, (socket) => accept(from, socket))));
       return { endpointFor: (from) => ({ host: HOST, port: own[callers.indexOf(from)] ?? 0 }), close() {} };
     }
     const behind = this.listen(to, port).port;
@@ -147,7 +149,7 @@ class ProxyFabric implements Fabric {
   }
 
   #proxy(from: string, to: NodeId, port: number): Promise<number> {
-    return this.#serve((clientSocket) => {
+    return this.#serve(from, to, (clientSocket) => {
       const accept = from === RUNNER ? undefined : this.#interceptors.get(port);
       if (accept !== undefined) return accept(from, clientSocket);
       const connect = () => dial({ host: HOST, port, allowHalfOpen: true });
@@ -157,11 +159,14 @@ class ProxyFabric implements Fabric {
   }
 
   /** Resolves with a free port. */
-  #serve(accept: (socket: Socket) => void): Promise<number> {
-    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, accept);
+  #serve(from: string, to: NodeId, accept: (socket: Socket) => void): Promise<number> {
+    const { proxy } = this.#directions.direction(from, to);
+    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) =>
+      proxy.guard(() => accept(socket)),
+    );
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
-      server.once('error', reject);
+      server.on('error', (error) => (server.listening ? proxy.fail(error) : reject(error)));
       server.listen({ host: HOST, port: 0, backlog: 1024 }, () => {
         const address = server.address();
         resolve(typeof address === 'object' && address !== null ? address.port : 0);
@@ -256,11 +261,12 @@ class Relay {
 
   #forward(source: Socket, sink: () => Socket | undefined, direction: Direction): void {
     const queue = new DelayQueue(source, sink, direction, () => this.#markBroken());
-    source.on('data', (chunk: Buffer) => queue.send(chunk));
-    source.on('end', () => queue.send('end'));
-    source.on('error', ignore);
+    const send = (piece: Piece): void => direction.proxy.guard(() => queue.send(piece));
+    source.on('data', send);
+    source.on('end', () => send('end'));
+    source.on('error', (error) => direction.proxy.sawSocketError(error));
     source.on('close', (hadError) => {
-      if (hadError) queue.send('reset');
+      if (hadError) send('reset');
       if (this.#clientSocket.destroyed && this.#nodeSocket?.destroyed !== false) this.#onClose(this);
     });
     source.resume();
@@ -322,7 +328,7 @@ class DelayQueue {
         this.#bytes -= first.piece.length;
         if (!this.#isFull) this.#source.resume();
         // A cut also drops data that is under way.
-        if (!this.#isLost()) this.#deliver(first.piece);
+        if (!this.#isLost()) this.#direction.proxy.guard(() => this.#deliver(first.piece));
         this.#wait();
       },
       Math.max(0, first.dueMs - performance.now()),
@@ -352,6 +358,7 @@ class DelayQueue {
 }
 
 interface Direction {
+  readonly proxy: OwnPart;
   readonly isCut: boolean;
   /** Counts a piece that was cut, for every layer that cuts this direction. */
   countCut(): void;
@@ -372,10 +379,12 @@ interface Effect {
  */
 class Directions {
   readonly #random: Random;
+  readonly #onFailure: OnPartFailure | undefined;
   readonly #touched = new Map<string, number>();
   #effects = new Map<string, readonly Effect[]>();
 
-  constructor(random: Random) {
+  constructor(random: Random, onFailure: OnPartFailure | undefined) {
+    this.#onFailure = onFailure;
     this.#random = random;
   }
 
@@ -405,6 +414,7 @@ class Directions {
       for (const layer of layers) this.#touched.set(layer, (this.#touched.get(layer) ?? 0) + 1);
     };
     return {
+      proxy: new OwnPart(`the proxy between ${from} and ${to}`, this.#onFailure),
       get isCut() {
         return effects().some(({ link }) => link.cut === true);
       },

@@ -1,5 +1,7 @@
 /** One connection to a stand-in. It takes the calls in their order, and each waits at the gate as a statement does. */
+
 import type { Connection, Gate, Route } from '../gate/gate.ts';
+import type { OwnPart } from '../own-parts.ts';
 import type { Incoming, Reply, Session, Step } from './session.ts';
 
 /** The server's end of a connection. Its methods do nothing if the connection is over. */
@@ -19,6 +21,7 @@ export interface Taken extends Reply {
 }
 
 interface Parts {
+  readonly standIn: OwnPart;
   readonly session: Session;
   readonly wire: Wire;
   readonly gate: Gate | undefined;
@@ -38,7 +41,7 @@ export class Caller {
     this.#parts = parts;
     this.#steps = [...parts.session.greeting];
     this.#gate = parts.gate?.open(parts.route, {
-      toServer: (_label, { request }) => this.#take(request),
+      toServer: (_label, { request }) => parts.standIn.guard(() => this.#take(request)),
       toClient: (reply) => this.#answer(reply),
     });
     this.#goOn();
@@ -46,7 +49,7 @@ export class Caller {
 
   data(bytes: Buffer): void {
     if (this.#state !== 'open') return;
-    this.#steps.push(...this.#parts.session.read(bytes));
+    this.#parts.standIn.guard(() => this.#steps.push(...this.#parts.session.read(bytes)));
     this.#goOn();
   }
 
@@ -64,7 +67,7 @@ export class Caller {
       if ('reply' in step) this.#send(step);
       else {
         this.#open = { incoming: step };
-        if (this.#gate === undefined) this.#take(undefined);
+        if (this.#gate === undefined) this.#parts.standIn.guard(() => this.#take(undefined));
         else this.#gate.fromClient(Buffer.from(step.label));
       }
     }

@@ -2,6 +2,7 @@
  * The stand-ins of one run for the hosts outside of its system. They number and report the calls, and apply the faults.
  * An environment brings the connections, so they are the same in the simulation and for real processes.
  */
+
 import type { OutsideCall } from '../../../histories/outside-calls.ts';
 import type { OutsideFault, OutsideFaults } from '../../../nemesis/faults.ts';
 import type { Outside } from '../../../targets/outside-definition.ts';
@@ -10,6 +11,7 @@ import { type Random, uuidOf } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
 import { MAIL } from '../../placeholders/stand-ins.ts';
 import type { Gate } from '../gate/gate.ts';
+import { type OnPartFailure, OwnPart } from '../own-parts.ts';
 import { Caller, type Taken, type Wire } from './caller.ts';
 import { CannedAnswers } from './canned-answers.ts';
 import { HttpSession } from './http.ts';
@@ -20,6 +22,7 @@ interface Options {
   readonly outside: Outside;
   readonly clock: { now(): number; at(timeNs: number, fire: () => void): Timer };
   readonly random: Random;
+  readonly onFailure?: OnPartFailure | undefined;
   readonly gate: Gate | undefined;
   /** Whether the processes of the nodes end TLS themselves, so that only plain text arrives. */
   readonly offersTls: boolean;
@@ -67,11 +70,12 @@ export class StandIns implements OutsideFaults {
   }
 
   accept(host: string, node: NodeId, wire: Wire): Caller {
-    const { gate, offersTls } = this.#options;
+    const { gate, offersTls, onFailure } = this.#options;
     const answers = this.#answers.get(host);
     const session = answers ? new HttpSession(answers, this.#answers) : new SmtpSession(host, offersTls);
     const route = { from: node, server: host, protocol: 'outside' } as const;
     return new Caller({
+      standIn: new OwnPart(`the stand-in for ${host}`, onFailure),
       session,
       wire,
       gate,

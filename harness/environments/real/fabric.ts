@@ -3,11 +3,13 @@
  * network of a node, and applies link faults. A fabric sees packets or streams, not messages, so it cannot duplicate or
  * reorder messages. `effects` lists what it supports; other effects are refused.
  */
+
 import type { Socket } from 'node:net';
 import type { LinkEffect as AnyLinkEffect, Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
+import type { OnPartFailure } from '../own-parts.ts';
 import type { ProcessCriteria } from './processes.ts';
 import type { TcpSocket } from './reach.ts';
 
@@ -89,6 +91,7 @@ export interface FabricOptions {
   readonly random: Random;
   /** Maximum number of service ports per node; 4 by default. */
   readonly ports?: number;
+  readonly onFailure?: OnPartFailure | undefined;
 }
 
 export type Probe = { readonly ok: true; readonly detail: string } | { readonly ok: false; readonly reason: string };

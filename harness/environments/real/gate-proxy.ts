@@ -19,7 +19,7 @@ export interface Surroundings {
 }
 
 export class GateProxy {
-  readonly gate = new Gate();
+  readonly gate: Gate;
   readonly #surroundings: Surroundings;
   readonly #databases = new Map<NodeId, Interception>();
   readonly #sockets = new Set<Socket>();
@@ -50,6 +50,7 @@ export class GateProxy {
 
   private constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
+    this.gate = new Gate(surroundings.request.onPartFailure);
   }
 
   /** The addresses from which the command and the files of a node are made. A database keeps the true ones. */
@@ -104,7 +105,8 @@ export class GateProxy {
     for (const socket of [client, server]) {
       this.#sockets.add(socket.setNoDelay(true));
       socket.on('close', () => this.#sockets.delete(socket));
-      socket.on('error', () => {
+      socket.on('error', (error) => {
+        this.gate.part.sawSocketError(error);
         client.destroy();
         server.destroy();
         connection.close();

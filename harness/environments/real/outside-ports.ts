@@ -31,7 +31,7 @@ export class OutsidePorts {
     const random = request.random.fork('outside');
     const ports = new OutsidePorts(
       surroundings,
-      new StandIns({ outside, clock, random, gate: proxy?.gate, offersTls: false }),
+      new StandIns({ outside, clock, random, gate: proxy?.gate, offersTls: false, onFailure: request.onPartFailure }),
     );
     try {
       for (const [host, standIn] of Object.entries(outside)) {

@@ -105,6 +105,7 @@ export class SimCluster implements Cluster {
       const host = new NodeHost(this.#context, id, this.#hosts.size, {
         ...options,
         supervisor,
+        onPartFailure: supervisor && request.onPartFailure,
         onStep: request.onStep,
         onRestart: request.onRestart,
       });

@@ -8,6 +8,7 @@ import type { Restart } from '../../../histories/faults.ts';
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
+import { UserError } from '../../core/errors.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
@@ -37,6 +38,8 @@ interface NodeHostOptions {
   readonly crashes: Crash[];
   /** Only for services. */
   readonly supervisor?: Supervisor | undefined;
+  /** Only for services. Their code runs in other threads and processes, so it is the harness that throws in an event. */
+  readonly onPartFailure?: DeployRequest['onPartFailure'];
 }
 
 /** Added to the index of a node for its copy, so that no two hosts have the same one. */
@@ -201,6 +204,8 @@ export class NodeHost extends Host {
     try {
       event.run();
     } catch (error) {
+      if (!(error instanceof ProcessEnded || error instanceof UserError))
+        this.#options.onPartFailure?.({ part: `the simulation of ${this.id}`, why: stackOf(error) });
       this.#recordCrash(error);
       return false;
     }

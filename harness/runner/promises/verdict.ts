@@ -41,11 +41,15 @@ export class PromiseFindings {
   readonly #violations = new Map<Checked, Violation>();
   readonly #unknown = new Map<Checked, Verdict & { readonly valid: 'unknown' }>();
   readonly #warnings = new Map<string, string>();
+  /** When each violation was complete, by its checker. The time of a finding is that of its beginning. */
+  readonly #foundNs = new Map<string, number>();
+  readonly #nowNs: () => number;
   #oddTerm: string | undefined;
   readonly #reproduced: string | undefined;
 
   /** `reproduced` is the checker whose failure the run repeats, if it follows a reproduction. */
-  constructor(promises: Promises = {}, reproduced?: string) {
+  constructor(promises: Promises = {}, reproduced?: string, nowNs = () => 0) {
+    this.#nowNs = nowNs;
     this.#reproduced = reproduced;
     this.#promises = promises;
   }
@@ -63,6 +67,7 @@ export class PromiseFindings {
   broken(promise: Checked, violation: Violation, doubt?: string): void {
     if (!this.isWatched(promise) || this.#violations.has(promise)) return;
     const { because, finding } = violation;
+    if (doubt === undefined) this.#foundNs.set(PROMISE_CHECKERS[promise], this.#nowNs());
     if (doubt === undefined) this.#violations.set(promise, violation);
     else if (this.#warnings.has(finding.kind)) return;
     const advice = `If that is a bug, add promises: { ${promise}: true } to the target. If not, set it to false.`;
@@ -108,6 +113,13 @@ export class PromiseFindings {
         PROMISE_CHECKERS[promise],
         this.#violations.get(promise) ?? this.#unknown.get(promise) ?? { valid: true },
       ]),
+    );
+  }
+
+  /** Only the violations that were complete by then. */
+  verdictsBefore(timeNs: number): Verdicts {
+    return Object.fromEntries(
+      Object.entries(this.verdicts).filter(([name]) => (this.#foundNs.get(name) ?? timeNs) < timeNs),
     );
   }
 

@@ -2,19 +2,21 @@
  * Tests the disks of services with real processes: what survives a power failure, the other faults, and that programs
  * see the same as on another file system.
  */
+import { Sandbox } from '../../../testing/cli.ts';
+import { Recorder } from '../../../runner/interpreter.ts';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { build } from '../../../testing/built.ts';
 import { type DiskTest, losesWhatWasNotSynced, withNode } from '../../../testing/environments/disk.ts';
 import { faultsOf } from '../../../testing/environments/environments.ts';
 import { programFor, reasonToSkip } from '../../../testing/optional.ts';
-import { fewer, SEED } from '../../../testing/rows.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../../../testing/rows.ts';
 import { local } from '../index.ts';
-import { findDiskObstacle } from './node-disk.ts';
+import { findDiskObstacle, NodeDisk } from './node-disk.ts';
 
 const reason = reasonToSkip('disk', await findDiskObstacle());
 const python = programFor('disk', ['python3']);
@@ -88,6 +90,13 @@ describe.skipIf(reason !== undefined)(`disks of services${reason === undefined ?
     });
   });
 
+  test('an end is a crash if no sync has failed', () =>
+    withLocalNode(node(`console.log('ready'); setInterval(() => fs.existsSync('end') && process.exit(1), 10)`), async (cluster) => {
+      await faultsOf(cluster, 'disk').failSync('n1', 1);
+      await cluster.run?.('n1', ['touch', 'end']);
+      await expect.poll(() => cluster.report().crashes).toHaveLength(1);
+    }));
+
   test.skipIf(python === undefined)('memory-mapped files lose what was not flushed', () => {
     const script = `
 import mmap, time
@@ -137,4 +146,48 @@ with open('file', 'a+b') as file:
         }
       }),
   );
+});
+
+describe.skipIf(reason !== undefined)('runs with a disk', () => {
+  const sandbox = new Sandbox();
+  const target = path.join(import.meta.dirname, '../../../testing/environments/storing/target.yaml');
+  const line = `test --target ${target} --env local --fabric proxy --seed 1 --rate 100 --op-timeout 30`;
+  afterEach(() => void vi.restoreAllMocks());
+
+  function killDisk({ directory }: NodeDisk): void {
+    const children = execFileSync('ps', ['-ww', '-o', 'pid=,args=', '--ppid', String(process.pid)], { encoding: 'utf8' });
+    const own = children.split('\n').find((one) => one.includes(`disk/main.js ${directory}`));
+    process.kill(Number.parseInt(String(own), 10), 'SIGKILL');
+  }
+
+  test.each([
+    ['none', 2, []],
+    ['lies', 1, ['linearizable']],
+    ['logs', 1, ['logs']],
+  ])('if it fails, the habit %s gives exit code %i', inGate(1), async (habit, exitCode, violated) => {
+    const [starts, events] = [vi.spyOn(NodeDisk.prototype, 'forgetErrors'), vi.spyOn(Recorder.prototype, 'record')];
+    const run = sandbox.json(`${line} --habit ${habit} --time-limit 300 --nemesis disk:slow-sync@200`);
+    await expect.poll(() => events.mock.calls.length).toBeGreaterThan(60);
+    const disk = starts.mock.contexts[0] as NodeDisk;
+    // A sign of life after the violation.
+    await disk.syncAll();
+    killDisk(disk);
+    const { code, result } = await run;
+    expect(result.checkers['own-parts']).toMatchObject({ valid: 'unknown', evidence: { part: 'the disk of n1' } });
+    expect(Object.keys(result.checkers).filter((name) => result.checkers[name]?.valid === false)).toEqual(violated);
+    expect([code, (await sandbox.run(`check ${result.run}`)).code]).toEqual([exitCode, exitCode]);
+  });
+
+  test('its failure during the start is no mistake of the user', async () => {
+    vi.spyOn(NodeDisk.prototype, 'forgetErrors').mockImplementation(async function (this: NodeDisk) {
+      killDisk(this);
+    });
+    const { code, out } = await sandbox.run(`${line} --nemesis disk`);
+    expect([code, out.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringContaining('the disk of n1')]);
+  });
+
+  test('a sparse file of 8 GiB is no bug', ONLY_IN_FULL_RUN, async () => {
+    const { result } = await sandbox.json(`${line} --habit sparse --time-limit 5 --nemesis disk:lose-unsynced@2`);
+    expect([result.checkers.nodes, result.checkers['own-parts']]).toEqual([{ valid: true }, undefined]);
+  });
 });

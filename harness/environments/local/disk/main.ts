@@ -25,6 +25,10 @@ let last = mount().then(
 );
 // The runner is gone. This process cannot exit normally while it reads from the device.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+process.on('uncaughtException', (error) => {
+  tell({ problem: error.stack ?? String(error) });
+  process.kill(process.pid, 'SIGKILL');
+});
 process.on('message', (message) => {
   const { id, command } = message as ToDisk;
   last = last.then(async () => tell({ id, value: await execute(command) }));
@@ -32,6 +36,8 @@ process.on('message', (message) => {
 
 async function execute(command: DiskCommand): Promise<number | LostWrites> {
   switch (command.do) {
+    case 'ping':
+      return 0;
     case 'crash':
       return crash(command.kind);
     case 'power-off':

@@ -2,12 +2,14 @@
  * The disks of services on this machine, whose faults work for every program. Each is a FUSE file system in the memory
  * of its own process, mounted at the directory of a node. This file starts the processes and sends them the faults.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { DeployRequest } from '../../environment.ts';
+import type { PartFailure } from '../../own-parts.ts';
 import { fuseObstacle, thisPlatform, userNamespaceFailure } from '../../platform.ts';
 import { compiledFile } from '../../real/closure.ts';
 import type { DiskEvent, DiskWait } from '../../real/disk-events.ts';
@@ -15,8 +17,12 @@ import type { MachineDisk } from '../../real/machine.ts';
 import { DEVICE, MOUNT } from '../../real/mounts.ts';
 import { tryCommand } from '../netns.ts';
 
+const PING_MS = 50;
+/** Counted and not timed, so that a machine that was suspended does not lose its disks. */
+const MAX_MISSED_PINGS = 600;
+
 export type DiskCommand =
-  | { readonly do: 'sync-all' | 'power-off' | 'release' | 'forget-errors' | 'excuses-end' }
+  | { readonly do: 'ping' | 'sync-all' | 'power-off' | 'release' | 'forget-errors' | 'excuses-end' }
   | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
   | { readonly do: 'hang'; readonly isHung: boolean }
   | { readonly do: 'yield'; readonly begins: boolean }
@@ -30,7 +36,7 @@ export type ToDisk = { readonly id: number; readonly command: DiskCommand };
 export type FromDisk =
   | { readonly isMounted: true }
   | { readonly event: DiskEvent }
-  /** Why the disk cannot be mounted. */
+  /** Why the disk cannot be mounted, or why its process ends. */
   | { readonly problem: string }
   | { readonly id: number; readonly value: number | LostWrites };
 
@@ -40,12 +46,10 @@ export type DiskChoice =
 
 /**
  * Mounts a disk at the directory of each node, and creates the directories, if the run needs disk faults of a service.
- * `report` is called if a disk stops working later.
  */
 export async function chooseDisks(
-  { program, nodes, neededFaults, random }: DeployRequest,
+  { program, nodes, neededFaults, random, onPartFailure }: DeployRequest,
   directory: (node: NodeId) => string,
-  report: (why: string) => void,
 ): Promise<DiskChoice> {
   if (program.kind === 'program') return { ok: false, reason: 'programs simulate their disks themselves' };
   if (neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
@@ -60,13 +64,16 @@ export async function chooseDisks(
     nodes.map((node) => {
       mkdirSync(directory(node));
       const seed = random.fork(`disk/${node}`).int(2 ** 31);
-      return [node, new NodeDisk(directory(node), seed, (why) => report(`The disk of ${node} has failed: ${why}.`))];
+      return [
+        node,
+        new NodeDisk(directory(node), seed, (failure) => onPartFailure?.({ part: `the disk of ${node}`, ...failure })),
+      ];
     }),
   );
   const problems = await Promise.all([...disks.values()].map((disk) => disk.mounted));
   const problem = problems.find((one) => one !== undefined);
   if (problem === undefined) return { ok: true, disks };
-  for (const disk of disks.values()) disk.close();
+  for (const disk of disks.values()) await disk.close();
   return { ok: false, reason: `the disk of a node cannot be mounted: ${problem}` };
 }
 
@@ -106,9 +113,12 @@ export class NodeDisk implements MachineDisk {
   #listener: ((event: DiskEvent) => void) | undefined;
   #commands = 0;
   #isClosed = false;
+  #pings: NodeJS.Timeout | undefined;
+  /** When the last answered command was sent. A node may notice the end of the disk before the runner does. */
+  #workedMs: number | undefined;
 
-  /** `onFailure` is called if the process of the disk ends before `close`. */
-  constructor(directory: string, seed: number, onFailure: (why: string) => void) {
+  /** `onFailure` is called if the mounted disk ends or hangs before `close`. */
+  constructor(directory: string, seed: number, onFailure: (failure: Omit<PartFailure, 'part'>) => void) {
     this.directory = directory;
     const program = compiledFile('harness/environments/local/disk/main.js');
     this.#process = spawn(process.execPath, [program, directory, String(seed)], {
@@ -119,20 +129,34 @@ export class NodeDisk implements MachineDisk {
     this.mounted = new Promise((resolve) => {
       const fail = (why: string): void => {
         resolve(why);
-        if (!this.#isClosed) onFailure(why);
-        this.#isClosed = true;
-        for (const answer of this.#answers.values()) answer(0);
+        if (!this.#isClosed && this.#workedMs !== undefined)
+          onFailure({ why, agoMs: performance.now() - this.#workedMs });
+        this.#end();
       };
       this.#process.once('error', (error) => fail(error.message));
       this.#process.once('exit', (code, signal) => fail(`its process ended with ${signal ?? `exit code ${code}`}`));
       this.#process.on('message', (message) => {
         const answer = message as FromDisk;
-        if ('isMounted' in answer) resolve(undefined);
-        else if ('problem' in answer) resolve(answer.problem);
+        if ('isMounted' in answer) {
+          this.#watchProcess(fail);
+          resolve(undefined);
+        } else if ('problem' in answer) fail(answer.problem);
         else if ('event' in answer) this.#listener?.(answer.event);
         else this.#receive(answer);
       });
     });
+  }
+
+  #watchProcess(fail: (why: string) => void): void {
+    this.#workedMs = performance.now();
+    let missed = 0;
+    const ping = async (): Promise<void> => {
+      if (++missed > MAX_MISSED_PINGS) fail(`its process did not answer for ${(MAX_MISSED_PINGS * PING_MS) / 1000} s`);
+      if (missed > 1) return;
+      await this.#send({ do: 'ping' });
+      missed = 0;
+    };
+    this.#pings = setInterval(() => void ping(), PING_MS).unref();
   }
 
   async powerOff(): Promise<void> {
@@ -194,7 +218,15 @@ export class NodeDisk implements MachineDisk {
   }
 
   /** From now on the kernel refuses all requests. The disk has to be unmounted afterwards. */
-  close(): void {
+  async close(): Promise<void> {
+    // A failure just before the end of the run must still be reported.
+    await this.#send({ do: 'ping' });
+    this.#end();
+  }
+
+  #end(): void {
+    clearInterval(this.#pings);
+    for (const answer of this.#answers.values()) answer(0);
     this.#isClosed = true;
     this.#process.kill('SIGKILL');
   }
@@ -206,9 +238,12 @@ export class NodeDisk implements MachineDisk {
   /** Resolves with 0 if the process has ended. This was reported already. */
   #send(command: DiskCommand): Promise<number | LostWrites> {
     if (this.#isClosed) return Promise.resolve(0);
-    const id = ++this.#commands;
+    const [id, sentMs] = [++this.#commands, performance.now()];
     return new Promise((resolve) => {
-      this.#answers.set(id, resolve);
+      this.#answers.set(id, (value) => {
+        this.#workedMs = sentMs;
+        resolve(value);
+      });
       this.#process.send({ id, command } satisfies ToDisk, () => undefined);
     });
   }

@@ -125,7 +125,7 @@ export class ServiceCluster extends SimCluster {
       request.killLosesWrites !== true,
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
-    const gate = request.needsGate ? new Gate() : undefined;
+    const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
     const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
     const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer, gate, nodeAt });
     const service = new SimulatedService({
@@ -138,6 +138,11 @@ export class ServiceCluster extends SimCluster {
       record: request.observer?.serviceRecord?.bind(request.observer),
       stacksFromNs: request.observer?.stacksFromNs,
       undecided: (reason) => undecided.push(reason),
+      serverFailed(node, reason) {
+        // A server that cannot start has wrong options or is not installed, which the error of the start explains.
+        if (addons?.isStarting !== false || request.onPartFailure === undefined) undecided.push(`${node} ${reason}`);
+        else request.onPartFailure({ part: `the simulated server ${node}`, why: `it ${reason}` });
+      },
       unknownHost(name) {
         if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(printable(name.toLowerCase()));
       },
@@ -200,11 +205,11 @@ export class ServiceCluster extends SimCluster {
   }
 
   #openStandIns(): StandIns | undefined {
-    const { program, random, observer } = this.#request;
+    const { program, random, observer, onPartFailure: onFailure } = this.#request;
     const outside = program.kind === 'service' ? program.outside : undefined;
     if (outside === undefined) return undefined;
     const { clock, gate } = this;
-    const standIns = new StandIns({ outside, clock, gate, random: random.fork('outside'), offersTls: true });
+    const standIns = new StandIns({ outside, clock, gate, random: random.fork('outside'), offersTls: true, onFailure });
     const hosts = Object.keys(outside).map((host) => this.#systems.of(this.addObserver(host)));
     serveStandIns(standIns, hosts, observer?.serviceRecord?.bind(observer));
     this.faults = { ...this.faults, outside: standIns };

@@ -30,6 +30,8 @@ export interface ServiceOptions {
   /** Gives a host its operating system. */
   hostOf(incarnation: Incarnation): ProcessHost;
   undecided(reason: string): void;
+  /** As `undecided`, for a database server. It has worked until now. */
+  serverFailed(node: NodeId, reason: string): void;
   unknownHost(name: string): void;
   /** If present, the processes record their requests and the lines of code that send messages. */
   readonly record?: ((record: ServiceRecord) => void) | undefined;
@@ -130,9 +132,10 @@ export class SimulatedService {
         const environment = { ...this.#environmentOf(incarnation), signal, exited: onExit, record };
         const random = incarnation.runtime.random.fork(name);
         const files = () => this.#filesOf(incarnation);
+        const undecided = (reason: string) => this.#options.serverFailed(node, reason);
         const started =
           'server' in step
-            ? servers.processOf(step, { node, name, processId, random, files }, environment)
+            ? servers.processOf(step, { node, name, processId, random, files }, { ...environment, undecided })
             : new SimulatedProcess(
                 { ...this.#startOptions(incarnation, step), processId, processIds },
                 environment,

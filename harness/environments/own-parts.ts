@@ -1,0 +1,48 @@
+/**
+ * How the parts that the harness puts around a system report their own failure: disks, the gate, proxies, stand-ins and
+ * simulated servers. runner/failed-part.ts decides what that means for the run.
+ */
+import { UserError } from '../core/errors.ts';
+
+export interface PartFailure {
+  /** Such as `the disk of n1`. */
+  readonly part: string;
+  /** A clause without a full stop. Further lines may have a stack. */
+  readonly why: string;
+  /** How long ago the part last worked for certain, if its failure was not seen at once. */
+  readonly agoMs?: number;
+}
+
+export type OnPartFailure = (failure: PartFailure) => void;
+
+/** This machine has run out of files, ports or memory. No peer can cause these errors of a socket. */
+const OF_THIS_MACHINE: readonly unknown[] = ['EMFILE', 'ENFILE', 'EADDRNOTAVAIL', 'ENOBUFS', 'ENOMEM'];
+
+export class OwnPart {
+  readonly #name: string;
+  readonly #onFailure: OnPartFailure | undefined;
+
+  constructor(name: string, onFailure: OnPartFailure | undefined) {
+    this.#name = name;
+    this.#onFailure = onFailure;
+  }
+
+  /** Runs code of the part. If it throws, the part has failed. */
+  guard(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  /** Throws the error if it is the user's mistake, or if nobody listens. */
+  fail(error: unknown): void {
+    if (this.#onFailure === undefined || error instanceof UserError) throw error;
+    this.#onFailure({ part: this.#name, why: (error instanceof Error && error.stack) || String(error) });
+  }
+
+  sawSocketError(error: NodeJS.ErrnoException): void {
+    if (OF_THIS_MACHINE.includes(error.code)) this.fail(error);
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * What the failure of one of the harness's own parts means for a run: it ends, and nothing from that time on convicts the
+ * system. This file keeps the earlier findings of the cluster, and `judge.ts` the earlier history.
+ */
+import type { Verdict } from '../../checkers/checker.ts';
+import { at } from '../../checkers/violation.ts';
+import { StartFailure } from '../core/errors.ts';
+import { msToNs } from '../core/time.ts';
+import type { ClusterReport } from '../environments/environment.ts';
+import type { PartFailure } from '../environments/own-parts.ts';
+import type { Verdicts } from './result.ts';
+
+type FailedPart = NonNullable<ClusterReport['failedPart']>;
+
+/** The name of the verdict in real time. In the simulation it is `simulation`. */
+export const OWN_PARTS = 'own-parts';
+
+export class PartWatch {
+  readonly #verdictsBefore: (timeNs: number) => Verdicts;
+  #first: FailedPart | undefined;
+
+  /** `verdictsBefore` gives those on logs and promises. */
+  constructor(verdictsBefore: (timeNs: number) => Verdicts) {
+    this.#verdictsBefore = verdictsBefore;
+  }
+
+  get failed(): FailedPart | undefined {
+    return this.#first;
+  }
+
+  note({ part, why, agoMs = 0 }: PartFailure, nowNs: number): void {
+    const timeNs = Math.max(0, nowNs - msToNs(agoMs));
+    if (timeNs < (this.#first?.timeNs ?? Infinity)) this.#first = { part, why, timeNs };
+  }
+
+  /** Leaves out what the failure may have caused. */
+  trusted(report: ClusterReport): ClusterReport {
+    const failedPart = this.#first;
+    if (failedPart === undefined) return report;
+    const isEarlier = ({ timeNs }: { readonly timeNs: number }): boolean => timeNs < failedPart.timeNs;
+    const [crashes, violations] = [report.crashes.filter(isEarlier), report.violations.filter(isEarlier)];
+    return { ...report, failedPart, logs: this.#verdictsBefore(failedPart.timeNs), crashes, violations, warnings: {} };
+  }
+}
+
+export function verdictOnPart({ part, why, timeNs }: FailedPart): Verdict & { readonly because: string } {
+  const when = timeNs === 0 ? 'during the start' : `at ${at(timeNs)}`;
+  const because = `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
+  return { valid: 'unknown', because, evidence: { part, timeNs, reasons: [why] } };
+}
+
+/** Replaces the error of a start during which a part has failed. */
+export class PartFailedAtStart extends StartFailure {
+  readonly verdict: Verdict;
+
+  constructor(failed: FailedPart) {
+    const verdict = verdictOnPart(failed);
+    super(verdict.because);
+    this.verdict = verdict;
+  }
+}
