@@ -19,9 +19,17 @@ const MISTAKE = new RangeError('a mistake of ours');
 afterEach(() => void vi.restoreAllMocks());
 
 /** The method throws from this event of the history on. */
-function breakAt<Name extends string>(event: number, owner: Record<NoInfer<Name>, (...given: never[]) => unknown>, name: Name, error: Error = MISTAKE): void {
+function breakAt<Name extends string>(
+  event: number,
+  owner: Record<NoInfer<Name>, (...given: never[]) => unknown>,
+  name: Name,
+  error: Error = MISTAKE,
+): void {
   const [original, events] = [owner[name], vi.spyOn(Recorder.prototype, 'record')];
-  vi.spyOn(owner as Record<string, typeof original>, String(name)).mockImplementation(function (this: unknown, ...given: never[]) {
+  vi.spyOn(owner as Record<string, typeof original>, String(name)).mockImplementation(function (
+    this: unknown,
+    ...given: never[]
+  ) {
     const recorder = events.mock.contexts.at(-1) as Recorder | undefined;
     if (recorder !== undefined && recorder.history.length >= event) throw error;
     return original.apply(this, given);
@@ -29,7 +37,10 @@ function breakAt<Name extends string>(event: number, owner: Record<NoInfer<Name>
 }
 
 async function outcomeOf(line: string) {
-  const { code, result: { checkers } } = await sandbox.json(line);
+  const {
+    code,
+    result: { checkers },
+  } = await sandbox.json(line);
   const violated = Object.keys(checkers).filter((name) => checkers[name]?.valid === false);
   return { code, violated, part: (checkers.simulation ?? checkers['own-parts'])?.evidence?.part };
 }
@@ -40,7 +51,11 @@ test.each([
   ['logs', 1, ['logs']],
 ])('if the simulated disk fails, the habit %s gives exit code %i', async (habit, code, violated) => {
   breakAt(60, HostFiles.prototype, 'applyFrom');
-  expect(await outcomeOf(`test ${STORING} --env sim --habit ${habit}`)).toEqual({ code, violated, part: 'the simulation of n1' });
+  expect(await outcomeOf(`test ${STORING} --env sim --habit ${habit}`)).toEqual({
+    code,
+    violated,
+    part: 'the simulation of n1',
+  });
 });
 
 test('a proxy that fails is named', ONLY_IN_FULL_RUN, async () => {
@@ -48,7 +63,8 @@ test('a proxy that fails is named', ONLY_IN_FULL_RUN, async () => {
   const events = vi.spyOn(Recorder.prototype, 'record');
   const outcome = outcomeOf(`test ${STORING} --env local --fabric proxy --time-limit 300`);
   await expect.poll(() => events.mock.calls.length).toBeGreaterThan(10);
-  for (const socket of dialled.mock.contexts as Socket[]) socket.destroy(Object.assign(new Error('no buffer'), { code: 'ENOBUFS' }));
+  for (const socket of dialled.mock.contexts as Socket[])
+    socket.destroy(Object.assign(new Error('no buffer'), { code: 'ENOBUFS' }));
   expect(await outcome).toEqual({ code: 2, violated: [], part: 'the proxy between n1 and client' });
 });
 

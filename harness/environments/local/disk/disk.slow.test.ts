@@ -2,15 +2,16 @@
  * Tests the disks of services with real processes: what survives a power failure, the other faults, and that programs
  * see the same as on another file system.
  */
-import { Sandbox } from '../../../testing/cli.ts';
-import { Recorder } from '../../../runner/interpreter.ts';
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { Recorder } from '../../../runner/interpreter.ts';
 import { build } from '../../../testing/built.ts';
+import { Sandbox } from '../../../testing/cli.ts';
 import { type DiskTest, losesWhatWasNotSynced, withNode } from '../../../testing/environments/disk.ts';
 import { faultsOf } from '../../../testing/environments/environments.ts';
 import { programFor, reasonToSkip } from '../../../testing/optional.ts';
@@ -91,11 +92,14 @@ describe.skipIf(reason !== undefined)(`disks of services${reason === undefined ?
   });
 
   test('an end is a crash if no sync has failed', () =>
-    withLocalNode(node(`console.log('ready'); setInterval(() => fs.existsSync('end') && process.exit(1), 10)`), async (cluster) => {
-      await faultsOf(cluster, 'disk').failSync('n1', 1);
-      await cluster.run?.('n1', ['touch', 'end']);
-      await expect.poll(() => cluster.report().crashes).toHaveLength(1);
-    }));
+    withLocalNode(
+      node(`console.log('ready'); setInterval(() => fs.existsSync('end') && process.exit(1), 10)`),
+      async (cluster) => {
+        await faultsOf(cluster, 'disk').failSync('n1', 1);
+        await cluster.run?.('n1', ['touch', 'end']);
+        await expect.poll(() => cluster.report().crashes).toHaveLength(1);
+      },
+    ));
 
   test.skipIf(python === undefined)('memory-mapped files lose what was not flushed', () => {
     const script = `
@@ -155,7 +159,9 @@ describe.skipIf(reason !== undefined)('runs with a disk', () => {
   afterEach(() => void vi.restoreAllMocks());
 
   function killDisk({ directory }: NodeDisk): void {
-    const children = execFileSync('ps', ['-ww', '-o', 'pid=,args=', '--ppid', String(process.pid)], { encoding: 'utf8' });
+    const children = execFileSync('ps', ['-ww', '-o', 'pid=,args=', '--ppid', String(process.pid)], {
+      encoding: 'utf8',
+    });
     const own = children.split('\n').find((one) => one.includes(`disk/main.js ${directory}`));
     process.kill(Number.parseInt(String(own), 10), 'SIGKILL');
   }
