@@ -8,18 +8,22 @@ import { inGate } from '../testing/rows.ts';
 import { DiskErrors } from './disk-faults.ts';
 
 const sandbox = new Sandbox();
-const FAULTS = '--seed 1 --rate 50 --nemesis disk:fail-sync@1';
+const FAULTS = '--seed 1 --rate 50 --key-count 1 --nemesis disk:fail-sync@1';
 
 /** Each replaces `disk.sync` in a correct protocol. */
 const SYNCS = {
   'stops at an error': '(file, done) => disk.sync(file, (error) => { if (error) throw error; done(); })',
-  'answers, and stops at an error': '(file, done) => disk.sync(file, (error) => { done(); if (error) throw error; })',
+  'damages its data at an error': `(file, done) => disk.sync(file, (error) => {
+    if (!error) return done();
+    disk.write(file, Buffer.from(JSON.stringify({ ...saved, values: Array(1000).fill(-1) })));
+    disk.sync(file, () => { throw error; });
+  })`,
   'throws without an error': "(file, done) => { if (saved.writes > 40) throw new Error('unrelated'); done(); }",
 };
 
 test.each([
   ['stops at an error', 'sim', []],
-  ['answers, and stops at an error', 'sim', ['linearizable']],
+  ['damages its data at an error', 'sim', ['linearizable']],
   ['throws without an error', 'sim', ['nodes']],
   ['stops at an error', 'local', []],
   ['throws without an error', 'local', ['nodes']],
@@ -27,7 +31,7 @@ test.each([
   const correct = SYSTEMS.find(({ code, fails }) => !fails && code?.includes('disk.sync')) ?? expect.unreachable();
   const code = String(correct.code).replace('disk.sync', `(${SYNCS[habit]})`);
   const target = new Project(sandbox.path(), { ...correct, code }, { file: 'target.mjs' }).path('target.mjs');
-  const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 6';
+  const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 4 --fabric proxy --recovery 10';
   const { result } = await sandbox.json(`test --target ${target} --env ${env} ${FAULTS} ${longer}`);
   const broken = ['nodes', 'linearizable'].find((name) => result.checkers[name]?.valid === false);
   expect(broken).toBe(violated[0]);

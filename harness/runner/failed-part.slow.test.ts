@@ -18,21 +18,23 @@ const STORING = `--target ${join(import.meta.dirname, '../testing/environments/s
 const MISTAKE = new RangeError('a mistake of ours');
 afterEach(() => void vi.restoreAllMocks());
 
-/** The method throws from this event of the history on. */
+/** The method throws once, after this event of the history. */
 function breakAt<Name extends string>(
   event: number,
   owner: Record<NoInfer<Name>, (...given: never[]) => unknown>,
   name: Name,
   error: Error = MISTAKE,
 ): void {
+  let hasThrown = false;
   const [original, events] = [owner[name], vi.spyOn(Recorder.prototype, 'record')];
   vi.spyOn(owner as Record<string, typeof original>, String(name)).mockImplementation(function (
     this: unknown,
     ...given: never[]
   ) {
     const recorder = events.mock.contexts.at(-1) as Recorder | undefined;
-    if (recorder !== undefined && recorder.history.length >= event) throw error;
-    return original.apply(this, given);
+    if (hasThrown || recorder === undefined || recorder.history.length < event) return original.apply(this, given);
+    hasThrown = true;
+    throw error;
   });
 }
 
