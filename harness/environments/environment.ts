@@ -24,12 +24,12 @@ import type {
 } from '../../targets/target.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
+import type { OnPartFailure, PartFailure } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
-import type { OnPartFailure, PartFailure } from './own-parts.ts';
 import type { ServiceRecord } from './service-records.ts';
 
 /** Where clusters run. It deploys them, and says which faults it offers. */

@@ -27,7 +27,7 @@ function breakAt<Name extends string>(
 ): void {
   let hasThrown = false;
   const [original, events] = [owner[name], vi.spyOn(Recorder.prototype, 'record')];
-  vi.spyOn(owner as Record<string, typeof original>, String(name)).mockImplementation(function (
+  vi.spyOn(owner as Record<string, (...given: never[]) => unknown>, String(name)).mockImplementation(function (
     this: unknown,
     ...given: never[]
   ) {
@@ -73,9 +73,19 @@ test('a proxy that fails is named', ONLY_IN_FULL_RUN, async () => {
 test.skipIf(reasonWithout('postgres')).each([
   ['the gate', 'sim', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromServer')],
   ['the gate', 'local --fabric proxy', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromClient')],
-  ['the stand-in for pay.test', 'sim', 'api-that-charges-once', () => breakAt(6, HttpSession.prototype, 'read')],
-  ['the simulation of db', 'sim', 'api', () => breakAt(6, Keeper.prototype, 'turn')],
-  ['the simulated server db', 'sim', 'api', () => breakAt(6, Keeper.prototype, 'turn', new KeeperLost())],
+  [
+    'the stand-in for pay.test',
+    'sim --time-limit 2',
+    'api-that-charges-once',
+    () => breakAt(6, HttpSession.prototype, 'read'),
+  ],
+  ['the simulation of db', 'sim --time-limit 2', 'api', () => breakAt(6, Keeper.prototype, 'turn')],
+  [
+    'the simulated server db',
+    'sim --time-limit 2',
+    'api',
+    () => breakAt(6, Keeper.prototype, 'turn', new KeeperLost()),
+  ],
 ])('%s fails with --env %s', ONLY_IN_FULL_RUN, async (part, env, name, breakIt) => {
   const system = SYSTEMS.find((one) => one.name === name) ?? expect.unreachable();
   const target = new Project(sandbox.path(), system, { file: 'target.yaml' }).path('target.yaml');

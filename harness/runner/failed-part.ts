@@ -5,9 +5,9 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { at } from '../../checkers/violation.ts';
 import { StartFailure } from '../core/errors.ts';
+import type { PartFailure } from '../core/own-parts.ts';
 import { msToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
-import type { PartFailure } from '../environments/own-parts.ts';
 import type { Verdicts } from './result.ts';
 
 type FailedPart = NonNullable<ClusterReport['failedPart']>;

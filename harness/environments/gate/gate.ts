@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../../targets/runtime.ts';
-import { type OnPartFailure, OwnPart } from '../own-parts.ts';
+import { type OnPartFailure, OwnPart } from '../../core/own-parts.ts';
 import { CallCutter } from './call-cutter.ts';
 import type { Command, Cut, Cutter, Halves, StatementError } from './cutter.ts';
 import { PostgresCutter } from './postgres-cutter.ts';

@@ -9,8 +9,8 @@ import { createServer, connect as dial, type Server, type Socket } from 'node:ne
 import type { Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
+import { type OnPartFailure, OwnPart } from '../../core/own-parts.ts';
 import { freshSeed, type Random, randomOf } from '../../core/random.ts';
-import { type OnPartFailure, OwnPart } from '../own-parts.ts';
 import {
   type Accept,
   type DirectConnection,

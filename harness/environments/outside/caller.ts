@@ -1,7 +1,7 @@
 /** One connection to a stand-in. It takes the calls in their order, and each waits at the gate as a statement does. */
 
+import type { OwnPart } from '../../core/own-parts.ts';
 import type { Connection, Gate, Route } from '../gate/gate.ts';
-import type { OwnPart } from '../own-parts.ts';
 import type { Incoming, Reply, Session, Step } from './session.ts';
 
 /** The server's end of a connection. Its methods do nothing if the connection is over. */

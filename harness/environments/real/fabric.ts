@@ -8,8 +8,8 @@ import type { Socket } from 'node:net';
 import type { LinkEffect as AnyLinkEffect, Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
+import type { OnPartFailure } from '../../core/own-parts.ts';
 import type { Random } from '../../core/random.ts';
-import type { OnPartFailure } from '../own-parts.ts';
 import type { ProcessCriteria } from './processes.ts';
 import type { TcpSocket } from './reach.ts';
 

@@ -2,7 +2,7 @@
  * How the parts that the harness puts around a system report their own failure: disks, the gate, proxies, stand-ins and
  * simulated servers. runner/failed-part.ts decides what that means for the run.
  */
-import { UserError } from '../core/errors.ts';
+import { UserError } from './errors.ts';
 
 export interface PartFailure {
   /** Such as `the disk of n1`. */
