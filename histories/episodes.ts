@@ -10,7 +10,7 @@ export type Episode = {
   readonly requests: readonly number[];
   readonly order: readonly EpisodeStep[];
   readonly kill?: EpisodeKill;
-  /** It needs the rows that the databases had before the first request. */
+  /** It needs a system that has just started, and has had no other episode. */
   readonly fromStart?: true;
 };
 
@@ -63,6 +63,10 @@ export type TriedEpisodes = {
   readonly neverRefused?: readonly string[];
   /** The time limit of real processes has ended the episodes. */
   readonly isOutOfTime?: boolean;
+  /** How often the system was replaced by a new one, for races on its first data. */
+  readonly freshStarts?: number;
+  /** Why the last of these failed. Then the run is undecided. */
+  readonly failedStart?: string;
   /** In a result: a broken rule has ended the episodes. */
   readonly hasBrokenRule?: boolean;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */
@@ -159,6 +163,15 @@ export type SerialDifference = {
 export const TRIED_EVENT = 'episodes';
 export const SERIAL_EVENT = 'serial-orders';
 export const FAILED_EVENT = 'failed-episodes';
+/** All nodes are killed, lose their data, and start as in a new run. No earlier request or call is about the new system. */
+export const FRESH_START_EVENT = 'fresh-start';
+
+export const isFreshStart = ({ process, f }: Pick<Op, 'process' | 'f'>): boolean =>
+  process === 'nemesis' && f === FRESH_START_EVENT;
+
+/** The events of the system that runs at the end of this history. */
+export const sinceFreshStart = (history: readonly Op[]): readonly Op[] =>
+  history.slice(history.findLastIndex(isFreshStart) + 1);
 
 const lastValue = (history: readonly Op[], event: string): unknown =>
   history.findLast(({ process, f }) => process === 'nemesis' && f === event)?.value;

@@ -215,6 +215,11 @@ export interface Cluster {
   watchCalls?(listener: (call: OutsideCall) => void): void;
   /** @internal Whether all nodes of a service answer as they did after their start. Present with `gate`. */
   isReady?(): Promise<boolean>;
+  /**
+   * @internal Kills all nodes at once, deletes their data, and starts them as in a new run. Present with `gate`. Throws
+   * StartFailure; what has ended meanwhile is then no crash.
+   */
+  startAfresh?(): Promise<void>;
   /** Carries out the target's own faults in the simulation. */
   readonly simulatedAccess?: SimulatedAccess | undefined;
   /** Reports errors of these clients outside of operations, until the returned function is called. */

@@ -1,15 +1,14 @@
 /**
  * Spends the episodes of a run. Each request runs alone first, and then each pair that conflicts gets a short turn. After
  * that, the groups take turns in rounds that double, so that a group with many orders holds up no other one. A broken rule
- * ends the search, because it stays broken. A race does not.
+ * ends the search, because it stays broken. A race does not. Groups that need a fresh start come last.
  */
 import { TRIED_EVENT, type TriedEpisodes, type TriedGroup } from '../../histories/episodes.ts';
 import { type RequestShape, usedBy } from '../workloads/api/shapes.ts';
-import { atTheLimit, atTheStart, onOneReplica } from './edges.ts';
+import { atTheLimit, atTheStart, isFirstSpecial, type Limit, onOneReplica } from './edges.ts';
 import type { Group, Relation } from './groups.ts';
 import { type Line, Lines } from './lines.ts';
 import type { Outcome } from './serial/outcome.ts';
-import { isFirstSpecial } from './serial/start-data.ts';
 import type { Stage } from './stage.ts';
 
 /** The round in which groups begin. The first group of each pair that conflicts begins in round 0. */
@@ -22,7 +21,7 @@ const RACES: readonly { readonly size: number; readonly relation: Relation; read
   { size: 2, relation: 'apart', round: 3 },
   { size: 3, relation: 'same', round: 4 },
 ];
-const ROUNDS = { start: 1, limit: 1, replica: 2, kills: 2, unrelated: 3 };
+const ROUNDS = { limit: 1, replica: 2, kills: 2, unrelated: 3 };
 const MAX_NAMES_LEFT = 10;
 /** After this share of the episodes, orders wait until all kills are tried. */
 const SHARE_OF_ORDERS = 2 / 3;
@@ -30,6 +29,8 @@ const SHARE_OF_ORDERS = 2 / 3;
 const FIRST_TURN = { orders: 4, kills: 2 };
 /** The groups of round 0 share this part of the budget, whatever they cost. But each counts with at least `least` episodes. */
 const FIRST_ROUND = { share: 1 / 2, least: 2 };
+/** Groups with fresh starts have a budget of their own, of the same size. In it, a start counts as so many episodes. */
+const COST_OF_START = 20;
 
 type Scheduled = Line & { readonly round: number };
 
@@ -40,6 +41,8 @@ export interface Exploration {
   /** Replaces the groups of the target. `kills`: of its one request, in place of orders. */
   readonly only?: { readonly groups: readonly Group[]; readonly kind: TriedGroup['kind'] } | undefined;
   onProgress?(spent: number): void;
+  /** Judges the recovery and the rules as the end of a run does, before a fresh start deletes the evidence. The time limit begins again. */
+  endFirstSystem?(): Promise<void>;
 }
 
 /** Resolves with whether it has found a violation. */
@@ -55,6 +58,10 @@ class Explorer {
   /** The requests whose limit is still to be found, and those that had none. */
   readonly #limited: RequestShape[] = [];
   readonly #neverRefused: string[] = [];
+  /** The groups and limits that need fresh starts. */
+  readonly #fresh: Line[] = [];
+  readonly #usedUp: Limit[] = [];
+  #isOutOfTime = false;
   /** The cost that does not count. */
   #waived = 0;
 
@@ -65,9 +72,8 @@ class Explorer {
   }
 
   async run(): Promise<boolean> {
-    const [{ only }, { survey, referee, serial, startData }] = [this.#exploration, this.#lines];
+    const [{ only }, { survey, referee, serial }] = [this.#exploration, this.#lines];
     await survey.watchIdle();
-    if (only?.groups.some(({ fromStart }) => fromStart) ?? true) await startData.save();
     await (only === undefined ? this.#scheduleTarget() : this.#scheduleOnly(only));
     this.#waived = this.#lines.spent;
     const isOpen = (): boolean => this.#limited.length > 0 || this.#scheduled.some((line) => line.isOpen());
@@ -81,7 +87,8 @@ class Explorer {
       if (round === 0) this.#waived += this.#lines.spent - spent;
       await referee.afterRound();
     }
-    await startData.finish();
+    this.#isOutOfTime = this.#stage.isLate();
+    await this.#playFromStart();
     this.#stage.record(TRIED_EVENT, this.#tried());
     return referee.hasFound;
   }
@@ -108,13 +115,15 @@ class Explorer {
       if (shape === undefined) return;
       let isRefused = false;
       for (const relation of this.#lines.groups.limitsOf(shape)) {
-        const groups = await atTheLimit(shape, relation, this.#lines);
-        isRefused ||= groups !== undefined;
+        const groups = await atTheLimit({ shape, relation }, this.#lines);
+        isRefused ||= groups !== 'never refused';
+        if (groups === 'used up') this.#usedUp.push({ shape, relation, fromStart: true });
+        if (typeof groups === 'string') continue;
         await this.#playRound(
           ROUNDS.limit,
           this.#schedule(
             ROUNDS.limit,
-            (groups ?? []).map((one) => this.#lines.orders(one)),
+            groups.map((one) => this.#lines.orders(one)),
           ),
         );
       }
@@ -122,19 +131,53 @@ class Explorer {
     }
   }
 
+  /** A turn that has begun is played to its end, so the first group has one however slowly the system starts. */
+  async #playFromStart(): Promise<void> {
+    const [lines, { budget, endFirstSystem, onProgress }] = [this.#lines, this.#exploration];
+    const isOver = (): boolean => lines.isOver({ fromStart: true });
+    if (this.#fresh.length + this.#usedUp.length === 0 || isOver()) return;
+    await endFirstSystem?.();
+    if (await this.#stage.findsViolation({ isPatient: false })) return;
+    onProgress?.(1);
+    const due: (Line | Limit)[] = [...this.#usedUp, ...this.#fresh];
+    for (const next of due) {
+      this.#isOutOfTime ||= this.#stage.isLate();
+      if (lines.isOver() || (lines.freshStarts.count - (lines.serial?.freeStarts ?? 0)) * COST_OF_START >= budget)
+        break;
+      for (const line of 'shape' in next ? await this.#linesAt(next) : [next]) {
+        for (let played = 0; played < FIRST_TURN.orders && line.isOpen() && !isOver(); played++) await line.play();
+        if (line.isOpen()) due.push(line);
+      }
+    }
+    await lines.referee.afterRound();
+  }
+
+  async #linesAt(limit: Limit): Promise<readonly Line[]> {
+    if (this.#stage.obstacleToFreshStart !== undefined) return [];
+    const groups = await atTheLimit(limit, this.#lines);
+    this.#usedUp.splice(this.#usedUp.indexOf(limit), 1);
+    if (groups === 'never refused') this.#neverRefused.push(limit.shape.name);
+    const lines = typeof groups === 'string' ? [] : groups.map((group) => this.#lines.orders(group));
+    this.#fresh.push(...lines);
+    return lines;
+  }
+
   #tried(): TriedEpisodes {
-    const { episodes, serial } = this.#lines;
+    const { episodes, serial, freshStarts } = this.#lines;
+    const all = [...this.#scheduled, ...this.#fresh];
+    const limited = new Set([...this.#limited, ...this.#usedUp.map(({ shape }) => shape)]);
     const left = [
-      ...this.#scheduled.filter((line) => line.tried() === undefined).map(({ name }) => name),
-      ...this.#limited.map(({ name }) => `${name} and ${name} at the limit`),
+      ...all.filter((line) => line.tried() === undefined).map(({ name }) => name),
+      ...[...limited].map(({ name }) => `${name} and ${name} at the limit`),
     ];
     return {
       episodes,
-      groups: this.#scheduled.flatMap((line) => line.tried() ?? []),
+      groups: all.flatMap((line) => line.tried() ?? []),
       groupsLeft: left.length,
       ...(left.length > 0 && { namesLeft: left.slice(0, MAX_NAMES_LEFT) }),
-      ...(this.#neverRefused.length > 0 && { neverRefused: this.#neverRefused }),
-      ...(this.#stage.isLate() && { isOutOfTime: true }),
+      ...(this.#neverRefused.length > 0 && { neverRefused: [...new Set(this.#neverRefused)] }),
+      ...(this.#isOutOfTime && { isOutOfTime: true }),
+      ...freshStarts.tried,
       obstacles: [...this.#stage.gate.obstacles],
       ...(serial && { serial: serial.finish() }),
     };
@@ -145,7 +188,7 @@ class Explorer {
   }
 
   get #isOver(): boolean {
-    return this.#lines.isOver || this.#spent >= this.#exploration.budget;
+    return this.#lines.isOver() || this.#spent >= this.#exploration.budget;
   }
 
   get #areKillsLate(): boolean {
@@ -165,16 +208,16 @@ class Explorer {
     // A request must have its first run before another one sends it to make an object.
     const depthOf = (shape: RequestShape): number => usedBy(shape, this.#stage.shapes).length;
     for (const shape of this.#stage.shapes.toSorted((a, b) => depthOf(a) - depthOf(b))) {
-      const outcomes: (Outcome | undefined)[] | undefined = lines.startData.isSaved ? [] : undefined;
+      const outcomes: (Outcome | undefined)[] = [];
       const group = await this.#workingGroup(shape, outcomes);
       if (this.#exploration.hasKills) kills.push(...(await lines.kills(group)));
       else await lines.watch(group, { outcomes });
       if (lines.survey.conflictOf(shape.name, shape.name) !== 'strong') continue;
       if (shape.definition.fail !== undefined) this.#limited.push(shape);
-      if (outcomes?.length === 2) await lines.watch(group, { outcomes });
-      if (!isFirstSpecial(outcomes ?? [])) continue;
+      for (let runs = outcomes.length; runs > 0 && runs < 3; runs++) await lines.watch(group, { outcomes });
+      if (!isFirstSpecial(outcomes)) continue;
       const pair = { ...lines.groups.of([shape, shape], 'apart'), name: `${shape.name} and ${shape.name}` };
-      this.#schedule(ROUNDS.start, [lines.orders(atTheStart(pair))]);
+      this.#fresh.push(lines.orders(atTheStart(pair)));
     }
     this.#scheduleRaces();
     this.#schedule(ROUNDS.kills, kills);
@@ -215,7 +258,7 @@ class Explorer {
   }
 
   /** The group of this request alone, with a request before it if it needs one to succeed. */
-  async #workingGroup(shape: RequestShape, outcomes: (Outcome | undefined)[] | undefined): Promise<Group> {
+  async #workingGroup(shape: RequestShape, outcomes: (Outcome | undefined)[]): Promise<Group> {
     const { groups } = this.#lines;
     for (const preparer of [undefined, ...groups.related(shape)]) {
       if (preparer !== undefined) groups.preparers.set(shape, preparer);
@@ -223,7 +266,7 @@ class Explorer {
       // The second replica has to fill its caches and pools, too.
       const racing = group.racing.map((request) => ({ ...request, client: 1 }));
       if ((await this.#lines.watch({ ...group, racing }, { outcomes }))?.isOk) return group;
-      outcomes?.splice(0);
+      outcomes.splice(0);
     }
     groups.preparers.delete(shape);
     return groups.of([shape], 'same');

@@ -7,12 +7,12 @@ import { nsToMs } from '../core/time.ts';
 import { joinNames } from '../core/wording.ts';
 import type { Mismatch, Reproduction, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import { Following } from './following.ts';
+import { FreshStarts } from './fresh-starts.ts';
 import { playKill } from './kill.ts';
 import { type Habits, Race } from './race.ts';
 import { Referee } from './referee.ts';
 import { groupsIn, requestOf } from './reproduced-groups.ts';
 import { Comparison } from './serial/comparison.ts';
-import { StartData } from './serial/start-data.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from './stage.ts';
 import { Survey } from './survey.ts';
 
@@ -68,9 +68,8 @@ async function comparisonOn(stage: Stage, referee: Referee, episode: Episode | u
   const survey = new Survey(stage, { of: async () => 'all', accessOf: async () => 'all' });
   await survey.watchIdle();
   const aftermathMs = (): number => survey.aftermathMs;
-  const startData = new StartData(stage, aftermathMs);
-  if (episode?.fromStart) await startData.save();
-  const host = { referee, habits: habitsFor(episode?.order ?? []), aftermathMs, startData };
+  const freshStarts = new FreshStarts(stage, referee);
+  const host = { referee, habits: habitsFor(episode?.order ?? []), aftermathMs, freshStarts };
   return stage.serial && new Comparison(stage, stage.serial, host);
 }
 

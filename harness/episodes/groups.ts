@@ -25,7 +25,7 @@ export interface Group {
   /** They make the objects, one after the other. */
   readonly before: readonly Request[];
   readonly racing: readonly Request[];
-  /** Each episode begins with the rows that the databases had before the first request. */
+  /** Each episode begins with a fresh start of the system. */
   readonly fromStart?: boolean | undefined;
 }
 

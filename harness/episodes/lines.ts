@@ -2,16 +2,15 @@
 import type { EpisodeKill, RecordedEpisode, TriedGroup } from '../../histories/episodes.ts';
 import { Ledger } from '../workloads/api/ledger.ts';
 import { type Footprints, footprintsOn } from './footprints.ts';
+import { FreshStarts } from './fresh-starts.ts';
 import { type Group, Groups } from './groups.ts';
 import { playKill } from './kill.ts';
 import { Orders } from './orders.ts';
 import { Race, START } from './race.ts';
 import { Referee } from './referee.ts';
-import { Unreadable } from './serial/changes.ts';
 import { Comparison } from './serial/comparison.ts';
 import type { Outcome } from './serial/outcome.ts';
 import type { Prepared } from './serial/player.ts';
-import { StartData } from './serial/start-data.ts';
 import { type Stage, sendInTurn } from './stage.ts';
 import { Survey, type Watched } from './survey.ts';
 
@@ -33,7 +32,7 @@ export class Lines {
   readonly survey: Survey;
   readonly referee: Referee;
   readonly serial: Comparison | undefined;
-  readonly startData: StartData;
+  readonly freshStarts: FreshStarts;
   episodes = 0;
   readonly #stage: Stage;
   readonly #footprints: Footprints;
@@ -48,10 +47,11 @@ export class Lines {
     this.groups = new Groups(stage.shapes, stage.random);
     this.survey = new Survey(stage, this.#footprints);
     this.referee = new Referee(stage);
-    this.startData = new StartData(stage, aftermathMs);
-    const { referee, survey: habits, groups, startData } = this;
+    this.freshStarts = new FreshStarts(stage, this.referee);
+    const { referee, survey: habits, groups, freshStarts } = this;
     this.serial =
-      stage.serial && new Comparison(stage, stage.serial, { referee, habits, groups, startData, aftermathMs, costOf });
+      stage.serial &&
+      new Comparison(stage, stage.serial, { referee, habits, groups, freshStarts, aftermathMs, costOf });
   }
 
   /** In episodes. */
@@ -59,8 +59,9 @@ export class Lines {
     return this.#spent + (this.serial?.spent ?? 0);
   }
 
-  get isOver(): boolean {
-    return this.referee.hasFound || this.#stage.isOver() || this.#stage.isLate();
+  /** One fresh start can take all of the time limit, so the explorer decides when such a group is late. */
+  isOver({ fromStart }: Pick<Group, 'fromStart'> = {}): boolean {
+    return this.referee.hasFound || this.#stage.isOver() || (!fromStart && this.#stage.isLate());
   }
 
   /** Sends its one request alone. Undefined if its objects could not be made. `outcomes` gets what it has done. */
@@ -94,7 +95,7 @@ export class Lines {
     for (const request of prepared.racing) {
       const { index, outcome } = this.#stage.send({ ...request, client: 0 });
       sent.push(index);
-      if ((await outcome) !== 'ok' || this.isOver) break;
+      if ((await outcome) !== 'ok' || this.isOver(group)) break;
       successes++;
     }
     this.#spent += sent.length / COST.statements;
@@ -118,7 +119,9 @@ export class Lines {
       const [walk, waiting] = [orders.next(), [...this.survey.waiting]];
       const known = { habits: this.survey, footprints: this.#footprints };
       const race = () => new Race(this.#stage, known, prepared.racing).run(walk);
-      const raced = await (this.serial?.watch(group, prepared, race) ?? race());
+      // A warning beside rules is not worth a fresh start for each serial order and each repetition.
+      const serial = group.fromStart && !this.#stage.serial?.decides ? undefined : this.serial;
+      const raced = await (serial?.watch(group, prepared, race) ?? race());
       walk.end(raced);
       ownDoubt ??= raced.doubt;
       if (isOptional && raced.hasWaitedElsewhere && this.#stage.isReal) {
@@ -128,7 +131,12 @@ export class Lines {
       const { requests, order } = raced;
       hasStatements ||= order.some(({ statement }) => statement !== START);
       for (const { f, type } of this.#stage.history.slice(Math.min(...requests))) if (type === 'ok') refused.delete(f);
-      const episode = { before: prepared.before, requests, order };
+      const episode = {
+        before: prepared.before,
+        requests,
+        order,
+        ...(group.fromStart && { fromStart: true as const }),
+      };
       await this.#count(episode, costOf(episode));
       if (this.#stage.serial?.decides) await this.serial?.catchUp();
     };
@@ -177,13 +185,9 @@ export class Lines {
 
   /** Makes fresh objects, or says in a clause why it cannot. */
   async #prepare(group: Group): Promise<Prepared | string> {
-    if (this.isOver) return 'the run ended first';
-    try {
-      await (group.fromStart ? this.startData.restore() : this.startData.resume());
-    } catch (error) {
-      if (error instanceof Unreadable) return error.message;
-      throw error;
-    }
+    if (this.isOver(group)) return 'the run ended first';
+    const obstacle = group.fromStart ? await this.freshStarts.next() : undefined;
+    if (obstacle !== undefined) return obstacle;
     const { before, racing } = this.groups.fresh(group, this.#ledger.nextNumber);
     const indexes = await sendInTurn(this.#stage, before);
     return indexes === undefined ? 'a request before them did not succeed' : { before: indexes, racing };

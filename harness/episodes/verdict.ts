@@ -1,7 +1,7 @@
 /** Says what the episodes of a run have proved. Violations are the matter of the rules. */
 import type { AnyChecker } from '../../checkers/checker.ts';
 import { type TriedEpisodes, type TriedGroup, triedIn } from '../../histories/episodes.ts';
-import { count, joinNames, number } from '../core/wording.ts';
+import { count, joinNames, number, printable } from '../core/wording.ts';
 import { MAX_REPEATS } from './edges.ts';
 import { serialLines } from './serial/verdict.ts';
 
@@ -19,6 +19,10 @@ export const episodesChecker: AnyChecker = {
         nothingToJudge: false,
       };
     const evidence = { tried };
+    if (tried.failedStart !== undefined) {
+      const because = `The fresh start that the harness made for a race on the first data failed: ${tried.failedStart}. Keep the state of each service in its databases or in {{directory}}.`;
+      return { valid: 'unknown', because: printable(because), nothingToJudge: false, evidence };
+    }
     if (tried.groups.some((group) => group.tried > 0)) return { valid: true, evidence };
     const why = tried.obstacles[0] ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
     return {
@@ -54,6 +58,9 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...(neverRefused.length === 0
       ? []
       : [`never refused in ${MAX_REPEATS} repetitions, so not raced at a limit: ${joinNames(neverRefused)}`]),
+    ...(tried.freshStarts === undefined
+      ? []
+      : [`${count(tried.freshStarts, 'fresh starts')} of all services with their first data`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
     ...(tried.hasBrokenRule ? ['the broken rule has ended the episodes'] : []),

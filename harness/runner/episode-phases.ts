@@ -1,7 +1,10 @@
 /** The phases of a run with episodes. It gives harness/episodes the parts of the run that it needs. */
+
+import { FRESH_START_EVENT } from '../../histories/episodes.ts';
 import { KILL, killOf } from '../../nemesis/kill.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import { StartFailure } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
@@ -36,6 +39,12 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
     if (stage.isReal && !reproduction) endNs = Math.min(endNs, clock.now() + secondsToNs(plan.timeLimitSeconds));
     context.onProgress(spent);
   };
+  let ended: Promise<void> | undefined;
+  const end = async (): Promise<void> => {
+    if (reproduction === undefined) ended ??= healAndRecover(context);
+    else if (!context.isInterrupted()) ended ??= companion?.finish();
+    await ended;
+  };
   if (stage.isReal) await untilReady(context);
   const hasFound =
     budget === undefined
@@ -46,10 +55,13 @@ export async function runEpisodes(context: EpisodeContext): Promise<void> {
           hasKills: plan.nemesis === KILL && !stage.serial?.decides,
           only: reproduction && groupsIn(reproduction),
           onProgress,
+          async endFirstSystem() {
+            await end();
+            endNs = Number.POSITIVE_INFINITY;
+            context.enter('running');
+          },
         });
-  if (hasFound) return;
-  if (reproduction === undefined) await healAndRecover(context);
-  else if (!context.isInterrupted()) await companion?.finish();
+  if (!hasFound) await end();
 }
 
 function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
@@ -80,6 +92,8 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
       return { index, outcome };
     },
     killAndRestart: (node) => killAndRestart(context, node),
+    obstacleToFreshStart: workload.serial?.obstacleToFreshStart,
+    startAfresh: () => startAfresh(context, inspector),
     findsViolation: companion.findsViolation.bind(companion),
     record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),
     isOver: () => context.isInterrupted() || context.hasFailed(),
@@ -99,6 +113,28 @@ const READY_POLL_MS = 100;
 async function killAndRestart(context: EpisodeContext, node: NodeId): Promise<void> {
   await context.nemeses.injectAndEnd(killOf(node));
   await untilReady(context);
+}
+
+async function startAfresh(context: EpisodeContext, inspector: Inspector): Promise<string | undefined> {
+  const { cluster, companion, recorder, interpreter, workload, load } = context;
+  if (cluster.startAfresh === undefined) throw new Error('the cluster has a gate, but no fresh start');
+  recorder.record({ process: 'nemesis', type: 'info', f: FRESH_START_EVENT, value: { nodes: cluster.nodes } });
+  companion?.forgetSystem?.();
+  try {
+    await cluster.startAfresh();
+  } catch (error) {
+    if (error instanceof StartFailure) return error.message;
+    throw error;
+  }
+  await untilReady(context);
+  // The inspector drops a connection to the old server only when a question fails.
+  for (const { name: database, kind } of workload.serial?.databases ?? []) {
+    await inspector.ask(
+      kind === 'sql' ? { kind, database, query: 'select 1', values: [] } : { kind, database, words: ['dbsize'] },
+    );
+  }
+  const isPrepared = await companion?.prepare?.((invocation) => interpreter.perform(0, invocation), load);
+  return isPrepared === false ? 'a request with once did not succeed' : undefined;
 }
 
 async function untilReady(context: EpisodeContext): Promise<void> {

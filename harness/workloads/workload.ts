@@ -92,6 +92,8 @@ export interface Companion {
   readonly changedMeanings?: ReadonlySet<ChangedMeaning>;
   /** @internal The names of the requests whose answers have set a cookie, which the history does not tell. */
   readonly cookieSetters?: ReadonlySet<string>;
+  /** @internal After a fresh start: forgets the cookies and calls so far, and checks the rules that have held anew. */
+  forgetSystem?(): void;
   /** The load begins. */
   start(): void;
   /** @internal For episodes: checks between two of them. With `isPatient`, it waits as `finish` does. */
@@ -244,6 +246,6 @@ export interface SerialCheck {
   readonly decides: boolean;
   readonly ignore: Ignored;
   readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
-  /** The databases whose rows episodes may put back to those of the start. */
-  readonly restorable: readonly string[];
+  /** Why a fresh start would not give a new system, as a clause. */
+  readonly obstacleToFreshStart?: string | undefined;
 }

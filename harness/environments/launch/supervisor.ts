@@ -129,6 +129,7 @@ export class Supervisor {
   readonly #refusals = new Refusals();
   readonly #setUpBefore: readonly ServiceStart[];
   #isStarting = true;
+  #isPolling = false;
   /** For the last login that a built-in PostgreSQL has refused. */
   #remedy: string | undefined;
 
@@ -139,8 +140,14 @@ export class Supervisor {
   constructor(system: Supervised, setUpBefore: readonly ServiceStart[] = []) {
     this.#system = system;
     this.#setUpBefore = setUpBefore;
-    for (const service of system.services ?? []) {
-      const hasRun = service.role === 'once' && setUpBefore.includes(service);
+    this.reset();
+  }
+
+  /** No replica may start until the next `start`, which treats the system as new. */
+  reset(): void {
+    this.#isStarting = true;
+    for (const service of this.#system.services ?? []) {
+      const hasRun = service.role === 'once' && this.#setUpBefore.includes(service);
       for (const node of service.nodes) {
         this.#replicas.set(node, { service, output: [], state: hasRun ? 'finished' : 'waiting', hasPrinted: hasRun });
       }
@@ -214,7 +221,9 @@ export class Supervisor {
     if (setup !== undefined) await control.setUp();
     // The installation of a real cluster is older than its first power failure.
     await Promise.all(control.nodes.map((node) => control.syncDisk?.(node)));
-    if (status !== undefined) for (const node of control.nodes) void pollStatus(control, node);
+    if (status === undefined || this.#isPolling) return;
+    this.#isPolling = true;
+    for (const node of control.nodes) void pollStatus(control, node);
   }
 
   /** Resolves when every named service, or each one in `only`, is ready or has finished. Throws StartFailure. */

@@ -47,9 +47,10 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     entry.addProcesses(found.map(({ pid, name }) => ({ pid, name: `${id} ${name}` }))),
   );
   deployment.processes.set(id, processes);
+  const isShared = request.program.kind === 'service' && request.program.sharesTemporaryFolder === true;
   // The files of programs are on their simulated disks.
   const temporary = request.program.kind === 'service' && {
-    TMPDIR: entry.createTemporaryFolder({ isShared: request.program.sharesTemporaryFolder === true }),
+    TMPDIR: entry.createTemporaryFolder({ isShared }),
   };
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
@@ -94,7 +95,12 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
       register(started.child);
       return started;
     },
-    renew: async (data) => services.renew(data),
+    async renew(data) {
+      services.renew(data);
+      // In a folder that all nodes share, other nodes may still need their files.
+      const isInUse = isShared && [...deployment.processes.values()].some((other) => other.hasOthersThan([]));
+      if (data === 'deleted' && temporary && !isInUse) empty(temporary.TMPDIR);
+    },
   };
 }
 
@@ -159,9 +165,12 @@ class ServiceStarter {
   /** The next start of each process writes its files again. */
   renew(data: 'kept' | 'deleted'): void {
     this.#started.clear();
-    if (data === 'kept') return;
-    for (const name of readdirSync(this.#directory)) rmSync(join(this.#directory, name), { recursive: true });
+    if (data === 'deleted') empty(this.#directory);
   }
+}
+
+function empty(folder: string): void {
+  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
 }
 
 function writeFiles(files: ServiceProcess['files'], directory: string): void {

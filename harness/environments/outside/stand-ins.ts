@@ -49,8 +49,14 @@ export class StandIns implements OutsideFaults {
 
   constructor(options: Options) {
     this.#options = options;
-    const newIds = () => ({ unique: ++this.#ids, uuid: uuidOf(this.#ids, options.random) });
-    for (const [host, standIn] of Object.entries(options.outside)) {
+    this.forgetKeys();
+  }
+
+  /** A new system uses the same ids again, and so the same idempotency keys. */
+  forgetKeys(): void {
+    const { random, outside } = this.#options;
+    const newIds = () => ({ unique: ++this.#ids, uuid: uuidOf(this.#ids, random) });
+    for (const [host, standIn] of Object.entries(outside)) {
       if (standIn !== MAIL) this.#answers.set(host, new CannedAnswers(standIn, newIds));
     }
   }

@@ -13,6 +13,7 @@ import { viewOfNodes } from '../../../nemesis/services.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
+import { setLogsAside } from '../launch/earlier-logs.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
 import { DiskEvents } from './disk-events.ts';
 import { RUNNER } from './fabric.ts';
@@ -58,6 +59,9 @@ export class RealCluster implements Cluster {
   readonly #clients = new Map<NodeId, ClientEndpoint>();
   readonly #events: DiskEvents | undefined;
   readonly #unwatch: () => void;
+  #freshStarts = 0;
+  /** Set during a fresh start, and after one that has failed: the number of crashes before it. */
+  #earlierCrashes: number | undefined;
   #stopped: Promise<void> | undefined;
   /** The members that the last leader reported. Missing until there was one that reports them. */
   #members: Pick<ClusterView, 'members'>;
@@ -161,6 +165,18 @@ export class RealCluster implements Cluster {
     return servesRequests(this.#parts.deployment);
   }
 
+  async startAfresh(): Promise<void> {
+    const { deployment, software, keepLogs } = this.#parts;
+    if (software.eraseAll === undefined) throw new Error('only services have a fresh start');
+    const machines = [...this.#parts.machines.values()];
+    this.#earlierCrashes = deployment.crashes.length;
+    await software.eraseAll(machines, keepLogs);
+    setLogsAside(deployment.request, ++this.#freshStarts);
+    deployment.outsidePorts?.standIns.forgetKeys();
+    await software.startAll(machines, deployment);
+    this.#earlierCrashes = undefined;
+  }
+
   takeIneffectiveFaults(): readonly string[] {
     return this.#parts.deployment.ineffectiveFaults.splice(0);
   }
@@ -191,7 +207,7 @@ export class RealCluster implements Cluster {
     const changedMeanings = deployment.changedMeanings?.() ?? [];
     const found = {
       violations: [],
-      crashes: [...deployment.crashes],
+      crashes: deployment.crashes.slice(0, this.#earlierCrashes),
       ...(changedMeanings.length > 0 && { changedMeanings }),
     };
     // The messages of a service cannot be counted.

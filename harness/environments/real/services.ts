@@ -92,7 +92,17 @@ export function serviceSoftware(service: Service): NodeSoftware {
         },
       });
     },
+    async eraseAll(machines, keepLogs) {
+      const all = machines.filter((one) => one instanceof ServiceMachine);
+      supervisor.reset();
+      // No node may see the end of another one: it could log an error, or crash.
+      await Promise.all(all.map((machine) => machine.pause()));
+      await Promise.all(all.map((machine) => machine.kill()));
+      await keepLogs();
+      await Promise.all(all.map((machine) => machine.erase('first')));
+    },
     async startAll(machines, deployment) {
+      const earlierCrashes = deployment.crashes.length;
       const inquiry = { ...inquiryOf(deployment), nodes: foundersOf(service, deployment) };
       await Promise.all(machines.map((machine) => machine.start()));
       const byId = new Map(machines.filter((one) => one instanceof ServiceMachine).map((one) => [one.id, one]));
@@ -111,7 +121,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         running: (node) => byId.get(node)?.running,
         isStopped: () => [...byId.values()].some(({ isClosed }) => isClosed),
         start: (node) => byId.get(node)?.start(),
-        crash: () => deployment.crashes[0],
+        crash: () => deployment.crashes[earlierCrashes],
         loopback: (node, port) => complaintAboutLoopback(node, byId.get(node)?.pids[0], inquiry.listen(node, port)),
         syncDisk: (node) => byId.get(node)?.syncDisk(),
       });
@@ -251,13 +261,19 @@ export class ServiceMachine extends Machine {
     if (before === 'outside' || this.#isClosed) return false;
     // From now on, no fault can start the node.
     this.#membership = 'outside';
+    await this.erase('later');
+    return true;
+  }
+
+  /** Ends the node, and deletes its data. */
+  async erase(nextStart: 'first' | 'later'): Promise<void> {
     await this.end();
     await this.#options.renew('deleted');
     // Otherwise a power failure could bring the data back.
     await this.syncDisk();
     this.#isPrepared = false;
     this.#version = 'given';
-    return true;
+    this.#nextStart = nextStart;
   }
 
   /** See `Membership` in nemesis/faults.ts. */

@@ -50,6 +50,8 @@ export interface NodeSoftware {
   /** What the summary of the run counts, such as restarts. */
   counts?(): { readonly [name: string]: number };
   createMachine(deployment: DeploymentBase, setup: MachineSetup): Machine;
+  /** Only for services. Ends all nodes, calls `keepLogs` and deletes their data. The next `startAll` is like the first one. */
+  eraseAll?(machines: readonly Machine[], keepLogs: () => Promise<void>): Promise<void>;
   /** Starts all machines. Resolves when the cluster is ready. */
   startAll(machines: readonly Machine[], deployment: DeploymentBase): Promise<void>;
 }

@@ -25,7 +25,7 @@ export interface Change {
 export class Unreadable extends Error {}
 
 /** Each look reads all rows and keys inside the server. */
-export const MAX = { rows: 20_000, keys: 20_000 };
+const MAX = { rows: 20_000, keys: 20_000 };
 /** Looking at this many takes about as long as an episode. */
 const PER_EPISODE = { tables: 200, rows: 50_000, keys: 2_000 };
 
@@ -40,12 +40,22 @@ export class Changes {
   readonly tooLarge = new Set<string>();
   /** All tables that it has seen. */
   readonly tables = new Set<string>();
-  readonly #copies: readonly Copy[];
+  /** The columns that a sequence fills, such as `orders.id`. */
+  readonly sequenced = new Set<string>();
+  readonly #emptyCopies: () => readonly Copy[];
+  #copies: readonly Copy[];
 
   constructor(inspector: Inspector, databases: SerialCheck['databases']) {
-    this.#copies = databases.map(({ name, kind }) =>
-      kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
-    );
+    this.#emptyCopies = () =>
+      databases.map(({ name, kind }) =>
+        kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
+      );
+    this.#copies = this.#emptyCopies();
+  }
+
+  /** For new servers, whose transactions have the old numbers again. The next look finds all that they have. */
+  forget(): void {
+    this.#copies = this.#emptyCopies();
   }
 
   get cost(): number {
@@ -61,18 +71,21 @@ export class Changes {
 }
 
 /** Throws `Unreadable`. */
-export async function ask<T>(inspector: Inspector, question: Question): Promise<T> {
+async function ask<T>(inspector: Inspector, question: Question): Promise<T> {
   const reply = await inspector.ask(question);
   if ('problem' in reply) throw new Unreadable(`a database could not be read (${reply.error})`);
   return reply.value as T;
 }
 
-export const OWN_TABLES = `from pg_class c join pg_namespace n on n.oid = c.relnamespace
+const OWN_TABLES = `from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where relkind = 'r' and nspname !~ '^(pg_|information_schema$)'`;
 const LIST_TABLES = `select format('%I.%I', nspname, relname) as source,
   case when nspname = 'public' then relname::text else nspname || '.' || relname end as name,
   (select string_agg(format('t.%I', attname), ', ' order by attnum) from pg_index join pg_attribute on attrelid = indrelid
-    where indrelid = c.oid and indisprimary and attnum = any (indkey)) as key
+    where indrelid = c.oid and indisprimary and attnum = any (indkey)) as key,
+  array(select attname::text from pg_attribute where attrelid = c.oid and (attidentity <> '' or attnum in (
+    select adnum from pg_attrdef d join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid
+    join pg_sequence on seqrelid = refobjid where adrelid = c.oid))) as sequenced
   ${OWN_TABLES} order by 1`;
 
 interface Table {
@@ -80,6 +93,7 @@ interface Table {
   readonly name: string;
   /** The columns of its primary key. */
   readonly key: string | null;
+  readonly sequenced: readonly string[];
   rows: Map<string, Json>;
 }
 
@@ -88,13 +102,13 @@ type Found = { readonly at: number; readonly n: number; readonly rows: readonly 
 class PostgresCopy implements Copy {
   readonly #inspector: Inspector;
   readonly #database: string;
-  readonly #names: Pick<Changes, 'tables' | 'tooLarge'>;
+  readonly #names: Pick<Changes, 'tables' | 'tooLarge' | 'sequenced'>;
   #tables: readonly Table[] = [];
   #listed = 0;
   /** All transactions before this one had ended at the last look. */
   #horizon: string | null = null;
 
-  constructor(inspector: Inspector, database: string, names: Pick<Changes, 'tables' | 'tooLarge'>) {
+  constructor(inspector: Inspector, database: string, names: Pick<Changes, 'tables' | 'tooLarge' | 'sequenced'>) {
     this.#inspector = inspector;
     this.#database = database;
     this.#names = names;
@@ -132,7 +146,10 @@ class PostgresCopy implements Copy {
       ),
       MAX.rows + 1,
     );
-    for (const { name } of all) this.#names.tables.add(name);
+    for (const { name, sequenced } of all) {
+      this.#names.tables.add(name);
+      for (const column of sequenced) this.#names.sequenced.add(`${name}.${column}`);
+    }
     for (const { at, n } of counts) if (n > MAX.rows) this.#names.tooLarge.add(all[at]?.name ?? '');
     const rowsOf = (name: string) => this.#tables.find((one) => one.name === name)?.rows ?? new Map();
     this.#tables = all

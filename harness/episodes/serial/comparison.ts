@@ -24,6 +24,8 @@ interface Known {
   readonly fields: Map<string, { readonly answer: Answer; readonly path: string }>;
   /** An episode in which a request succeeded was compared, or one has shown a race. */
   hasResult: boolean;
+  /** For a group with fresh starts: the model knows what varies from one request to the next. */
+  hasSuccessive?: true;
   /** Why an episode was not compared, as a clause. */
   doubt?: string;
 }
@@ -34,6 +36,8 @@ const RUNS = 2;
 const ATTEMPTS = { ordered: 3, free: 12 };
 
 export class Comparison {
+  /** The fresh starts for the repetitions of confirmed races, which are free as those are. */
+  freeStarts = 0;
   readonly #stage: Stage;
   readonly #check: SerialCheck;
   readonly #host: Host;
@@ -86,6 +90,7 @@ export class Comparison {
       const judge = () =>
         this.#attempt(cold.group, async () => this.#judge(await this.#player.follow(cold.group, order)));
       await judge();
+      if (cold.group.fromStart) continue;
       // It may have used up a value, such as a seat. That can be the first of the next ones, too.
       if (this.#player.groups.rotateValues(cold.group)) await judge().then(judge);
     }
@@ -178,7 +183,11 @@ export class Comparison {
 
   #knownOf(group: Group): Known {
     const known = this.#known.get(group) ?? {
-      model: new SerialModel(this.#background, this.#check.ignore),
+      model: new SerialModel(
+        this.#background,
+        this.#check.ignore,
+        group.fromStart ? this.#player.changes.sequenced : undefined,
+      ),
       facts: new Map(),
       fields: new Map(),
       hasResult: false,
@@ -192,6 +201,10 @@ export class Comparison {
     const known = this.#knownOf(group);
     known.model.addIntermediate(outcome);
     await this.#runOrdersFor(observed);
+    if (group.fromStart && !known.hasSuccessive && this.#violates(observed)) {
+      known.model.addSuccessive(await this.#player.successively(group));
+      known.hasSuccessive = true;
+    }
     if (this.#isNew(observed)) await this.#probeStates(observed);
     if (this.#isNew(observed)) await this.#confirm(observed);
     const hasSuccess = [...outcome.answers.values()].some((answer) => answer.outcome === 'ok');
@@ -279,7 +292,7 @@ export class Comparison {
       () => repeat(pauseMs),
       () => repeat(),
     ];
-    const { spent } = this.#player;
+    const [{ spent }, { count: starts }] = [this.#player, this.#host.freshStarts];
     for (const step of steps) {
       await step().catch((error: unknown) => {
         const episode = `a suspicious episode of ${group.name}`;
@@ -293,6 +306,7 @@ export class Comparison {
     }
     const last = repeats.at(-1) ?? first;
     this.#player.spent = spent;
+    this.freeStarts += this.#host.freshStarts.count - starts;
     this.#races.add(last, { order: this.#nearestTo(last).order, differences: lasting() }, repeats.length + 1);
   }
 

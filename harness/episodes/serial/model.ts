@@ -7,7 +7,7 @@ import type { Ignored } from '../../../targets/api-definition.ts';
 import type { Fact } from './facts.ts';
 import { type DifferingFact, entriesAllowing, fieldName, hasEntry } from './ignore.ts';
 import type { Answer, Outcome } from './outcome.ts';
-import { EXACT } from './values.ts';
+import { EXACT, textOf } from './values.ts';
 
 /** Places of requests in their group. */
 export type Order = readonly number[];
@@ -86,9 +86,14 @@ export class SerialModel {
   readonly #intermediate: Answer[] = [];
   readonly #background: ReadonlySet<string>;
   readonly #ignored: Ignored;
+  readonly #sequenced: ReadonlySet<string>;
 
-  /** `background` has the paths of what changes without a request. It may grow. */
-  constructor(background: ReadonlySet<string>, ignored: Ignored) {
+  /**
+   * `background` has the paths of what changes without a request. `sequenced` has the columns whose sequences begin
+   * anew in each episode. Both may grow.
+   */
+  constructor(background: ReadonlySet<string>, ignored: Ignored, sequenced: ReadonlySet<string> = new Set()) {
+    this.#sequenced = sequenced;
     this.#ignored = ignored;
     this.#background = background;
   }
@@ -101,6 +106,18 @@ export class SerialModel {
   add(order: Order, outcome: Outcome): void {
     const twin = this.#samples.find((one) => `${one.order}` === `${order}` && statusesOf(one) === statusesOf(outcome));
     this.#samples.push({ ...outcome, order });
+    this.#noteVarying(outcome, twin);
+  }
+
+  /** After each fresh start, ids begin anew, so two runs of an order do not show that they vary. Two requests in a row do. */
+  addSuccessive(outcomes: readonly Outcome[]): void {
+    const statuses = outcomes.map(statusesOf);
+    const at = statuses.findLastIndex((one, place) => one === statuses[place - 1]);
+    const last = outcomes[at];
+    if (last !== undefined) this.#noteVarying(last, outcomes[at - 1]);
+  }
+
+  #noteVarying(outcome: Outcome, twin: Outcome | undefined): void {
     for (const [place, answer] of outcome.answers) {
       const other = twin?.answers.get(place)?.fields ?? answer.fields;
       for (const path of new Set([...answer.fields.keys(), ...other.keys()])) {
@@ -225,15 +242,19 @@ export class SerialModel {
       }
       const isIntermediate = this.isNovel(answer) && this.#intermediate.some((one) => this.#isSame(answer, one));
       const lists: readonly IgnoreEntry['list'][] = isIntermediate ? ['pending', 'fields'] : ['fields'];
-      return this.#differingFields(answer, serial).map((place) => ({
-        kind: isIntermediate ? 'intermediate' : 'answer',
-        id: idOf(answer, place),
-        request,
-        place,
-        raced: answer.fields.get(place) ?? NONE,
-        serial: serial.fields.get(place) ?? NONE,
-        allowedBy: lists.map((list) => ({ list, name: `${answer.name}.${fieldName(place)}` })),
-      }));
+      const differs = (place: string) =>
+        !this.#isGap(raced, sample, [answer.fields.get(place), serial.fields.get(place)]);
+      return this.#differingFields(answer, serial)
+        .filter(differs)
+        .map((place) => ({
+          kind: isIntermediate ? 'intermediate' : 'answer',
+          id: idOf(answer, place),
+          request,
+          place,
+          raced: answer.fields.get(place) ?? NONE,
+          serial: serial.fields.get(place) ?? NONE,
+          allowedBy: lists.map((list) => ({ list, name: `${answer.name}.${fieldName(place)}` })),
+        }));
     });
   }
 
@@ -249,6 +270,19 @@ export class SerialModel {
     );
   }
 
+  /**
+   * An insert that loses a race uses up an id, so two rows that only the first request makes get 1 and 3 in place of 1 and 2.
+   * Whether these texts, of the race and of the sample, are equal once the ids of such a column are renamed.
+   */
+  #isGap(raced: Outcome, sample: Sample, [own, serial]: readonly (string | undefined)[]): boolean {
+    const sorted = (values: readonly string[] = []) => values.toSorted((a, b) => Number(a) - Number(b));
+    return [...raced.facts].some(([id, { about, path, values }]) => {
+      if (own === undefined || about !== 'new' || !this.#sequenced.has(path)) return false;
+      const [from, to] = [sorted(values), sorted(sample.facts.get(id)?.values)];
+      return from.length === to.length && textOf(own.split(', ').map((one) => to[from.indexOf(one)] ?? one)) === serial;
+    });
+  }
+
   /** The clock decides whether a key that lives for a moment is there, or is written again. So only a wrong value counts. */
   #isLeftToChance(id: string, raced: Fact | undefined, { order }: Sample): boolean {
     const others = this.#samples.filter((one) => order.every((place) => one.order.includes(place)));
@@ -260,6 +294,8 @@ export class SerialModel {
     const differing = [...new Map([...raced.facts, ...sample.facts])].flatMap(([id, fact]): DifferingFact[] => {
       const [own, serial] = [raced.facts.get(id), sample.facts.get(id)];
       if (!this.compares(id, fact) || isEqualAt(fact.path, own?.text, serial?.text)) return [];
+      if ((fact.about === 'new' || fact.about === 'changed') && this.#isGap(raced, sample, [own?.text, serial?.text]))
+        return [];
       if (fact.endsSoon && this.#isLeftToChance(id, own, sample)) return [];
       return [{ id, fact, raced: own?.values ?? [], serial: serial?.values ?? [] }];
     });

@@ -1,11 +1,14 @@
 /** Plays races and serial orders on fresh objects, and observes their outcomes. It judges nothing. */
+
 import type { EpisodeStep, RecordedEpisode } from '../../../histories/episodes.ts';
+import { isFreshStart } from '../../../histories/episodes.ts';
 import { callsIn } from '../../../histories/outside-calls.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import { nsToMs } from '../../core/time.ts';
 import { answerIn, Ledger } from '../../workloads/api/ledger.ts';
 import type { SerialCheck } from '../../workloads/workload.ts';
 import { Following } from '../following.ts';
+import type { FreshStarts } from '../fresh-starts.ts';
 import { type Group, Groups } from '../groups.ts';
 import { type Habits, Race, type Raced } from '../race.ts';
 import type { Referee } from '../referee.ts';
@@ -14,7 +17,6 @@ import { type Change, Changes } from './changes.ts';
 import type { Order } from './model.ts';
 import { type Observation, type Outcome, Outcomes, type Sent } from './outcome.ts';
 import { paced, type TimedStep, timing } from './pace.ts';
-import type { StartData } from './start-data.ts';
 
 /** Fresh objects, and the requests that race for them. */
 export interface Prepared {
@@ -26,7 +28,7 @@ export interface Prepared {
 export interface Host {
   readonly referee: Referee;
   readonly habits: Habits;
-  readonly startData: StartData;
+  readonly freshStarts: FreshStarts;
   /** It knows which values are used up. */
   readonly groups?: Groups;
   /** How long work may go on after an answer. */
@@ -146,6 +148,20 @@ export class Player {
     return this.outcomes.of(observation);
   }
 
+  /** The first request of the group alone, up to three times after one fresh start. Those that use up its limit are left out. */
+  async successively(group: Group): Promise<readonly Outcome[]> {
+    const before = group.before.filter(({ f }) => f !== group.racing[0]?.f);
+    const outcomes: Outcome[] = [];
+    try {
+      for (const fromStart of [true, false, false])
+        outcomes.push(await this.serially({ ...group, before, fromStart }, [0]));
+    } catch (error) {
+      // Its objects may be sold out.
+      if (!(error instanceof Incomparable) || outcomes.length === 0) throw error;
+    }
+    return outcomes;
+  }
+
   /** `send` sends the one request of `prepared`. */
   async alone(prepared: Prepared, send: () => Promise<unknown>): Promise<Outcome> {
     await this.#look();
@@ -171,7 +187,8 @@ export class Player {
 
   async #prepare(group: Group): Promise<Prepared> {
     if (this.#stage.isOver()) throw new Incomparable('the run ended before all were compared');
-    if (group.fromStart) await this.#host.startData.restore();
+    const obstacle = group.fromStart ? await this.#host.freshStarts.next() : undefined;
+    if (obstacle !== undefined) throw new Incomparable(obstacle);
     const { before, racing } = this.groups.fresh(group, this.#ledger.nextNumber);
     this.spent += this.#costs.get(group) ?? 1;
     const indexes = await sendInTurn(this.#stage, before);
@@ -180,6 +197,7 @@ export class Player {
   }
 
   async #look(): Promise<readonly Change[]> {
+    if (this.#stage.history.slice(this.#seen).some(isFreshStart)) this.changes.forget();
     this.spent += this.changes.cost;
     const stored = await this.changes.look();
     const calls = callsIn(this.#stage.history.slice(this.#seen)).filter(({ outcome }) => outcome === 'ok');

@@ -2,6 +2,7 @@
  * Finds the call that a request has caused, for placeholders such as `{{signup.mail.token}}`. A call says nothing about its
  * cause, and may come long after the answer, so it is recognized by the values that it shares with the request.
  */
+import { isFreshStart } from '../../../histories/episodes.ts';
 import { callsIn, type RecordedCall } from '../../../histories/outside-calls.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import { DidNotHappen } from '../../../targets/client.ts';
@@ -43,7 +44,7 @@ interface Run {
   readonly host: CompanionHost;
 }
 
-/** Follows the calls of a growing history. */
+/** Follows the calls of a growing history, from its last fresh start on. */
 export class CausedCalls {
   readonly #names: readonly string[];
   readonly #shapes: readonly RequestShape[];
@@ -52,7 +53,7 @@ export class CausedCalls {
   readonly #calls = new Map<string | null, RecordedCall[]>();
   /** The value that all calls have at a place, or null if they differ. */
   readonly #constants = new Map<string, string | null>();
-  #read = 0;
+  #read: number;
   /** By the name of the call and the number of the request. */
   readonly #found = new Map<string, RecordedCall>();
   /** With the name of the request. Two requests with one address never get the same mail. */
@@ -64,6 +65,7 @@ export class CausedCalls {
     this.#shapes = shapes;
     this.#ledger = ledger;
     this.#host = host;
+    this.#read = host.history.findLastIndex(isFreshStart) + 1;
   }
 
   byName(): CallsByName {

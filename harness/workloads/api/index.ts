@@ -90,7 +90,7 @@ interface Described extends Pick<ApiOptions, 'isEncoded'> {
 
 function companionOf({ requests, rules, callNames, isEncoded }: Described, host: CompanionHost): Companion {
   const shapes = shapesOf(requests);
-  const jars = new Jars(shapes, host.clock);
+  let jars = new Jars(shapes, host.clock);
   const ledger = new Ledger(host.history);
   const tokens = new RuleTokens();
   const inspector: Inspector = {
@@ -100,7 +100,7 @@ function companionOf({ requests, rules, callNames, isEncoded }: Described, host:
     },
     close: () => host.inspector.close(),
   };
-  const calls = new CausedCalls(callNames, { shapes, ledger, host });
+  let calls = new CausedCalls(callNames, { shapes, ledger, host });
   const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector, calls: () => calls.byName() });
   const changedMeanings = new Set<ChangedMeaning>();
   const onSend: Known['onSend'] = (request, { values, cookies }) => {
@@ -118,6 +118,11 @@ function companionOf({ requests, rules, callNames, isEncoded }: Described, host:
     }),
     mustWait: ({ value }) =>
       isRequestInput(value) && Object.values(value.uses ?? {}).some((request) => ledger.isAwaited(request)),
+    forgetSystem() {
+      jars = new Jars(shapes, host.clock);
+      calls = new CausedCalls(callNames, { shapes, ledger, host });
+      watch.reopen();
+    },
     start: () => watch.start(),
     findsViolation: (options) => watch.findsViolation(options),
     finish: () => watch.finish(),

@@ -1,8 +1,10 @@
 /**
  * The requests of a history with their answers. It resolves references to earlier requests, and is what rules see. It
- * follows a growing history, and knows nothing that is not in it.
+ * follows a growing history, and knows nothing that is not in it. At a fresh start, it forgets all requests but their numbers.
  */
+
 import { isRequestInput, type RequestOps } from '../../../histories/api-requests.ts';
+import { isFreshStart } from '../../../histories/episodes.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { AcknowledgedRequest, SentRequest } from '../../../targets/api-definition.ts';
 import { at } from '../../../targets/exchange.ts';
@@ -55,6 +57,11 @@ export class Ledger {
   }
 
   #take(op: Op<RequestOps>): void {
+    if (isFreshStart(op)) {
+      this.#requests.length = 0;
+      this.#answers.clear();
+      this.#latest.clear();
+    }
     if (op.process === 'nemesis' || !isRequestInput(op.value)) return;
     if (op.type === 'invoke') {
       const { request, inputs, uses = {} } = op.value;

@@ -2,7 +2,9 @@
  * Finds the requests whose successes are in doubt. A page that loads after a redirect says nothing about the request before
  * it: many servers accept with one page and refuse with another, or with the form itself.
  */
+
 import type { RequestAnswer } from '../../../histories/api-requests.ts';
+import { isFreshStart } from '../../../histories/episodes.ts';
 import type { Op } from '../../../histories/op.ts';
 import { joinNames, printable } from '../../core/wording.ts';
 
@@ -29,9 +31,9 @@ export type PageDoubt = {
 
 const isProbeEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === PAGE_PROBE;
 
-/** The run without the probe after its end. */
+/** The run without the fresh starts and the probe after its end. */
 export function beforeProbe(history: readonly Op[]): readonly Op[] {
-  const end = history.findIndex(isProbeEvent);
+  const end = history.findIndex((op) => isProbeEvent(op) || isFreshStart(op));
   return end < 0 ? history : history.slice(0, end);
 }
 

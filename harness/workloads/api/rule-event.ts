@@ -1,4 +1,7 @@
-/** The event of a history that says what a rule has seen. Each rule has one, from the moment at which it was decided. */
+/**
+ * The event of a history that says what a rule has seen. Each rule has one, from the moment at which it was decided. A rule
+ * that has held gets a second one if it fails after a fresh start.
+ */
 import { kindNamed } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Json } from '../../core/json.ts';
@@ -43,7 +46,7 @@ export type RuleOutcome =
 export const isRuleEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === RULE_EVENT;
 
 export function resultOf(history: readonly Op[], rule: string): { op: Op; result: RuleResult } | undefined {
-  const op = history.find((one) => isRuleEvent(one) && (one.value as RuleResult | null)?.rule === rule);
+  const op = history.findLast((one) => isRuleEvent(one) && (one.value as RuleResult | null)?.rule === rule);
   return op && { op, result: op.value as RuleResult };
 }
 

@@ -4,6 +4,7 @@
  * fault aims at it and no figure counts it.
  */
 
+import { sinceFreshStart } from '../../../histories/episodes.ts';
 import { beginsFault, outcomesIn } from '../../../histories/faults.ts';
 import { UserError } from '../../core/errors.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
@@ -62,6 +63,7 @@ export class RuleWatch {
   readonly #ledger: Ledger;
   readonly #rules: readonly NamedRule[];
   readonly #undecided: Set<Watched>;
+  readonly #held: Watched[] = [];
   #underLoad: Promise<void> = Promise.resolve();
   /** When the last request had ended. */
   #endNs: number | undefined;
@@ -92,6 +94,12 @@ export class RuleWatch {
     this.#wakeUp();
     await this.#underLoad;
     await this.#judge(endNs, () => true);
+  }
+
+  /** A rule that has held at the end of one system can be broken in the next one. */
+  reopen(): void {
+    this.#endNs = undefined;
+    for (const watched of this.#held.splice(0)) this.#undecided.add(watched);
   }
 
   /** Between two episodes. It decides only rules that are violated. Without patience, it looks once at those of `always`. */
@@ -193,7 +201,7 @@ export class RuleWatch {
   #backgroundSeconds(): number {
     const { history, recoverySeconds } = this.#host;
     const times = this.#rules.filter((rule) => !isAlways(rule)).map(({ within = recoverySeconds }) => within);
-    return times.length > 0 && outcomesIn(history).some(beginsFault) ? Math.max(...times) : 0;
+    return times.length > 0 && outcomesIn(sinceFreshStart(history)).some(beginsFault) ? Math.max(...times) : 0;
   }
 
   #judgeInTheEnd(watched: Watched, result: Evaluation, endNs: number): RuleOutcome | number {
@@ -284,6 +292,7 @@ export class RuleWatch {
     if (this.#isStopped) return;
     const { rule, checks, skipped } = watched;
     const waited = endNs === undefined ? {} : { waitedMs: nsToMs(this.#host.clock.now() - endNs) };
+    if (outcome.outcome === 'held') this.#held.push(watched);
     this.#isViolated ||= isViolation(outcome);
     const result: RuleResult = { rule: rule.name, ...outcome, checks, skipped, ...waited };
     this.#host.record(RULE_EVENT, result);

@@ -6,7 +6,7 @@ import { valueText } from '../../../checkers/models/texts.ts';
 import { nothingToJudge, unknown } from '../../../checkers/unknown.ts';
 import { at, invalid, operationAt, shownAs, withAdvice } from '../../../checkers/violation.ts';
 import { answerText, type RequestOps, requestDetails, requestLabel } from '../../../histories/api-requests.ts';
-import { failedIn } from '../../../histories/episodes.ts';
+import { failedIn, sinceFreshStart } from '../../../histories/episodes.ts';
 import { type FindingOperation, kindNamed } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { callsIn, type RecordedCall } from '../../../histories/outside-calls.ts';
@@ -85,7 +85,7 @@ function ruleVerdict({ op, result }: Recorded, history: readonly Op[], shapes: r
     details: [
       rowsText(result),
       ...(result.hint ? [printable(result.hint)] : []),
-      ...callsText(row, callsIn(history.slice(0, op.index))),
+      ...callsText(row, callsIn(sinceFreshStart(history.slice(0, op.index)))),
       ...(isMissed ? [stalled] : []),
       ...witnessText(witness, result.count),
     ],

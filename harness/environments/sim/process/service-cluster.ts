@@ -18,10 +18,11 @@ import { printable } from '../../../core/wording.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
 import { loopbackComplaint } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
+import { setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
 import { SimCluster } from '../cluster.ts';
-import type { Incarnation } from '../host.ts';
+import type { Host, Incarnation } from '../host.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
 import { isLoopback } from './bindings.ts';
@@ -93,6 +94,9 @@ export class ServiceCluster extends SimCluster {
   readonly #standIns: StandIns | undefined;
   #serverDisks: ServerDisks | undefined;
   #isStopped = false;
+  #freshStarts = 0;
+  /** Set during a fresh start, and after one that has failed: the number of crashes before it. */
+  #earlierCrashes: number | undefined;
 
   /** Resolves when the service is ready for clients. */
   static async deploy(request: DeployRequest): Promise<ServiceCluster> {
@@ -277,6 +281,22 @@ export class ServiceCluster extends SimCluster {
     return (await this.#clientThread.complaint()) === undefined;
   }
 
+  async startAfresh(): Promise<void> {
+    this.#earlierCrashes = super.report().crashes.length;
+    this.#supervisor.reset();
+    for (const host of this.hosts.values()) host.kill('kill');
+    this.#keepLogs();
+    setLogsAside(this.#request, ++this.#freshStarts);
+    for (const host of this.hosts.values()) this.#systems.deleteFiles(host);
+    this.#servers.deleteData();
+    this.#service.forgetStarts();
+    this.#standIns?.forgetKeys();
+    await this.#supervisor.start(this.#startControl()).catch((error: unknown) => {
+      throw errorOfStart(error);
+    });
+    this.#earlierCrashes = undefined;
+  }
+
   watchErrors(listener: (error: ClientError) => void): () => void {
     return this.#clientThread.watchErrors(listener);
   }
@@ -313,6 +333,7 @@ export class ServiceCluster extends SimCluster {
     const report = super.report();
     return {
       ...report,
+      crashes: report.crashes.slice(0, this.#earlierCrashes),
       counts: { ...report.counts, ...this.#supervisor.counts },
       undecided: [...this.#undecided],
       ...(this.#unknownHosts.size > 0 && { unknownHosts: [...this.#unknownHosts] }),
@@ -376,7 +397,7 @@ export class ServiceCluster extends SimCluster {
       },
       isStopped: () => this.#isStopped,
       start: (node) => hosts.get(node)?.start(),
-      crash: () => this.report().crashes[0],
+      crash: () => super.report().crashes[this.#earlierCrashes ?? 0],
       loopback(node, port) {
         const addresses = (systems.tcpOf(node)?.listeners.on(port) ?? []).map(({ address }) => address);
         return addresses.every(isLoopback) ? addresses[0] && loopbackComplaint(node, addresses[0], port) : undefined;
@@ -406,6 +427,17 @@ class HostSystems {
     return this.#systems.get(host)?.tcp;
   }
 
+  deleteFiles(host: Host): void {
+    const system = this.#systems.get(host.id);
+    if (system !== undefined) this.#systems.set(host.id, { ...system, files: this.#emptyFiles(host) });
+  }
+
+  #emptyFiles({ context, disk }: Host): HostFiles {
+    const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined);
+    disk.fileSystem = files;
+    return files;
+  }
+
   of(incarnation: Incarnation): ProcessHost {
     const { host } = incarnation;
     let system = this.#systems.get(host.id);
@@ -420,9 +452,8 @@ class HostSystems {
       const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
       const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
       const udp = new UdpStack(send);
-      const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => scheduler.now / NS_PER_MS : undefined);
+      const files = this.#emptyFiles(host);
       host.networkCard = card;
-      host.disk.fileSystem = files;
       host.disk.hasPageCache = this.hasPageCaches;
       system = { tcp, udp, files };
       this.#systems.set(host.id, system);

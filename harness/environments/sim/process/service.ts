@@ -101,6 +101,12 @@ export class SimulatedService {
     return true;
   }
 
+  /** The next start of each node is its first one. */
+  forgetStarts(): void {
+    this.#prepared.clear();
+    this.#started.clear();
+  }
+
   /** Starts the processes of a node. */
   start(incarnation: Incarnation): ServiceNode {
     const node = incarnation.host.id;

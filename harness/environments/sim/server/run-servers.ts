@@ -186,11 +186,17 @@ export class RunServers {
     }
   }
 
+  /** The servers must be down. Each gets a new directory at its next start. */
+  deleteData(): void {
+    for (const { keeper } of this.#homes.values()) this.#ending.push(keeper.end());
+    this.#homes.clear();
+    this.#templates.clear();
+  }
+
   /** Resolves when no process and no folder is left. */
   async stop(): Promise<void> {
-    const keepers = [...this.#homes.values()].map(({ keeper }) => keeper.end());
-    this.#homes.clear();
-    await Promise.all([...this.#ending, ...keepers]);
+    this.deleteData();
+    await Promise.all(this.#ending);
   }
 }
 

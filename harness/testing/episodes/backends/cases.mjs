@@ -587,4 +587,77 @@ const WIDE = correct(Object.fromEntries([...'abcdefghijklmn'].map((letter) => [`
   isWide: true,
 });
 
-export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE };
+/** What this process remembers. */
+const memory = {};
+const firstUsers = FAULTY['two first users'].routes;
+const oneLeader = {
+  rules: { 'one leader': { never: 'select count(*) from members where leads having count(*) > 1' } },
+};
+const enrolInTurn = ({ transaction }) =>
+  transaction((sql) => sql('lock table members').then(() => firstUsers.enrol({ sql })));
+const onFirstData = 'enrol and enrol on the first data';
+
+/** They get fresh starts. `breaks` is the checker that fails in a target with rules. */
+const FIRST_DATA = {
+  'a first row that the service remembers': correct(
+    {
+      async draw({ sql }) {
+        if (!memory.hasRow) await sql("insert into marks values (0, 'invoices', 0) on conflict do nothing");
+        memory.hasRow = true;
+        const number = await sql('update marks set amount = amount + 1 where wallet = 0 returning amount');
+        if (number === undefined) console.error('FATAL: the counter is gone');
+        return number === undefined ? [500] : { number };
+      },
+    },
+    { fields: { forbiddenLogs: ['FATAL: the counter'] } },
+  ),
+  'first rows with a gap in their ids': correct(
+    {
+      async enrol({ sql, id }) {
+        const roleOf = (name) => sql('select id from roles where name = $1', name);
+        for (const name of ['admin', 'guest'])
+          if (!(await roleOf(name))) await sql('insert into roles (name) values ($1) on conflict do nothing', name);
+        const role = await roleOf('guest');
+        return {
+          role,
+          payment: await sql('insert into payments (wallet, number) values ($1, $2) returning id', id, role),
+        };
+      },
+    },
+    { schema: 'create table roles (id serial primary key, name text unique)' },
+  ),
+  'a first row that is made twice': backend(
+    ['data'],
+    {
+      async enrol({ sql }) {
+        memory.team ??=
+          (await sql('select id from members')) ?? (await sql('insert into members default values returning id'));
+      },
+    },
+    { group: onFirstData },
+  ),
+  'two founders in Redis': backend(
+    ['data'],
+    { enrol: async ({ redis }) => void ((await redis('get', 'founders')) ?? (await redis('incr', 'founders'))) },
+    { hasRedis, group: onFirstData },
+  ),
+  'one founder in Redis': correct(
+    { enrol: async ({ redis }) => ({ leads: (await redis('setnx', 'founders', 1)) === 1 }) },
+    { hasRedis },
+  ),
+  'two leaders against a rule': backend([], firstUsers, { fields: oneLeader, breaks: 'rule:one-leader' }),
+  'one leader, with a rule about all requests and a wallet from the set-up': correct(
+    { enrol: async (tools) => ((await balanceOf(tools.sql, tools.id)) ? enrolInTurn(tools) : [500]) },
+    {
+      fields: {
+        requests: { open: { request: 'POST /open', once: true }, enrol: { request: 'POST /enrol/{{open.body.id}}' } },
+        rules: {
+          ...oneLeader.rules,
+          'none is lost': { never: 'select 1 where (select count(*) from {{enrol}}) > (select count(*) from members)' },
+        },
+      },
+    },
+  ),
+};
+
+export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE, ...FIRST_DATA };
