@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { addReport } from '../actions/test.ts';
 import {
   isFolder,
-  isOfAnotherTool,
+  ownAndForeignIn,
   REGRESSIONS,
   type Regressions,
   readRegressions,
@@ -118,10 +118,10 @@ export async function beginNight(
 async function regressionsOf({ regressions: named }: Limits, session: Session): Promise<Regressions> {
   const folder = named ?? join(session.io.cwd, REGRESSIONS);
   if (!isFolder(folder)) return { bugs: [], unreadable: [] };
-  const isForeign = named === undefined && isOfAnotherTool(folder);
-  if (isForeign)
-    session.warn(`${folder} has no reproduction, so it is left out: name another folder with --regressions`);
-  const regressions = await readRegressions(isForeign ? [] : [folder], session.io.cwd);
+  const { own, foreign } = named === undefined ? ownAndForeignIn(folder) : { own: [folder], foreign: [] };
+  const more = foreign.length > 1 ? ` (and ${foreign.length - 1} more)` : '';
+  if (foreign.length > 0) session.warn(printable(`${foreign[0]}${more}: not a reproduction, so it is left out`));
+  const regressions = await readRegressions(own, session.io.cwd);
   for (const sentence of regressions.unreadable) session.warn(printable(sentence));
   return regressions;
 }

@@ -111,10 +111,14 @@ function kindOf(file: string): 'ours' | 'foreign' | 'unreadable' {
   return ['nemesis', 'reproduction', 'finding'].some((field) => field in Object(value)) ? 'ours' : 'foreign';
 }
 
-/** A project may have a folder of this name for other tests. */
-export function isOfAnotherTool(folder: string): boolean {
+/** A project may use a folder of this name for other tests, too. A file that cannot be parsed counts as our own. */
+export function ownAndForeignIn(folder: string): {
+  readonly own: readonly string[];
+  readonly foreign: readonly string[];
+} {
   const files = filesIn(folder);
-  return files.length > 0 && files.every((file) => kindOf(file) === 'foreign');
+  const foreign = files.filter((file) => kindOf(file) === 'foreign');
+  return { own: files.filter((file) => !foreign.includes(file)), foreign };
 }
 
 /** A project and a damaged run have files of JSON, too. This looks at no subfolder, because the folder may be `/`. */
