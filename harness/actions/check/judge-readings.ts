@@ -3,6 +3,7 @@
  * that was not understood. Judges each reading that the doubts of the reader allow (histories/codecs/doubts.ts). If
  * they disagree, the verdict is unknown, and names the flag that decides.
  */
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import { withOutcomes } from '../../../checkers/observed.ts';
 import { accountDoubts } from '../../../histories/bank-reads.ts';
@@ -33,20 +34,25 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const chosen = readingOf(file, given);
   const agreed = await judgeAll(file, chosen, judge);
   const counted = countedIn(chosen, agreed);
-  const judged =
-    counted.valid === agreed.valid
-      ? counted
-      : {
-          ...undecided(agreed, counted.because ?? '', []),
-          outcomes: counted.outcomes,
-          ...(agreed.notes && { notes: agreed.notes }),
-        };
+  const judged = counted.valid === agreed.valid ? counted : withoutPasses(counted);
   const ignored = (chosen.doubts ?? []).flatMap(({ name, ignoredField }) =>
     name in given ? [] : (ignoredField ?? []),
   );
   if (ignored.length === 0) return judged;
   const fields = printable(`other fields mean nothing, as in Jepsen: ${excerptOf(ignored.join(', '))}`);
   return { ...judged, assumed: judged.assumed === undefined ? fields : `${judged.assumed}; ${fields}` };
+}
+
+/** Nothing was observed, so no level and no checker has passed either. All fields stay. */
+function withoutPasses(judged: Judgement): Judgement {
+  const { isolation, checkers, because = '' } = judged;
+  const levels = levelNames.map((name) => [name, isolation?.levels[name] === false ? false : 'unknown']);
+  const verdicts = Object.entries(checkers ?? {}).map(([name, one]) => [name, { ...one, ...nothingToJudge(because) }]);
+  return {
+    ...judged,
+    ...(isolation && { isolation: { ...isolation, levels: Object.fromEntries(levels) as Levels } }),
+    ...(checkers && { checkers: Object.fromEntries(verdicts) }),
+  };
 }
 
 const countedIn = ({ history, facts }: NonNullable<Judgement['reading']>, judged: Judgement) =>
@@ -234,7 +240,7 @@ function undecided(judged: Judgement, because: string, doubts: readonly Doubt[])
     elapsedMs,
     because: printable(because),
     reading: judged.reading,
-    ...(doubts.length > 0 && { dependsOn: doubts.map(({ name }) => name) }),
+    dependsOn: doubts.map(({ name }) => name),
     ...(assumed && { assumed }),
     ...(promises && { promises }),
   };
