@@ -4,6 +4,7 @@
  * databases and stand-ins are watched. workloads/api/pages.ts judges what is recorded here.
  */
 
+import { isRuleEvent, type RuleResult } from '../workloads/api/rule-event.ts';
 import { outOfRange } from '../../checkers/out-of-range.ts';
 import { callsIn } from '../../histories/outside-calls.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
@@ -14,7 +15,7 @@ import { Waiter } from '../episodes/stage.ts';
 import { placeholdersIn } from '../placeholders/placeholders.ts';
 import { Inputs } from '../workloads/api/inputs.ts';
 import { isRefusal, Ledger, placeholderValue } from '../workloads/api/ledger.ts';
-import { kindOfPage, onlyPages, PAGE_PROBE, type PageDoubt } from '../workloads/api/pages.ts';
+import { kindOfPage, onlyPages, PAGE_PROBE, type PageDoubt, pathIn, pathOfRead } from '../workloads/api/pages.ts';
 import { drawnOf, type RequestShape, shapesOf, usedBy, usesOf } from '../workloads/api/shapes.ts';
 import type { RunContext } from './phases.ts';
 
@@ -26,12 +27,14 @@ export async function probePages(context: RunContext, inspector: Inspector): Pro
   const { workload, recorder, companion } = context;
   const shapes = drawnOf(shapesOf(workload.requests ?? {}));
   const pages = onlyPages(recorder.history);
+  const checked = recorder.history.filter(isRuleEvent).flatMap(({ value }) => (value as RuleResult).checkedPages ?? []);
   const record = (value: PageDoubt | null) =>
     recorder.record({ process: 'nemesis', type: 'info', f: PAGE_PROBE, value });
   for (const shape of shapes) {
     const { name: request } = shape;
     const page = pages.get(request);
     if (page === undefined || context.isInterrupted() || leadsToContent(shape, page)) continue;
+    if (checked.includes(request)) continue;
     // A login may write nothing but its cookie. If that is no good, the next step shows it.
     if (companion?.cookieSetters?.has(request) && shapes.some(({ uses }) => uses.includes(request))) continue;
     record(null);
@@ -42,12 +45,11 @@ export async function probePages(context: RunContext, inspector: Inspector): Pro
   }
 }
 
-const pathIn = (page: string): string => page.replace(/\/?(?:\?.*)?$/, '');
 const isOfObject = (page: string): boolean => pathIn(page).includes('*');
 
 /** A read has no effect. It has got what it asked for if `/latest` leads to `/orders/7`, or `/orders` to `/orders/`. */
-function leadsToContent({ definition }: RequestShape, page: string): boolean {
-  const [, path] = /^(?:GET|HEAD) (.*)/.exec(definition.request) ?? [];
+function leadsToContent(shape: RequestShape, page: string): boolean {
+  const path = pathOfRead(shape);
   return path !== undefined && (isOfObject(page) || pathIn(kindOfPage(path)) === pathIn(page));
 }
 

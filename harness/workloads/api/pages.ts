@@ -3,6 +3,7 @@
  * it: many servers accept with one page and refuse with another, or with the form itself.
  */
 
+import { type RequestShape } from './shapes.ts';
 import type { RequestAnswer } from '../../../histories/api-requests.ts';
 import { isFreshStart } from '../../../histories/episodes.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -15,6 +16,11 @@ export const kindOfPage = (path: string): string =>
     const isId = /\d/.test(part.replaceAll(/^v\d+$|%20/g, '')) || /[A-Za-z]{20}/.test(part);
     return `${name}${mark}${isId && !isFlag ? '*' : part}`;
   });
+
+export const pathIn = (page: string): string => page.replace(/\/?(?:\?.*)?$/, '');
+
+export const pathOfRead = ({ definition }: RequestShape): string | undefined =>
+  /^(?:GET|HEAD) (.*)/.exec(definition.request)?.[1];
 
 const NO_REDIRECT = 'no redirect';
 const SHOWN_PAGES = 4;

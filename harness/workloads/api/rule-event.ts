@@ -17,7 +17,10 @@ export type RuleResult = {
   readonly waitedMs?: number;
 } & RuleOutcome;
 
-export type RuleOutcome =
+export type RuleOutcome = {
+  /** The requests that always lead to one page, which this rule has read. */
+  readonly checkedPages?: readonly string[];
+} & (
   | {
       readonly outcome: 'held';
       /** What it has read although that never existed: `the table audits, which never had a row`. */
@@ -41,7 +44,8 @@ export type RuleOutcome =
       readonly error: string;
       readonly where: string;
       readonly advice?: string;
-    };
+    }
+);
 
 export const isRuleEvent = ({ process, f }: Op): boolean => process === 'nemesis' && f === RULE_EVENT;
 

@@ -35,6 +35,8 @@ const rowClause = (path: readonly string[]): string =>
       : `the field ${path[0]}, which a list of rows does not have`;
 
 export class FieldWatch {
+  /** The names of the requests of which the function has read the body of an answer. */
+  readonly readBodies = new Set<string>();
   readonly #patterns: Patterns;
   readonly #families = new Map<string, Family>();
   readonly #copies = new Map<SentRequest, SentRequest>();
@@ -90,6 +92,10 @@ export class FieldWatch {
     const copy = this.#member({ ...request, earlier: shallow as object }, `request ${name}`, clause) as SentRequest;
     for (const [used, one] of Object.entries(request.earlier))
       Object.assign(copy.earlier, { [used]: this.#request(one) });
+    if (request.body !== undefined) {
+      const { body } = copy;
+      Object.defineProperty(copy, 'body', { get: () => this.readBodies.add(name) && body });
+    }
     this.#copies.set(request, copy);
     return copy;
   }

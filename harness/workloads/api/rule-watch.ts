@@ -4,6 +4,7 @@
  * fault aims at it and no figure counts it.
  */
 
+import { pagesCheckedBy } from './checked-pages.ts';
 import { sinceFreshStart } from '../../../histories/episodes.ts';
 import { beginsFault, outcomesIn } from '../../../histories/faults.ts';
 import { UserError } from '../../core/errors.ts';
@@ -260,10 +261,12 @@ export class RuleWatch {
       const misplaced = await misplacedBy(rule, asked, scene);
       const mistake = mistakeAmong(misplaced);
       if (mistake !== undefined) return problemOf(rule, mistake);
-      if (outcome.outcome !== 'held') {
+      const checkedPages = await pagesCheckedBy(rule, scene, this.#host.history);
+      const reviewed = { ...outcome, ...(checkedPages.length > 0 && { checkedPages }) };
+      if (reviewed.outcome !== 'held') {
         const [first] = misplaced;
         const hint = first ? `Check ${misplacedClause(first)}.` : await hintFor(rule, asked, { ...scene, requests });
-        return { ...outcome, ...(hint !== undefined && { hint }) };
+        return { ...reviewed, ...(hint !== undefined && { hint }) };
       }
       const absent = Object.entries(scene.calls ?? {}).filter(
         ([name, all]) => all.length === 0 && result.sources.has(`calls ${name}`),
@@ -272,7 +275,7 @@ export class RuleWatch {
         ...absent.map(([name]) => `the calls ${name}, of which none came`),
         ...(await unseenBy(rule, { asked, lookups, misplaced }, scene)),
       ];
-      return { ...outcome, ...(unseen.length > 0 && { unseen }) };
+      return { ...reviewed, ...(unseen.length > 0 && { unseen }) };
     }, outcome);
   }
 

@@ -88,6 +88,24 @@ test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-co
   },
 );
 
+test.each([
+  ['guest-book.mjs', VALID],
+  ['guest-login.mjs', UNKNOWN],
+  ['guest-lost.mjs', INVALID],
+  ['guest-fetched.mjs', VALID],
+])('%s, whose rule reads the page after a form, exits with %i', inGate(2), async (file, code) => {
+  expect((await resultOf(file))[0]).toBe(code);
+});
+
+test('a history in which nothing was observed keeps the fields of 0.3.0, and passes in none', async () => {
+  const { code, out } = await sandbox.run(`check ${sandbox.path('only-appends.edn')} --json`);
+  const { level, levels, anomalies } = JSON.parse(out);
+  expect([code, levels[level], anomalies]).toEqual([UNKNOWN, 'unknown', []]);
+  expect(Object.values(levels)).not.toContain(true);
+  const chosen = await sandbox.run(`check ${sandbox.path('only-appends.edn')} --checker isolation,linearizable --json`);
+  expect(JSON.parse(chosen.out).checkers).toMatchObject({ isolation: { valid: 'unknown' } });
+});
+
 test('users do not meet if the probe has seen too little of a rare request', async () => {
   const rare = '{ ...target.requests.like, weight: 0.01 }';
   sandbox.write(
