@@ -135,6 +135,9 @@ class Explorer {
   async #playFromStart(): Promise<void> {
     const [lines, { budget, endFirstSystem, onProgress }] = [this.#lines, this.#exploration];
     const isOver = (): boolean => lines.isOver({ fromStart: true });
+    // Beside rules, episodes are one search of several. So each group gets one turn, and only if the budget pays for one.
+    const isOnlySearch = this.#stage.serial?.decides === true;
+    if (!isOnlySearch && budget < FIRST_TURN.orders * COST_OF_START) return;
     if (this.#fresh.length + this.#usedUp.length === 0 || isOver()) return;
     await endFirstSystem?.();
     if (await this.#stage.findsViolation({ isPatient: false })) return;
@@ -146,7 +149,7 @@ class Explorer {
         break;
       for (const line of 'shape' in next ? await this.#linesAt(next) : [next]) {
         for (let played = 0; played < FIRST_TURN.orders && line.isOpen() && !isOver(); played++) await line.play();
-        if (line.isOpen()) due.push(line);
+        if (isOnlySearch && line.isOpen()) due.push(line);
       }
     }
     await lines.referee.afterRound();

@@ -68,7 +68,7 @@ async function comparisonOn(stage: Stage, referee: Referee, episode: Episode | u
   const survey = new Survey(stage, { of: async () => 'all', accessOf: async () => 'all' });
   await survey.watchIdle();
   const aftermathMs = (): number => survey.aftermathMs;
-  const freshStarts = new FreshStarts(stage, referee);
+  const freshStarts = new FreshStarts(stage, referee, aftermathMs);
   const host = { referee, habits: habitsFor(episode?.order ?? []), aftermathMs, freshStarts };
   return stage.serial && new Comparison(stage, stage.serial, host);
 }

@@ -4,15 +4,17 @@
  */
 import type { TriedEpisodes } from '../../histories/episodes.ts';
 import type { Referee } from './referee.ts';
-import type { Stage } from './stage.ts';
+import { type Stage, Waiter } from './stage.ts';
 
 export class FreshStarts {
   count = 0;
   readonly #stage: Stage;
   readonly #referee: Referee;
+  readonly #aftermathMs: () => number;
   #failure: string | undefined;
 
-  constructor(stage: Stage, referee: Referee) {
+  constructor(stage: Stage, referee: Referee, aftermathMs: () => number) {
+    this.#aftermathMs = aftermathMs;
     this.#stage = stage;
     this.#referee = referee;
   }
@@ -33,6 +35,8 @@ export class FreshStarts {
       if (this.#referee.hasFound) return 'a rule was broken first';
       this.count++;
       this.#failure = await this.#stage.startAfresh();
+      // The first system also had time for the work that follows its start, such as seeding.
+      await new Waiter(this.#stage.clock).sleep(this.#aftermathMs());
     }
     return this.#failure === undefined ? undefined : `a fresh start failed (${this.#failure})`;
   }

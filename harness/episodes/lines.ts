@@ -47,7 +47,7 @@ export class Lines {
     this.groups = new Groups(stage.shapes, stage.random);
     this.survey = new Survey(stage, this.#footprints);
     this.referee = new Referee(stage);
-    this.freshStarts = new FreshStarts(stage, this.referee);
+    this.freshStarts = new FreshStarts(stage, this.referee, aftermathMs);
     const { referee, survey: habits, groups, freshStarts } = this;
     this.serial =
       stage.serial &&

@@ -87,10 +87,13 @@ export class Comparison {
   /** For a new cluster, in which the first race also fills caches and creates shared rows: it plays the stored order once more. */
   async catchUpWarm(order: readonly EpisodeStep[]): Promise<void> {
     for (const cold of this.#waiting.splice(0)) {
+      if (cold.group.fromStart) {
+        await this.#attempt(cold.group, () => this.#judge(cold));
+        continue;
+      }
       const judge = () =>
         this.#attempt(cold.group, async () => this.#judge(await this.#player.follow(cold.group, order)));
       await judge();
-      if (cold.group.fromStart) continue;
       // It may have used up a value, such as a seat. That can be the first of the next ones, too.
       if (this.#player.groups.rotateValues(cold.group)) await judge().then(judge);
     }
@@ -283,9 +286,11 @@ export class Comparison {
     };
     const pauseMs = Math.max(this.#host.aftermathMs(), first.durationMs);
     const orders = ordersFor(first.outcome);
+    // Nothing carries over a fresh start.
+    const runs = group.fromStart ? 0 : RUNS;
     const steps = [
       () => repeat().then(() => this.#watchBackground(pauseMs)),
-      ...orders.flatMap((order) => [...Array(RUNS).fill(() => this.#runSerially(group, order)), () => repeat()]),
+      ...orders.flatMap((order) => [...Array(runs).fill(() => this.#runSerially(group, order)), () => repeat()]),
       ...orders.map((order) => () => this.#runSerially(group, order, { steps: repeats.at(-1)?.steps })),
       ...orders.map((order) => () => this.#runSerially(group, order, { afterMs: pauseMs })),
       ...orders.map((order) => () => this.#runSerially(group, order, { beforeMs: pauseMs })),

@@ -69,6 +69,12 @@ const ignoreAdvice = ({ allowedBy }: SerialRace): string =>
     ? 'name the place under ignore'
     : printable(`add { ${listsOf(withEntries({}, allowedBy)).join(', ')} } to ignore`);
 
+function errorAdvice(race: SerialRace): string {
+  const isBusy = race.allowedBy?.every(({ list, name }) => list === 'statuses' && name.endsWith('.503'));
+  const old = isBusy ? " With writtenFor: '0.3.0', every request may answer 503, as in that release." : '';
+  return `If clients expect this answer, list it under fail or unknown, or ${ignoreAdvice(race)}.${old}`;
+}
+
 function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRace): string {
   if (kind === undefined) return `Race of ${group}: no order of them, one after the other, gives this result.`;
   const first = differences.find(({ request }) => request === undefined) ?? differences[0];
@@ -111,7 +117,7 @@ function violationOf(race: SerialRace, history: readonly Op[]): Violation {
   const advice = differences.some(({ raced }) => raced === NO_ANSWER)
     ? 'If the request only waits long, raise --op-timeout.'
     : kind === 'error'
-      ? 'If clients expect this answer, list it under fail or unknown.'
+      ? errorAdvice(race)
       : `If that is harmless, accept the race, or ${ignoreAdvice(race)}.`;
   const violation = invalid('no-serial-order', headlineOf(race), {
     details: [

@@ -55,11 +55,13 @@ async function run(
 
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
 describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
-  const plain = Object.entries(CASES).filter(([, { safeAt, isWide }]) => !safeAt && !isWide);
+  const plain = Object.entries(CASES).filter(
+    ([, { safeAt, isWide, fields = {} }]) => !safeAt && !isWide && !('rules' in fields),
+  );
 
   test.each(plain.filter(([, { needs }]) => !needs))(
     '%s',
-    inGate(/behind a harmless race|duplicate key/),
+    inGate(/behind a harmless race|duplicate key|(?<!before )a 503/),
     async (name, expected) => {
       const { code, kinds, races, why } = await run(name);
       expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
@@ -106,10 +108,46 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   });
 
   const edges = plain.filter(([, { group, races }]) => group || races.includes('intermediate')).map(([name]) => name);
-  test.each(edges)('replay: %s comes again in a new cluster', inGate(/first users/), async (name) => {
+  test.each(edges)('replay: %s comes again in a new cluster', ONLY_IN_FULL_RUN, async (name) => {
     const { folder = '' } = await run(name, { episodes: 60 });
     await sandbox.json(`shrink ${folder}`);
     const { result } = await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`);
+    expect(result.checkers.serial?.valid).toBe(false);
+  });
+
+  test('a rule that only the first requests can break is found after a fresh start, and replayed', async () => {
+    const { code, tried, folder = '' } = await run('two leaders against a rule', { episodes: 80 });
+    const recorded = readFileSync(join(folder, 'history.jsonl'), 'utf8').split('"f":"fresh-start"').length - 1;
+    expect([code, recorded]).toEqual([1, tried.freshStarts]);
+    await sandbox.json(`shrink ${folder}`);
+    expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
+  });
+
+  test.each(['sim', 'local'])(
+    'in %s, a fresh start repeats the set-up, and rules forget the old requests',
+    ONLY_IN_FULL_RUN,
+    async (env) => {
+      const target = targetOf('one leader, with a rule about all requests and a wallet from the set-up');
+      const file = sandbox.write('leader.json', JSON.stringify(target));
+      const { code, result } = await sandbox.json(`test --target ${file} --episodes 80 --env ${env}`);
+      expect(code).toBe(0);
+      expect(result.tested?.episodes?.freshStarts).toBeGreaterThan(1);
+    },
+  );
+
+  test('a fresh start that fails is unknown, and no crash', ONLY_IN_FULL_RUN, async () => {
+    const target = targetOf('two first users');
+    const command = ['sh', '-c', 'mkdir "$0" && exec node "$1"', sandbox.path('lock'), join(FOLDER, 'server.mjs')];
+    const services = { ...target.services, api: { command, port: 8080 } };
+    const file = sandbox.write('locked.json', JSON.stringify({ ...target, services }));
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env local`);
+    expect([code, result.tested?.episodes?.failedStart]).toEqual([2, expect.stringContaining('api')]);
+  });
+
+  test('a race on the first data that 0.4.0 has stored comes again', ONLY_IN_FULL_RUN, async () => {
+    cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
+    sandbox.write('two-first.json', JSON.stringify({ ...targetOf('two first users'), name: 'two-first' }));
+    const { result } = await sandbox.json(`replay ${sandbox.path('kept.json')} --exact`);
     expect(result.checkers.serial?.valid).toBe(false);
   });
 

@@ -597,7 +597,7 @@ const enrolInTurn = ({ transaction }) =>
   transaction((sql) => sql('lock table members').then(() => firstUsers.enrol({ sql })));
 const onFirstData = 'enrol and enrol on the first data';
 
-/** They get fresh starts. `breaks` is the checker that fails in a target with rules. */
+/** They get fresh starts. */
 const FIRST_DATA = {
   'a first row that the service remembers': correct(
     {
@@ -645,7 +645,7 @@ const FIRST_DATA = {
     { enrol: async ({ redis }) => ({ leads: (await redis('setnx', 'founders', 1)) === 1 }) },
     { hasRedis },
   ),
-  'two leaders against a rule': backend([], firstUsers, { fields: oneLeader, breaks: 'rule:one-leader' }),
+  'two leaders against a rule': backend([], firstUsers, { fields: oneLeader }),
   'one leader, with a rule about all requests and a wallet from the set-up': correct(
     { enrol: async (tools) => ((await balanceOf(tools.sql, tools.id)) ? enrolInTurn(tools) : [500]) },
     {
@@ -660,4 +660,29 @@ const FIRST_DATA = {
   ),
 };
 
-export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE, ...FIRST_DATA };
+const of030 = { fields: { writtenFor: '0.3.0' } };
+
+/** That release allowed a 503, and left out tables by their names. Only the first comes back with `writtenFor`. */
+const OF_0_3_0 = {
+  'a 503 in a file of 0.3.0': correct({ mark: (tools) => mark(tools).catch(() => [503]) }, of030),
+  'a 500 in a file of 0.3.0': backend(['error'], { mark }, of030),
+  'a payout before a 503 in a file of 0.3.0': backend(
+    ['data'],
+    { pay: async ({ sql, id }) => ((await optimistic(sql, id, () => addPayment(sql, id))) ? {} : [503]) },
+    of030,
+  ),
+  'a bonus in each attempt in a file of 0.3.0': { ...bonusOf(1), ...of030 },
+  'two audit rows in a file of 0.3.0': backend(
+    ['data'],
+    {
+      async archive({ sql, id }) {
+        if (await sql('select version from wallets where id = $1', id)) return;
+        await sql('update wallets set version = 1 where id = $1', id);
+        await sql("insert into audit_trail values ($1, 'archive')", id);
+      },
+    },
+    { ...of030, schema: 'create table audit_trail (wallet int, action text)' },
+  ),
+};
+
+export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE, ...FIRST_DATA, ...OF_0_3_0 };
