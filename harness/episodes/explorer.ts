@@ -137,7 +137,8 @@ class Explorer {
     const isOver = (): boolean => lines.isOver({ fromStart: true });
     // Beside rules, episodes are one search of several. So each group gets one turn, and only if the budget pays for one.
     const isOnlySearch = this.#stage.serial?.decides === true;
-    if (!isOnlySearch && budget < FIRST_TURN.orders * COST_OF_START) return;
+    const canPlay = this.#stage.serial?.hasInvariants && budget >= FIRST_TURN.orders * COST_OF_START;
+    if (!isOnlySearch && !canPlay) return;
     if (this.#fresh.length + this.#usedUp.length === 0 || isOver()) return;
     await endFirstSystem?.();
     if (await this.#stage.findsViolation({ isPatient: false })) return;

@@ -246,6 +246,8 @@ export interface SerialCheck {
   readonly decides: boolean;
   readonly ignore: Ignored;
   readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
+  /** The target has a rule that must always hold. */
+  readonly hasInvariants?: boolean;
   /** Why a fresh start would not give a new system, as a clause. */
   readonly obstacleToFreshStart?: string | undefined;
 }

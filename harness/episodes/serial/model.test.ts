@@ -22,7 +22,7 @@ const stepsOf = (text: string): readonly RacedStep[] =>
 function compare(
   serial: Script,
   raced: Script,
-  { ignore = {} as Ignored, name = 'write', steps = '0 1 0 1' } = {},
+  { ignore = {} as Ignored, name = 'write', steps = '0 1 0 1', sequenced = new Set<string>() } = {},
 ): readonly Difference[] {
   const outcomes = new Outcomes(SHAPES, ignore, new Set());
   let n = 0;
@@ -40,7 +40,7 @@ function compare(
     });
     return outcomes.of({ all, sent: new Map(sent), changes, steps: stepsOf(steps) });
   };
-  const [model, outcome] = [new SerialModel(new Set(), ignore), play(raced, [0, 1])];
+  const [model, outcome] = [new SerialModel(new Set(), ignore, sequenced), play(raced, [0, 1])];
   for (const order of [...ordersFor(outcome), ...ordersFor(outcome)]) model.add(order, play(serial, order));
   model.addIntermediate(outcome);
   return model.nearest(outcome)?.differences ?? expect.unreachable('no order');
@@ -67,6 +67,19 @@ test('a second row differs, and ids and times do not', () => {
   expect(differences(one, two)).toContain('new rows of users');
   expect(differences(one, two, { ignore: { tables: ['us*'] } })).toEqual([]);
   expect(unknownTables({ tables: ['us*', 'bills', 'usres'] }, ['users', 'old.bills'])).toEqual(['usres']);
+});
+
+test('after fresh starts, a gap in a sequence is no difference, but a wrong reference is', () => {
+  const made = (id: number, role: number) =>
+    changing(() => [
+      row('roles', undefined, { id: 1 }),
+      row('roles', undefined, { id }),
+      row('users', undefined, { role }),
+    ]);
+  const sequenced = new Set(['roles.id']);
+  expect(differences(made(2, 2), made(3, 3), { sequenced })).toEqual([]);
+  expect(differences(made(2, 2), made(3, 1), { sequenced })).toEqual(['users.role of new rows']);
+  expect(differences(made(2, 2), made(3, 3))).toContain('roles.id of new rows');
 });
 
 test.each(['audit_events', 'public2.LoginLog', 'user_sessions', 'cache'])('the table %s is compared', (name) => {

@@ -4,12 +4,12 @@
  * fault aims at it and no figure counts it.
  */
 
-import { pagesCheckedBy } from './checked-pages.ts';
 import { sinceFreshStart } from '../../../histories/episodes.ts';
 import { beginsFault, outcomesIn } from '../../../histories/faults.ts';
 import { UserError } from '../../core/errors.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
 import type { CompanionHost } from '../workload.ts';
+import { pagesCheckedBy } from './checked-pages.ts';
 import { type Evaluation, evaluate, type Found, type NamedRule, type Problem, type Scene } from './evaluation.ts';
 import type { Ledger } from './ledger.ts';
 import { checkerOfRule, RULE_EVENT, type RuleOutcome, type RuleResult } from './rule-event.ts';
@@ -56,7 +56,7 @@ interface Judging {
 
 const isViolation = ({ outcome }: RuleOutcome): boolean => outcome === 'broken' || outcome === 'missed';
 
-const isAlways = ({ when }: NamedRule): boolean => when !== 'in the end';
+export const isAlways = ({ when }: NamedRule): boolean => when !== 'in the end';
 
 export class RuleWatch {
   readonly #host: WatchHost;
@@ -97,7 +97,7 @@ export class RuleWatch {
     await this.#judge(endNs, () => true);
   }
 
-  /** A rule that has held at the end of one system can be broken in the next one. */
+  /** Checks the rules `always` again, for the next system. A rule `in the end` may expect the work of a whole run. */
   reopen(): void {
     this.#endNs = undefined;
     for (const watched of this.#held.splice(0)) this.#undecided.add(watched);
@@ -295,7 +295,7 @@ export class RuleWatch {
     if (this.#isStopped) return;
     const { rule, checks, skipped } = watched;
     const waited = endNs === undefined ? {} : { waitedMs: nsToMs(this.#host.clock.now() - endNs) };
-    if (outcome.outcome === 'held') this.#held.push(watched);
+    if (outcome.outcome === 'held' && isAlways(rule)) this.#held.push(watched);
     this.#isViolated ||= isViolation(outcome);
     const result: RuleResult = { rule: rule.name, ...outcome, checks, skipped, ...waited };
     this.#host.record(RULE_EVENT, result);

@@ -653,6 +653,7 @@ const FIRST_DATA = {
         requests: { open: { request: 'POST /open', once: true }, enrol: { request: 'POST /enrol/{{open.body.id}}' } },
         rules: {
           ...oneLeader.rules,
+          'many have enrolled': { never: 'select count(*) from members having count(*) < 3', when: 'in the end' },
           'none is lost': { never: 'select 1 where (select count(*) from {{enrol}}) > (select count(*) from members)' },
         },
       },
