@@ -1,5 +1,5 @@
 /** Finds the release whose meaning a definition has. core/changed-meanings.ts lists where releases differ. */
-import { type Ignored } from '../../targets/api-definition.ts';
+import type { Ignored } from '../../targets/api-definition.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 
 /** Undefined if it may be either. In 0.2.0, requests could not describe their users, and they needed rules. */

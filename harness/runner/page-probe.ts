@@ -4,7 +4,6 @@
  * databases and stand-ins are watched. workloads/api/pages.ts judges what is recorded here.
  */
 
-import { isRuleEvent, type RuleResult } from '../workloads/api/rule-event.ts';
 import { outOfRange } from '../../checkers/out-of-range.ts';
 import { callsIn } from '../../histories/outside-calls.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
@@ -16,6 +15,7 @@ import { placeholdersIn } from '../placeholders/placeholders.ts';
 import { Inputs } from '../workloads/api/inputs.ts';
 import { isRefusal, Ledger, placeholderValue } from '../workloads/api/ledger.ts';
 import { kindOfPage, onlyPages, PAGE_PROBE, type PageDoubt, pathIn, pathOfRead } from '../workloads/api/pages.ts';
+import { isRuleEvent, type RuleResult } from '../workloads/api/rule-event.ts';
 import { drawnOf, type RequestShape, shapesOf, usedBy, usesOf } from '../workloads/api/shapes.ts';
 import type { RunContext } from './phases.ts';
 

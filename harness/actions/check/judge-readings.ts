@@ -3,9 +3,10 @@
  * that was not understood. Judges each reading that the doubts of the reader allow (histories/codecs/doubts.ts). If
  * they disagree, the verdict is unknown, and names the flag that decides.
  */
-import { nothingToJudge } from '../../../checkers/unknown.ts';
+
 import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import { withOutcomes } from '../../../checkers/observed.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { accountDoubts } from '../../../histories/bank-reads.ts';
 import type { Assumptions, Doubt } from '../../../histories/codecs/doubts.ts';
 import { withNilDoubt } from '../../../histories/nil-reads.ts';

@@ -13,7 +13,11 @@ import { patternsOf } from './rule-lookups.ts';
  * The function of the rule fetches the page, or reads the body of the request or of a GET of that page. It does not count
  * if it misses a field, as it would in a login page. A text has no fields, so there the rule must hold.
  */
-export async function pagesCheckedBy(rule: NamedRule, scene: Scene, history: readonly Op[]): Promise<readonly string[]> {
+export async function pagesCheckedBy(
+  rule: NamedRule,
+  scene: Scene,
+  history: readonly Op[],
+): Promise<readonly string[]> {
   const pages = typeof rule.never === 'string' ? [] : [...onlyPages(history)];
   if (pages.length === 0) return [];
   const fields = new FieldWatch(scene.requests, patternsOf(scene.requests));
@@ -25,6 +29,7 @@ export async function pagesCheckedBy(rule: NamedRule, scene: Scene, history: rea
     ...scene.shapes.flatMap((shape) => (fields.readBodies.has(shape.name) && pathOfRead(shape)) || []),
   ].map((path) => pathIn(kindOfPage(path)));
   const isRead = (name: string): boolean =>
-    fields.readBodies.has(name) && (result.count === 0 || scene.requests.some((one) => one.name === name && typeof one.body === 'object'));
+    fields.readBodies.has(name) &&
+    (result.count === 0 || scene.requests.some((one) => one.name === name && typeof one.body === 'object'));
   return pages.filter(([name, page]) => isRead(name) || paths.includes(pathIn(page))).map(([name]) => name);
 }

@@ -3,11 +3,11 @@
  * it: many servers accept with one page and refuse with another, or with the form itself.
  */
 
-import { type RequestShape } from './shapes.ts';
 import type { RequestAnswer } from '../../../histories/api-requests.ts';
 import { isFreshStart } from '../../../histories/episodes.ts';
 import type { Op } from '../../../histories/op.ts';
 import { joinNames, printable } from '../../core/wording.ts';
+import type { RequestShape } from './shapes.ts';
 
 /** The path with `*` for each id or token: `/orders/*?new=1`. */
 export const kindOfPage = (path: string): string =>
