@@ -668,7 +668,7 @@ const OF_0_3_0 = {
   'a 503 in a file of 0.3.0': correct({ mark: (tools) => mark(tools).catch(() => [503]) }, of030),
   'a 500 in a file of 0.3.0': backend(['error'], { mark }, of030),
   'a payout before a 503 in a file of 0.3.0': backend(
-    ['data'],
+    ['data', 'data'],
     { pay: async ({ sql, id }) => ((await optimistic(sql, id, () => addPayment(sql, id))) ? {} : [503]) },
     of030,
   ),
