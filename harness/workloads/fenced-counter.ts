@@ -13,7 +13,7 @@ import { mixWeighted, sequence } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import { ttlOf } from './lock.ts';
+import { finalTtlMs, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 export type CounterOps = Pick<LockServiceOps, 'increment' | 'read'>;
@@ -37,7 +37,8 @@ export const fencedCounterWorkload: Workload<CounterOps> = {
     // Every attempt uses a new counter, because the lock of a failed attempt can stay taken for a whole TTL.
     const finalIncrements = unfold<number, CounterInvocation>(1, {
       next: (attempt, context, thread) => {
-        const value = { resource: `final-${thread}-${attempt}`, owner: String(context.process(thread)), ttlMs };
+        const owner = String(context.process(thread));
+        const value = { resource: `final-${thread}-${attempt}`, owner, ttlMs: finalTtlMs(ttlMs, attempt) };
         return { op: { f: 'increment', value }, state: attempt + 1 };
       },
     });

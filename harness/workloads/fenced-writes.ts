@@ -10,7 +10,7 @@ import { msToNs } from '../core/time.ts';
 import { react } from '../generators/basic.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryAllSteps } from './ending.ts';
-import { ttlOf } from './lock.ts';
+import { finalTtlMs, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 type WriteOps = Pick<LockServiceOps, 'tryAcquire' | 'store'>;
@@ -67,7 +67,7 @@ const lastWrite = (ttlMs: number) =>
   retryAllSteps<WriteOps>((attempt, context, thread) => {
     const claimed = { resource: `final-${thread}-${attempt}`, owner: String(context.process(thread)) };
     return [
-      { f: 'tryAcquire', value: { ...claimed, ttlMs } },
+      { f: 'tryAcquire', value: { ...claimed, ttlMs: finalTtlMs(ttlMs, attempt) } },
       { f: 'store', value: claimed },
     ];
   });

@@ -92,6 +92,17 @@ function forLockingOps<V extends ExclusiveLockOps>(checker: Checker<LockServiceO
 
 export const ttlOf = (settings: Settings): number => Number(settings['ttl-ms']);
 
+const TTL_STEPS = 6;
+const LONGEST_RETRY_TTL_MS = 2_000;
+
+/**
+ * The TTL of an attempt in the recovery, from 1 on. It doubles, because all clients retry at once: in a healthy but slow
+ * cluster, a short lease would run out before its work in every attempt. Then it begins again, because a system may
+ * refuse long leases.
+ */
+export const finalTtlMs = (ttlMs: number, attempt: number): number =>
+  Math.max(ttlMs, Math.min(ttlMs * 2 ** ((attempt - 1) % TTL_STEPS), LONGEST_RETRY_TTL_MS));
+
 const lockNames = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `lock-${index}`);
 
 /** Attempts to acquire one lock, each on any free thread. */
@@ -122,8 +133,8 @@ function ownLocks(ttlMs: number, history: readonly Op[]): Generator<LockInvocati
   const withLock = (f: (typeof kinds)[number] | 'tryAcquire') =>
     retryAllSteps<LockingOps>((attempt, context, thread) => {
       const claimed = { resource: `final-${thread}-${f}-${attempt}`, owner: String(context.process(thread)) };
-      const leased = { ...claimed, ttlMs };
-      if (f === 'acquire') return [{ f, value: { ...leased, timeoutMs: ttlMs } }];
+      const leased = { ...claimed, ttlMs: finalTtlMs(ttlMs, attempt) };
+      if (f === 'acquire') return [{ f, value: { ...leased, timeoutMs: leased.ttlMs } }];
       const taking = { f: 'tryAcquire', value: leased } as const;
       if (f === 'tryAcquire') return [taking];
       return [taking, f === 'renew' ? { f, value: leased } : { f, value: claimed }];

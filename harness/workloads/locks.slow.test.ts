@@ -158,3 +158,15 @@ describe('the lock service is valid', () => {
     },
   );
 });
+
+/** One entry in a round trip of 20 ms: with many clients at once, a lease of 200 ms is over before its write. */
+test.each(['fenced-counter', 'scheduler', 'fenced-writes', 'lock'])(
+  'a healthy cluster that is too slow for its leases has recovered: %s',
+  inGate(1),
+  async (workload) => {
+    const settings = { 'ttl-ms': 200, renewal: 'off', 'batch-entries': 1 };
+    const load = { concurrency: '12', rate: 5, timeLimitSeconds: 2 };
+    const plan = planWith({ target: 'locks', workload, settings, zones: '2-1-1-1', rttMs: '20', ...load });
+    expect((await runTest(plan, { store: null })).checkers.liveness).toMatchObject({ valid: true });
+  },
+);

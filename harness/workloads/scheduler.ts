@@ -12,7 +12,7 @@ import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
 import { any, clients, eachThread, onThreads } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import { ttlOf } from './lock.ts';
+import { finalTtlMs, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 type JobOps = Pick<LockServiceOps, 'runJob' | 'read'>;
@@ -41,7 +41,8 @@ export const schedulerWorkload: Workload<JobOps> = {
     const ttlMs = ttlOf(settings);
     const finalJobs = unfold<number, WorkloadInvocation>(1, {
       next: (attempt, context, thread) => {
-        const value = { resource: `final-${thread}-${attempt}`, owner: String(context.process(thread)), ttlMs };
+        const owner = String(context.process(thread));
+        const value = { resource: `final-${thread}-${attempt}`, owner, ttlMs: finalTtlMs(ttlMs, attempt) };
         return { op: { f: 'runJob', value }, state: attempt + 1 };
       },
     });
