@@ -138,7 +138,7 @@ export const recoveryOver = (lateMs: number) => ({
 export const loadOverNs = <V extends Vocabulary>(history: readonly Op<V>[]): number | undefined =>
   history.findLast((op) => op.process === 'nemesis' && op.f === LOAD_OVER.f)?.time;
 
-const RECOVERY_OVER = 'recovery-over';
+export const RECOVERY_OVER = 'recovery-over';
 
 export function isRecoveryOver<V extends Vocabulary>(history: readonly Op<V>[]): boolean {
   return history.some((op) => op.f === RECOVERY_OVER && nemesisValue(op) !== undefined);

@@ -27,6 +27,11 @@ export interface OpBase {
   /** Nanoseconds since the start of the run, from one monotonic clock. */
   readonly time: number;
   readonly process: Process;
+  /**
+   * The process whose client the harness closed at this event: a visitor after its answer, or the former client of a
+   * thread that moves to another node. Left out for `info`, which always closes its client.
+   */
+  readonly closes?: number;
 }
 
 /** One event of a history. `value` is the output for `ok`, and the input for `invoke`, `fail` and `info`. */

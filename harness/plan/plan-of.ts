@@ -185,7 +185,11 @@ function checkedNemeses({ target, environment, options }: Parts): string {
   const { upgradeTo } = options;
   const listed = possibleForAll(options.nemesis, target, environment);
   const nemeses = parseNemeses(listed, nemesesOf(target));
-  if (upgradeTo !== undefined && !nemeses.some(({ needsUpgradeTo }) => needsUpgradeTo)) {
+  if (
+    upgradeTo !== undefined &&
+    options.reproduction === undefined &&
+    !nemeses.some(({ needsUpgradeTo }) => needsUpgradeTo)
+  ) {
     throw new UserError(
       `--upgrade-to ${upgradeTo} has no effect: add --nemesis upgrade, and a target whose other version is not in its file`,
     );
@@ -201,7 +205,10 @@ function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts
   } catch (error) {
     throw error instanceof UserError ? new UserError(`scenario ${nemesis.name}: ${error.message}`) : error;
   }
-  if (target.services === undefined) refuseUnknownNodes(nemesis.name, options.nodes, protocolOf(target));
+  // The faults of a reproduction name their own nodes: `kill:n3` may be left with two nodes, and kill n2.
+  const choosesNodes = options.reproduction === undefined;
+  if (choosesNodes && target.services === undefined)
+    refuseUnknownNodes(nemesis.name, options.nodes, protocolOf(target));
   if (needsZones(nemesis.name) && options.zones === undefined) {
     throw new UserError(`nemesis ${nemesis.name} needs zones: say how many there are, such as --zones 3`);
   }
@@ -210,7 +217,7 @@ function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts
       `nemesis ${nemesis.name} needs another version of ${target.name}: name its program with --upgrade-to`,
     );
   }
-  if (options.nodes < (nemesis.fewestNodes ?? 1)) {
+  if (choosesNodes && options.nodes < (nemesis.fewestNodes ?? 1)) {
     throw new UserError(`nemesis ${nemesis.name} needs at least ${nemesis.fewestNodes} nodes, got ${options.nodes}`);
   }
   if (nemesis.needsService && !isService(target)) {

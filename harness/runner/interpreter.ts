@@ -42,7 +42,15 @@ interface InterpreterOptions {
   readonly awaited?: readonly string[] | undefined;
   /** See `AnyWorkload.answerFields`. */
   readonly answerFields?: { readonly [f: string]: readonly string[] } | undefined;
+  /** Takes the place of `failover` in a reproduction with a recording. */
+  readonly recorded?: RecordedClients | undefined;
   openClient(process: number): AnyClient;
+}
+
+export interface RecordedClients {
+  /** Call this for each event of a process. Returns the process whose client is to be closed now. */
+  closedAt(process: number, type: Op['type']): number | undefined;
+  visits(thread: Thread, node: NodeId): boolean;
 }
 
 type Outcome =
@@ -117,6 +125,12 @@ export class Interpreter {
     });
   }
 
+  /** Asks the running generator again, because it waits for something outside. `atHome` applies from now on. */
+  wake({ atHome = false } = {}): void {
+    if (atHome) this.#mayLeave = false;
+    if (this.#finished !== undefined) this.#step();
+  }
+
   /** Invokes one operation on a free thread, outside of any generator. Resolves when its completion is recorded. */
   perform(thread: number, invocation: Invocation): Promise<Outcome['type']> {
     this.#mayLeave = true;
@@ -157,10 +171,12 @@ export class Interpreter {
    * once without `failover` and after the load.
    */
   async visit(node: NodeId, access: 'read' | 'write' = 'read'): Promise<boolean> {
-    const { clock, failover, reads } = this.#options;
-    if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return false;
+    const { clock, failover, reads, recorded } = this.#options;
     try {
       this.#workers.time = clock.now();
+      const repeated = recorded && this.#repeatVisit(node, recorded);
+      if (repeated !== undefined) return (await repeated) === 'ok';
+      if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return false;
       const drawn = this.#drawVisit(reads, access);
       const invocation = drawn && reads.includes(drawn.f) ? (this.#readsOfVisit.pop() ?? drawn) : drawn;
       const process = failover.visitor(node);
@@ -174,6 +190,18 @@ export class Interpreter {
       this.#fail(error);
       return false;
     }
+  }
+
+  /** Sends the next operation of the script, if that is this visit. The end of a fault depends on its visitors. */
+  #repeatVisit(node: NodeId, recorded: RecordedClients): Promise<Outcome['type']> | undefined {
+    const { threads, free, random, time: nowNs } = this.#workers;
+    const process = (thread: Thread) => this.#workers.process(thread);
+    const next = this.#generator?.op({ time: nowNs, threads, free, isExtra: true, random, process }) ?? null;
+    if (next === null || next.scheduled === 'pending') return undefined;
+    const { thread, time, op } = next.scheduled;
+    if (time > nowNs || !recorded.visits(thread, node)) return undefined;
+    this.#generator = next.rest;
+    return this.#dispatch(thread, op);
   }
 
   /**
@@ -275,16 +303,18 @@ export class Interpreter {
       const { f } = invocation;
       const { type } = outcome;
       if (type === 'ok') this.#hasSucceeded = true;
+      const done = thread === undefined ? process : this.#options.recorded?.closedAt(process, type);
+      const closes = type === 'info' ? undefined : done;
       this.#options.recorder.record(
         outcome.type === 'ok'
-          ? { process, type, f, value: outcome.value, node: outcome.node }
-          : { process, type, f, value: invocation.value, error: outcome.error },
+          ? { process, type, f, value: outcome.value, node: outcome.node, closes }
+          : { process, type, f, value: invocation.value, error: outcome.error, closes },
       );
       this.#openOperations--;
       if (type === 'ok') this.#options.failover?.answered(process, invokedAtNs, this.#workers.time);
       else this.#options.failover?.unanswered(process, this.#workers.time);
       const isReplaced = (type !== 'ok' && this.#isReplacedInRecovery(call)) || type === 'info';
-      if (isReplaced || thread === undefined) this.#closeClient(process);
+      if (isReplaced || closes !== undefined) this.#closeClient(process);
       this.#release(call, type, isReplaced, outcome.type === 'ok' ? outcome.value : undefined);
     }
   }
@@ -316,27 +346,30 @@ export class Interpreter {
 
   #dispatch(thread: Thread, invocation: Invocation): Promise<Outcome['type']> {
     if (thread === 'nemesis') throw new Error('the nemesis is not driven by the interpreter');
-    this.#moveClient(thread);
+    const left = this.#moveClient(thread);
     const process = this.#workers.process(thread) as number;
+    const former = left ?? this.#options.recorded?.closedAt(process, 'invoke');
+    const closes = former !== undefined && this.#clients.has(former) ? former : undefined;
+    if (closes !== undefined) this.#closeClient(closes);
     this.#workers.begin(thread);
     const call: Call = { process, invocation, invokedAtNs: this.#workers.time, thread };
-    const outcome = this.#send(call);
+    const outcome = this.#send(call, closes);
     const event = { type: 'invoke' as const, thread, time: this.#workers.time, op: invocation };
     this.#generator = this.#generator?.update(this.#workers, event);
     this.#watch(call);
     return outcome;
   }
 
-  /** Replaces the client of a free thread if its node has become silent, or if its home answers again. */
-  #moveClient(thread: number): void {
+  /** Moves a free thread if its node has become silent, or if its home answers again. Returns the former process. */
+  #moveClient(thread: number): number | undefined {
     const { failover, reads } = this.#options;
     // Other workloads need the client that has sent their earlier operations.
-    if (failover === undefined || reads === undefined) return;
+    if (failover === undefined || reads === undefined) return undefined;
     const process = this.#workers.process(thread) as number;
     const contact = this.#contactFor(thread, failover);
-    if (failover.contactOf(process) === contact) return;
-    this.#closeClient(process);
+    if (failover.contactOf(process) === contact) return undefined;
     this.#workers.replace(thread, failover.nextProcess(thread, contact));
+    return process;
   }
 
   /** Makes the thread leave this call after a while, if the cluster serves others meanwhile. */
@@ -353,11 +386,11 @@ export class Interpreter {
   }
 
   /** Resolves when the operation has completed. */
-  #send(call: Call): Promise<Outcome['type']> {
+  #send(call: Call, closes?: number): Promise<Outcome['type']> {
     const { process, invocation } = call;
     const { f, value } = invocation;
     this.#openOperations++;
-    this.#options.recorder.record({ process, type: 'invoke', f, value });
+    this.#options.recorder.record({ process, type: 'invoke', f, value, closes });
     return this.#perform(process, invocation).then((outcome) => {
       this.#completions.push({ call, outcome });
       this.#step();
@@ -427,6 +460,7 @@ export interface RecordedEvent {
   readonly value: Json;
   readonly error?: string;
   readonly node?: string | undefined;
+  readonly closes?: number | undefined;
 }
 
 /**
@@ -451,12 +485,13 @@ export class Recorder {
     return this.#builder.history;
   }
 
-  record({ process, type, f, value, error, node }: RecordedEvent): void {
+  record({ process, type, f, value, error, node, closes }: RecordedEvent): void {
     if (type === 'invoke') this.invocations++;
     if (type === 'ok') this.successes++;
     const op = { index: this.#builder.length, time: this.#now(), process, type, f, value } as Op;
     if (error !== undefined) Object.assign(op, { error });
     if (node !== undefined) Object.assign(op, { node });
+    if (closes !== undefined) Object.assign(op, { closes });
     this.#builder.append(op);
     this.#sink(op);
   }

@@ -44,6 +44,7 @@ import { MajorityService, obstacleToMajority } from './promises/majority.ts';
 import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
+import { runRecording } from './recorded-phases.ts';
 import { Recovery } from './recovery.ts';
 import type { LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
@@ -179,6 +180,7 @@ export class LiveRun {
         options.onOp(shown.hide(op));
       }
       coverage.record(op);
+      script?.turns.record(op);
       if (faultEventOf(op)?.decision !== undefined) leaders.startCounting();
       recovery.record(op);
       this.#readBack?.record(op);
@@ -206,6 +208,7 @@ export class LiveRun {
       clientTimeoutNs: () => secondsToNs(recovery.timeoutSeconds * CLIENT_TIMEOUT_FACTOR),
       recovery,
       failover,
+      recorded: script?.clients,
       reads: test.workload.independent?.reads,
       readsOf: test.workload.readsOf,
       awaited: test.workload.awaited,
@@ -470,6 +473,7 @@ export class LiveRun {
         fail: (error) => this.#fail(error),
       });
     }
+    if (this.#script?.reproduction.recording !== undefined) return runRecording(context, this.#script);
     if (this.#script !== undefined) return runScript(context, this.#script);
     return runGeneratedPhases(context);
   }
@@ -547,7 +551,7 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
   const clientsFindLeader = !isService(target) && target.file === undefined && isBuiltIn(target.name);
   return new Recovery({
     ...plan,
-    contacts: clientsFindLeader || plan.reproduction !== undefined ? [] : contactsOf(test),
+    contacts: clientsFindLeader ? [] : contactsOf(test),
     contactOf: (process) => contactOf(test, process),
     isPrimary: (node) => isPrimary(cluster, node),
     kindOf: test.workload.kindOf,

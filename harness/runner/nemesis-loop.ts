@@ -72,6 +72,15 @@ export class NemesisLoop {
     }
   }
 
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
+  /** Injects a fault now, whatever its time, and also while others are being injected. */
+  inject(fault: ScheduledFault): Promise<void> {
+    return this.#inject(fault);
+  }
+
   /** Injects one fault outside of the schedule, and ends it at once. */
   async injectAndEnd(nemesis: Nemesis): Promise<void> {
     const { cluster, random } = this.#options;

@@ -141,7 +141,7 @@ export const keysIn = (value: Json): JsonObject =>
   Object.fromEntries(Object.entries(objectOf(value)).filter(([name]) => KEY_FIELDS.includes(name)));
 
 /** The endpoint name of nemeses that talk to nodes. */
-const NEMESIS = 'nemesis';
+export const NEMESIS = 'nemesis';
 
 /**
  * The access of nemeses to the nodes. The endpoint is opened at its first use, because it would count as a client of

@@ -6,7 +6,7 @@ import type { RunClock } from '../environments/environment.ts';
 import { phases } from '../generators/composition.ts';
 import { clients } from '../generators/threads.ts';
 import { stagger, timeLimit } from '../generators/timing.ts';
-import type { TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../workloads/workload.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
 import type { NemesisLoop } from './nemesis-loop.ts';
@@ -49,7 +49,7 @@ export interface RunContext {
  * Marks the end of the recovery phase. The liveness checker reports clients that were not served only if this event is
  * there.
  */
-function recordRecoveryOver({ recorder, latenessMs }: RunContext): void {
+export function recordRecoveryOver({ recorder, latenessMs }: RunContext): void {
   recorder.record({ process: 'nemesis', type: 'info', ...recoveryOver(latenessMs()) });
 }
 
@@ -60,7 +60,10 @@ function recordRecoveryOver({ recorder, latenessMs }: RunContext): void {
  */
 export async function runGeneratedPhases(context: RunContext): Promise<void> {
   // Wait for both, even if one throws, because the faults must be healed after both have ended.
-  await healAndRecover(context, await Promise.allSettled([injectFaults(context), applyLoad(context)]));
+  const outcomes = await Promise.allSettled([injectFaults(context), applyLoad(context)]);
+  // Timers of nodes are often due at the time limit. They come first, because the history could not tell their order.
+  if (context.plan.env === DEFAULTS.env) await waitUntil(context, context.clock.now());
+  await healAndRecover(context, outcomes);
 }
 
 /** Throws the first error among the `outcomes` of the phases before, after the healing. */
@@ -150,14 +153,14 @@ const LOOK_NS = secondsToNs(0.01);
 
 /**
  * Follows a reproduction: each operation and fault happens at its recorded time, until the reproduction's end. Nothing
- * is drawn.
+ * is drawn. With `faults`, the caller injects the faults.
  */
-export async function runScript(context: RunContext, script: Script): Promise<void> {
+export async function runScript(context: RunContext, script: Script, faults?: Promise<void>): Promise<void> {
   const { interpreter, nemeses, companion } = context;
   const end = waitUntil(context, script.untilNs);
   const healing =
     script.healAtNs === undefined ? undefined : waitUntil(context, script.healAtNs).then(() => stopAndHeal(context));
-  const work = Promise.all([nemeses.run(), interpreter.run(script.operations(companion?.mustWait)), healing]);
+  const work = Promise.all([faults ?? nemeses.run(), interpreter.run(script.operations(companion?.mustWait)), healing]);
   try {
     // The run lasts until its end, even if operations and faults are finished earlier. An error ends it at once.
     await Promise.race([end, work.then(() => end), context.interrupted]);
@@ -172,7 +175,7 @@ export async function runScript(context: RunContext, script: Script): Promise<vo
   await companion.finish();
 }
 
-function waitUntil({ clock }: RunContext, timeNs: number): Promise<void> {
+export function waitUntil({ clock }: RunContext, timeNs: number): Promise<void> {
   return new Promise((resolve) => {
     clock.at(timeNs, resolve);
   });

@@ -11,21 +11,26 @@ import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { isKind } from '../../nemesis/parameters.ts';
 import type { FaultSchedule, ScheduledFault } from '../../nemesis/schedule.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { addTo } from '../core/lists.ts';
+import { addTo, groupedBy } from '../core/lists.ts';
 import { revealSecretsIn } from '../core/secrets.ts';
 import { NS_PER_US, nsToSeconds } from '../core/time.ts';
 import type { MessageFate, MessageOverrides } from '../environments/environment.ts';
 import type { Generator, GeneratorContext, Next, Thread } from '../generators/generator.ts';
+import { invocationLabel } from '../plan/reproduction/recording.ts';
 import {
   type MessageEvent,
   type Mismatch,
   nsOf,
+  type RecordedEnd,
+  type Recording,
   type Reproduction,
   type ScriptedFault,
   type ScriptedOperation,
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import { CuedCopies } from './cued-copies.ts';
+import type { RecordedClients } from './interpreter.ts';
+import { Turns } from './turns.ts';
 
 export class Script {
   readonly reproduction: Reproduction;
@@ -34,10 +39,14 @@ export class Script {
   readonly threads: number;
   readonly untilNs: number;
   readonly healAtNs: number | undefined;
+  readonly turns: Turns;
+  readonly clients: RecordedClients | undefined;
+  /** Undefined if the healing or the end has been moved since the recording. */
+  readonly recordedEnd: RecordedEnd | undefined;
   readonly #families: NemesisFamilies;
 
   constructor(reproduction: Reproduction, { nemeses, ...names }: MessageNames & { readonly nemeses: NemesisFamilies }) {
-    const { healAtMs, untilMs, faults } = reproduction;
+    const { healAtMs, untilMs, faults, operations, recording } = reproduction;
     this.reproduction = reproduction;
     this.#families = nemeses;
     this.messageOverrides = new ScriptedMessages(reproduction, names);
@@ -45,17 +54,27 @@ export class Script {
     this.threads = threadCount(reproduction);
     this.untilNs = nsOf(untilMs);
     this.healAtNs = healAtMs === undefined ? undefined : nsOf(healAtMs);
+    this.turns = new Turns(recording?.instants ?? []);
+    this.clients = recording && recordedClients(operations, recording);
+    const end = recording?.end;
+    const fits = end?.untilMs === untilMs && [undefined, nsOf(end.healedMs) + 1].includes(this.healAtNs);
+    this.recordedEnd = fits ? end : undefined;
   }
 
   /** The nemeses of the recorded faults. They must heal at the end of the run. */
   get nemeses(): readonly Nemesis[] {
-    const names = new Set(this.reproduction.faults.map(nemesisNameOf));
+    const names = new Set([...(this.recordedEnd?.nemeses ?? []), ...this.reproduction.faults.map(nemesisNameOf)]);
     return [...names].flatMap((name) => (name === undefined ? [] : (resolveNemesis(name, this.#families) ?? [])));
   }
 
   /** `mustWait` holds an operation back, and the later ones of its client, until another one has ended. */
   operations(mustWait?: MustWait): Generator<Invocation> {
-    return scriptedOperations(this.reproduction.operations, mustWait);
+    const { recordedEnd: end, turns, reproduction } = this;
+    // The file has the first operations of the recovery two nanoseconds late, behind `healAtMs`.
+    const operations = reproduction.operations.map((one) =>
+      end !== undefined && nsOf(one.atMs) === nsOf(end.healedMs) + 2 ? { ...one, atMs: end.healedMs } : one,
+    );
+    return scriptedOperations(operations, { mustWait, turns });
   }
 
   mismatches(history: readonly Op[]): readonly Mismatch[] {
@@ -63,18 +82,37 @@ export class Script {
   }
 }
 
+/** A client with operations to come stays open, because the name of an endpoint cannot be used twice. */
+function recordedClients(operations: readonly ScriptedOperation[], { closed }: Recording): RecordedClients {
+  const open = groupedBy(operations, ({ client }): Thread => client);
+  const atEnd = new Set(closed.flatMap(({ client, before }) => (before === undefined ? [client] : [])));
+  const former = new Map(closed.map(({ client, before }) => [before, client]));
+  return {
+    visits: (thread, node) => open.get(thread)?.[0]?.contact === node,
+    closedAt(process, type) {
+      if (type !== 'invoke') open.get(process)?.pop();
+      const client = type === 'invoke' ? former.get(process) : atEnd.has(process) ? process : undefined;
+      return client !== undefined && open.get(client)?.length === 0 ? client : undefined;
+    },
+  };
+}
+
 type MustWait = (invocation: Invocation) => boolean;
 
-function scriptedOperations(operations: readonly ScriptedOperation[], mustWait?: MustWait): Generator<Invocation> {
+function scriptedOperations(
+  operations: readonly ScriptedOperation[],
+  waits: Omit<Queues, 'ofClients'>,
+): Generator<Invocation> {
   const ofClients = new Map<Thread, Queued[]>();
   for (const [place, operation] of operations.toSorted((a, b) => a.atMs - b.atMs).entries())
     addTo(ofClients, operation.client, { operation, place });
-  return new ScriptedOperations({ ofClients, mustWait }, new Map(), operations.length);
+  return new ScriptedOperations({ ofClients, ...waits }, new Map(), operations.length);
 }
 
 interface Queues {
   readonly ofClients: ReadonlyMap<Thread, readonly Queued[]>;
   readonly mustWait: MustWait | undefined;
+  readonly turns: Turns;
 }
 
 interface Queued {
@@ -97,8 +135,8 @@ class ScriptedOperations implements Generator<Invocation> {
   }
 
   /** Looks at one operation of each free client: a script can have many thousands. */
-  op({ free, time }: GeneratorContext): Next<Invocation> {
-    const { ofClients, mustWait } = this.queues;
+  op({ free, time, isExtra }: GeneratorContext): Next<Invocation> {
+    const { ofClients, mustWait, turns } = this.queues;
     let next: Queued | undefined;
     for (const client of free) {
       const own = ofClients.get(client)?.[this.invoked.get(client) ?? 0];
@@ -108,6 +146,11 @@ class ScriptedOperations implements Generator<Invocation> {
     if (next === undefined)
       return this.left === 0 ? null : { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest: this };
     const { client, atMs, f, value } = next.operation;
+    if (nsOf(atMs) === time && turns.mustWait(time, invocationLabel(client)))
+      return { scheduled: 'pending', until: time + 1, rest: this };
+    // A fault whose timer is due now must be able to send its visitors itself.
+    if (nsOf(atMs) === time && !isExtra && turns.yieldsOnce(time))
+      return { scheduled: 'pending', until: time, rest: this };
     const invoked = new Map(this.invoked).set(client, (this.invoked.get(client) ?? 0) + 1);
     return {
       scheduled: { thread: client, time: Math.max(nsOf(atMs), time), op: { f, value: revealSecretsIn(value) } },
@@ -149,7 +192,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
     this.#remaining = faults.toSorted((a, b) => a.atMs - b.atMs);
   }
 
-  peek(): ScheduledFault | undefined {
+  peek(): (ScheduledFault & Pick<ScriptedFault, 'f'>) | undefined {
     const [fault] = this.#remaining;
     if (fault === undefined) return undefined;
     const { f, value, atMs } = fault;
@@ -158,7 +201,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
         event: `${f} after ${atMs / 1000} s`,
         why: 'the event that it waits for did not happen',
       });
-    return { timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
+    return { f, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
   }
 
   take(): void {

@@ -12,9 +12,11 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { services as maelstromServices } from '../environments/maelstrom/services.ts';
+import { OBSERVER } from '../environments/sim/cluster.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Reproduction, ScriptedFault, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
+import { NEMESIS } from '../runner/open-client.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { forms, type Inputs } from '../workloads/forms.ts';
 import { builtInWorkload } from '../workloads/index.ts';
@@ -42,7 +44,7 @@ export async function assertApplicable({ plan, target }: Targeted, file: string)
     if (inputs !== undefined)
       checkOperation(operation, workload, inputs, (field, text) => reject(`${path}.${field}`, text));
   }
-  const endpoints = plan.protocol === undefined ? nodes : [...nodes, ...Object.keys(maelstromServices)];
+  const endpoints = [...nodes, ...hostsOfHarness({ plan, target })];
   for (const [i, { from, to, cue }] of messages.entries()) {
     for (const end of cue ? [cue.from, cue.to] : [])
       checkNode(endpoints, end, (text) => reject(`messages[${i}].cue`, text));
@@ -52,6 +54,13 @@ export async function assertApplicable({ plan, target }: Targeted, file: string)
   for (const [i, fault] of faults.entries()) {
     await checkFault(fault, { nodes, families }, (field, text) => reject(`faults[${i}].${field}`, text));
   }
+}
+
+/** The hosts that exchange messages with the nodes, and that no fault affects. */
+function hostsOfHarness({ plan, target }: Targeted): readonly string[] {
+  if (plan.protocol !== undefined) return Object.keys(maelstromServices);
+  const program = target.run({ bug: plan.bug ?? undefined, settings: plan.settings });
+  return program.kind === 'service' ? [OBSERVER, ...Object.keys(program.outside ?? {})] : [];
 }
 
 type Reject = (path: string, text: string) => never;
@@ -84,11 +93,11 @@ function checkTimes({ operations, faults, messages, untilMs, healAtMs = 0 }: Rep
   for (const [i, { afterMs }] of messages.entries()) checkTime(`messages[${i}].afterMs`, afterMs);
 }
 
-/** Endpoints of clients, such as c0 for process 0. Faults can affect them, too. */
+/** Endpoints of clients, such as c0 for process 0. Faults can affect them, and that of the operator, too. */
 const CLIENT = /^c\d+$/;
 
 function checkNode(nodes: readonly NodeId[], name: string, reject: (text: string) => void): void {
-  if (nodes.includes(name) || CLIENT.test(name)) return;
+  if (nodes.includes(name) || CLIENT.test(name) || name === NEMESIS) return;
   reject(`unknown node ${name}; this run has ${nodes.join(', ')}`);
 }
 
@@ -139,7 +148,7 @@ async function checkFault(
 }
 
 /** Faults that do nothing except check the names of nodes and the size of numbers. */
-function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
+function dryRunFaults(nodes: readonly NodeId[]): Required<Omit<Faults, 'access' | 'event'>> {
   const checkEndpoint = (node: NodeId): void =>
     checkNode(nodes, node, (text) => {
       throw new Error(text);
@@ -185,6 +194,12 @@ function dryRunFaults(nodes: readonly NodeId[]): Omit<Faults, 'access'> {
       async setLateness(_layer, lateness) {
         checkAmounts([lateness?.maxMs ?? 0]);
         return { once: {}, twice: {} };
+      },
+    },
+    outside: {
+      async set(_layer, fault) {
+        checkAmounts([fault?.delayMs ?? 0]);
+        return 0;
       },
     },
     twins: {

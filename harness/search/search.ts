@@ -8,9 +8,10 @@
 import { isReaction } from '../../nemesis/cue.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
-import { ProgramMistake } from '../core/errors.ts';
+import { ProgramMistake, UserError } from '../core/errors.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
+import { planOf } from '../plan/plan-of.ts';
 import type { Failure, Reproduction } from '../plan/reproduction/reproduction.ts';
 import { errorSiteOf } from '../runner/error-site.ts';
 import { failureOf, needsFinalReads } from '../runner/failure.ts';
@@ -88,6 +89,7 @@ export class Search {
    */
   async try(change: Partial<Reproduction>, { budgetFactor = 1, plan = {}, vary }: TryOptions = {}): Promise<boolean> {
     const reproduction = { ...this.reproduction, ...change };
+    if (Object.keys(plan).length > 0 && isRefused({ ...this.best, ...plan, reproduction }, this.target)) return false;
     const start = this.events;
     const seeds = needsItsSeed(reproduction) ? 1 : Math.max(1, MAX_SEEDS * budgetFactor);
     for (let attempt = 0; attempt < seeds && !this.isFinished; attempt++) {
@@ -142,6 +144,17 @@ export class Search {
   #nextSeed(): number {
     this.#lastSeed = (this.#lastSeed + 1) % Number.MAX_SAFE_INTEGER;
     return this.#lastSeed;
+  }
+}
+
+/** Whether a replay would refuse the file of this plan, for example because its quorum needs more nodes. */
+function isRefused(plan: ReproductionPlan, target: Target): boolean {
+  try {
+    planOf({ ...plan, target, bug: [], concurrency: String(plan.concurrency) });
+    return false;
+  } catch (error) {
+    if (error instanceof UserError) return true;
+    throw error;
   }
 }
 

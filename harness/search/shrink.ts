@@ -12,6 +12,7 @@ import type { Json } from '../core/json.ts';
 import { hideReversibly } from '../core/secrets.ts';
 import { type FailedEpisodes, failedEpisodesIn } from '../episodes/reproduction.ts';
 import { DEFAULTS, nodeNames, type ReproductionPlan } from '../plan/plan.ts';
+import { recordingOf } from '../plan/reproduction/recording.ts';
 import {
   type Failure,
   isScripted,
@@ -40,6 +41,7 @@ import {
   removeMessages,
   removeNodes,
   removeOperations,
+  removeRecording,
   removeRevisions,
   renumberClients,
   renumberNodes,
@@ -95,6 +97,7 @@ const FIRST_PASSES: readonly Pass[] = [['other requests', keepWitness]];
 const ROUND_PASSES: readonly Pass[] = [
   ['time after the failure', endSoonAfterFailure],
   ['healing', removeHealing],
+  ['order within instants', removeRecording],
   ['late messages', scriptLateMessages],
   ['keys', removeKeys],
   ['random latency', useConstantLatency],
@@ -113,6 +116,7 @@ const ROUND_PASSES: readonly Pass[] = [
 ];
 const FINAL_PASSES: readonly Pass[] = [
   ['random latency', useConstantLatency],
+  ['order within instants', removeRecording],
   ['random message loss', replaceRandomFates],
   ['affected nodes', weakenFaults],
   ['gaps in node names', renumberNodes],
@@ -137,14 +141,18 @@ export async function shrink(
   { budget = DEFAULT_BUDGET, runCost, signal, onProgress }: ShrinkOptions = {},
 ): Promise<Shrunk | undefined> {
   const complete = toReproductionPlan({ plan, target }, history, failure);
-  const search = await Search.from(complete, {
-    target,
-    budget,
-    runCost,
-    signal,
-    onRun: ({ pass, runs, events, reproduction }) =>
-      onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),
-  });
+  const searchFrom = (start: ReproductionPlan) =>
+    Search.from(start, {
+      target,
+      budget,
+      runCost,
+      signal,
+      onRun: ({ pass, runs, events, reproduction }) =>
+        onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),
+    });
+  const { recording, ...byTimes } = complete.reproduction;
+  const search =
+    (await searchFrom({ ...complete, reproduction: byTimes })) ?? (recording && (await searchFrom(complete)));
   if (search === undefined) return undefined;
   const first = { best: search.best, result: search.result };
   // A large run may also fail for reasons other than the planted bug. If it fails even without the bug, accept only
@@ -222,7 +230,7 @@ function finalPlan({ best, result, reproduction }: Search): ReproductionPlan {
 
 /**
  * Converts a recorded run to a reproduction, with every operation, fault and healing at its recorded time. Latencies
- * are still drawn from the seed, so running it gives the same result. Fail-fast is off, because the whole reproduction
+ * are still drawn from the seed, so running it gives the same history. Fail-fast is off, because the whole reproduction
  * must be judged.
  */
 export function toReproductionPlan(context: Targeted, history: readonly Op[], failure: Failure): ReproductionPlan {
@@ -235,6 +243,7 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
   const moved = new Map(
     history.flatMap((op) => ('node' in op && op.node !== undefined ? [[op.process, op.node]] : [])),
   );
+  const untilMs = msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op))?.time ?? 0) + MARGIN_MS;
   const reproduction: Reproduction = plan.reproduction ?? {
     version: REPRODUCTION_VERSION,
     failure,
@@ -247,9 +256,8 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
     messages: [],
     original: originalOf(plan),
     ...healing,
-    untilMs:
-      msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op))?.time ?? 0) +
-      MARGIN_MS,
+    untilMs,
+    recording: recordingOf(history, untilMs),
   };
   return { ...plan, failFast: false, reproduction: { ...reproduction, failure } };
 }
@@ -319,5 +327,5 @@ function healingTime(history: readonly Op[]): { healAtMs?: number } {
 
 /** Moves operations that began at the time of the healing behind it. */
 function afterHealing(op: ScriptedOperation, { healAtMs = 0 }: { healAtMs?: number }): ScriptedOperation {
-  return op.atMs + ONE_NS_IN_MS === healAtMs ? { ...op, atMs: healAtMs + ONE_NS_IN_MS } : op;
+  return nsOf(op.atMs) + 1 === nsOf(healAtMs) ? { ...op, atMs: healAtMs + ONE_NS_IN_MS } : op;
 }

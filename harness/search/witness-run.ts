@@ -70,7 +70,7 @@ function witnessPlan({ plan, history, failure, witness }: Witnessed, { target }:
   const faults = reproduction.faults.filter(({ atMs }) => atMs <= untilMs);
   return operations.length === 0
     ? undefined
-    : { ...whole, reproduction: { ...reproduction, operations, faults, untilMs } };
+    : { ...whole, reproduction: { ...reproduction, operations, faults, untilMs, recording: undefined } };
 }
 
 /** Without load and with constant latencies, requests take other times, so each short gap is scaled by 1/16 to 4. */

@@ -19,7 +19,7 @@ export function encodeOp<V extends Vocabulary>(op: Op<V>): string {
   const { index, time, process, type, f, value } = op;
   const error = op.type === 'fail' || op.type === 'info' ? op.error : undefined;
   const node = op.type === 'ok' ? op.node : undefined;
-  return stringifyJson({ index, time, process, type, f, value, error, node });
+  return stringifyJson({ index, time, process, type, f, value, error, node, closes: op.closes });
 }
 
 /** Writes a history in the format of `history.jsonl`. */
@@ -148,12 +148,22 @@ const functionsWithObjects: ReadonlySet<unknown> = new Set(
   Object.values(shapes).flatMap((vocabulary) => Object.keys(vocabulary).filter((f) => f !== 'txn')),
 );
 
-const fields: ReadonlySet<string> = new Set(['index', 'time', 'process', 'type', 'f', 'value', 'error', 'node']);
-const optional: ReadonlySet<string> = new Set(['error', 'node']);
+const fields: ReadonlySet<string> = new Set([
+  'index',
+  'time',
+  'process',
+  'type',
+  'f',
+  'value',
+  'error',
+  'node',
+  'closes',
+]);
+const optional: ReadonlySet<string> = new Set(['error', 'node', 'closes']);
 
 function problemOf(parsed: unknown): string | undefined {
   if (!isObject(parsed)) return `expected an event as a JSON object, got ${excerptOf(parsed)}`;
-  const { index, time, process, type, f, value, error, node } = parsed;
+  const { index, time, process, type, f, value, error, node, closes } = parsed;
   if (!isNatural(index)) return expected('index', 'a whole number from 0', index);
   if (typeof time === 'bigint') return `time ${time} is too large; subtract the time at which the test began`;
   if (!isNatural(time)) return expected('time', 'a whole number of nanoseconds from 0', time);
@@ -168,7 +178,9 @@ function problemOf(parsed: unknown): string | undefined {
     return expected('error', 'a string, and only in fail and info events', error);
   if (node !== undefined && !(type === 'ok' && typeof node === 'string'))
     return expected('node', 'the name of a node, and only in ok events', node);
-  let unknown = optional.size - fields.size - Number(error !== undefined || node !== undefined);
+  if (closes !== undefined && !isNatural(closes)) return expected('closes', 'the number of a process', closes);
+  let unknown =
+    optional.size - fields.size - Number(error !== undefined || node !== undefined) - Number(closes !== undefined);
   for (const _ in parsed) unknown++;
   if (unknown === 0) return undefined;
   const field = Object.keys(parsed).find((name) => !fields.has(name));

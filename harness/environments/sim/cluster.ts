@@ -31,6 +31,8 @@ import { Counts, Driver, Scheduler, scheduleAt } from './scheduler.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
 
+/** The host from which the harness itself asks the nodes. */
+export const OBSERVER = 'harness';
 /** The index of the observer, which no node or client has. */
 const HIDDEN_INDEX = 1_000_000;
 

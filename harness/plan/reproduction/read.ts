@@ -16,6 +16,8 @@ import {
   type MessageEvent,
   type Original,
   REPRODUCTION_VERSION,
+  type RecordedEnd,
+  type Recording,
   type Reproduction,
   type ScriptedFault,
   type ScriptedOperation,
@@ -47,6 +49,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     'untilMs',
     'version',
     'original',
+    'recording',
   );
   const healAtMs = fields.optionalTime('healAtMs');
   return {
@@ -61,6 +64,34 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     ...(healAtMs === undefined ? {} : { healAtMs }),
     untilMs: fields.time('untilMs'),
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
+    ...(fields.has('recording') && { recording: recordingIn(fields.field('recording')) }),
+  };
+}
+
+function recordingIn(fields: JsonReader): Recording {
+  fields.allowOnly('instants', 'closed', 'end');
+  return {
+    instants: fields.list('instants').map((instant) => {
+      instant.allowOnly('atMs', 'events');
+      return { atMs: instant.time('atMs'), events: instant.list('events').map((event) => event.asText()) };
+    }),
+    closed: fields.list('closed').map((one) => {
+      one.allowOnly('client', 'before');
+      return { client: one.wholeNumber('client'), ...(one.has('before') && { before: one.wholeNumber('before') }) };
+    }),
+    ...(fields.has('end') && { end: recordedEndIn(fields.field('end')) }),
+  };
+}
+
+function recordedEndIn(fields: JsonReader): RecordedEnd {
+  fields.allowOnly('lastFaultMs', 'healingMs', 'healedMs', 'nemeses', 'atMs', 'untilMs');
+  return {
+    lastFaultMs: fields.time('lastFaultMs'),
+    healingMs: fields.time('healingMs'),
+    healedMs: fields.time('healedMs'),
+    nemeses: fields.list('nemeses').map((name) => name.asText()),
+    atMs: fields.time('atMs'),
+    untilMs: fields.time('untilMs'),
   };
 }
 

@@ -35,6 +35,29 @@ export interface Reproduction {
   readonly untilMs: number;
   /** The test in which the failure was found. Older files do not have it. */
   readonly original?: Original | undefined;
+  /** With this, an unchanged reproduction has the history of its run. Shrinking keeps it only if the failure needs it. */
+  readonly recording?: Recording | undefined;
+}
+
+export interface Recording {
+  /** The order of the events that share an instant, such as `c3 ends`, `c3`, `start-kill`. */
+  readonly instants: readonly { readonly atMs: number; readonly events: readonly string[] }[];
+  /** Each of these clients is closed after its last operation: at once, or when the client `before` begins. */
+  readonly closed: readonly { readonly client: number; readonly before?: number }[];
+  readonly end?: RecordedEnd;
+}
+
+export interface RecordedEnd {
+  /** The last event of a fault before the healing. */
+  readonly lastFaultMs: number;
+  readonly healingMs: number;
+  readonly healedMs: number;
+  /** In the order in which they heal. */
+  readonly nemeses: readonly string[];
+  /** The end of the recovery, or of the healing if the run had none. */
+  readonly atMs: number;
+  /** That of the unchanged reproduction. A reproduction with another end does not use these times. */
+  readonly untilMs: number;
 }
 
 /** The fields of a plan that shrinking changes. */

@@ -67,7 +67,7 @@ async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
       state: () => undefined,
     },
   });
-  return events;
+  return events.filter(({ afterMs }) => afterMs <= reproduction.untilMs);
 }
 
 /** An event begins to wait at most this long before its message, so that it still finds one that is a little earlier. */

@@ -90,6 +90,17 @@ export async function removeHealing(search: Search): Promise<void> {
   await search.try({ healAtMs: undefined, operations: operations.filter(({ atMs }) => atMs < healAtMs) });
 }
 
+/** Removes the recording, or else its instants and clients that have lost their operations and faults. */
+export async function removeRecording(search: Search): Promise<void> {
+  const { recording, operations } = search.reproduction;
+  if (recording === undefined || (await search.try({ recording: undefined }))) return;
+  const closed = recording.closed.filter(({ client }) => operations.some((one) => one.client === client));
+  const times = new Set([...operations, ...search.reproduction.faults].map(({ atMs }) => atMs));
+  const healingMs = recording.end?.untilMs === search.reproduction.untilMs ? recording.end.healingMs : Infinity;
+  const instants = recording.instants.filter(({ atMs }) => times.has(atMs) || atMs >= healingMs);
+  await search.try({ recording: { ...recording, instants, closed } }, { budgetFactor: 0 });
+}
+
 async function removeGroups<T>(
   search: Search,
   groups: readonly (readonly T[])[],
@@ -138,15 +149,9 @@ async function without(search: Search, choices: (nodes: readonly NodeId[]) => re
     const change = withoutNodes(search.reproduction, removed, services && contacts);
     if (services === undefined && change.nodes.length < Math.max(1, minimumNodes)) continue;
     if (services !== undefined && !contacts.some((node) => change.nodes.includes(node))) continue;
-    if (isRefused(search, change.nodes.length)) continue;
     if (await search.try(change, { plan: { nodes: change.nodes.length } })) return true;
   }
   return false;
-}
-
-function isRefused({ best, target }: Search, nodes: number): boolean {
-  const { settings, workload } = best;
-  return target.refuse(settings, { nodes, workload }) !== undefined;
 }
 
 function withoutNodes(

@@ -174,7 +174,8 @@ export async function useConstantLatency(search: Search): Promise<void> {
 function shifted(reproduction: Reproduction, random: Random): Reproduction {
   const power = random.pick(POWERS);
   const faults = reproduction.faults.map((fault) => {
-    return { ...fault, atMs: Math.max(0, fault.atMs + (2 * random.float() - 1) ** power * SHIFT_MS) };
+    const atMs = fault.atMs + (2 * random.float() - 1) ** power * SHIFT_MS;
+    return { ...fault, atMs: Math.min(Math.max(0, atMs), reproduction.untilMs) };
   });
   return { ...reproduction, faults };
 }
@@ -342,7 +343,11 @@ async function fatesIn(plan: ReproductionPlan, search: Search): Promise<MessageE
   // A slow message that never arrived would arrive with a constant latency.
   const { faults, messages } = plan.reproduction;
   const hasSlowMessages = messages.length > 0 || faults.some(lastsWholeRun);
-  return sent.flatMap((one) => fateOf(hasSlowMessages && one.arrivedNs.length === 0 ? { ...one, isLost: true } : one));
+  const events = sent.flatMap((one) =>
+    fateOf(hasSlowMessages && one.arrivedNs.length === 0 ? { ...one, isLost: true } : one),
+  );
+  // The healing and the last rules still send messages after the end.
+  return events.filter(({ afterMs }) => afterMs <= plan.reproduction.untilMs);
 }
 
 /** A copy that is nearer to its original counts as arriving with it. */

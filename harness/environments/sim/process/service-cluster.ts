@@ -21,7 +21,7 @@ import { Gate } from '../../gate/gate.ts';
 import { setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
-import { SimCluster } from '../cluster.ts';
+import { OBSERVER, SimCluster } from '../cluster.ts';
 import type { Host, Incarnation } from '../host.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
@@ -43,8 +43,6 @@ import { isDatagram, UdpStack } from './udp.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
 const SHUTDOWN_LIMIT_MS = 30_000;
-/** The host from which the harness itself asks the nodes. */
-const OBSERVER = 'harness';
 
 /** A service can make a new name for each request. */
 const MAX_UNKNOWN_HOSTS = 20;

@@ -1,0 +1,135 @@
+/** Every run that a campaign draws can be written, read and repeated, whole and shrunk. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Op } from '../../histories/op.ts';
+import { isCallEvent } from '../../histories/outside-calls.ts';
+import { openReproduction, openRun } from '../../histories/runs/opened-run.ts';
+import type { Target } from '../../targets/target.ts';
+import { drawRun } from '../campaign/campaign.ts';
+import { costOf } from '../campaign/cost.ts';
+import { entriesOf } from '../campaign/entries.ts';
+import type { EntryRequest } from '../campaign/plan-file.ts';
+import { loadTargetFile } from '../definitions/loaded.ts';
+import { targetNamed } from '../definitions/names.ts';
+import type { PlanOptions, TestPlan } from '../plan/plan.ts';
+import { labelOf } from '../plan/reproduction/recording.ts';
+import type { Reproduction } from '../plan/reproduction/reproduction.ts';
+import { planIn } from '../plan/stored-plan.ts';
+import { storeReproduction } from '../plan/target-file.ts';
+import type { Targeted } from '../plan/test.ts';
+import { failureOf } from '../runner/failure.ts';
+import { runTest } from '../runner/run.ts';
+import { Sandbox } from '../testing/cli.ts';
+import { scriptedPlan } from '../testing/reproduction.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
+import { planWith } from '../testing/runner.ts';
+import { follow } from '../testing/search/event-faults.ts';
+import { assertApplicable } from './applicable.ts';
+import { shrink, toReproductionPlan } from './shrink.ts';
+
+const sandbox = new Sandbox();
+const NO_FAILURE = { checker: 'exceptions', shape: '', because: '' };
+const CHARGES = 'examples/charges/target.yaml';
+const load = (file: string) => loadTargetFile(`./${file}`, join(import.meta.dirname, '../..'));
+
+async function read(file: string, target: Target): Promise<TestPlan> {
+  const plan = planIn(openReproduction(file) ?? {}, file, target);
+  await assertApplicable({ plan, target }, file);
+  return plan;
+}
+
+function throughFile(run: Targeted): Promise<TestPlan> {
+  const file = sandbox.path('reproduction.json');
+  storeReproduction(file, run);
+  return read(file, run.target);
+}
+
+/** Without the notes of those who draw, such as the waits of a scenario. `leadMs` only tells when to await a cue. */
+const eventsOf = (history: readonly Op[]): readonly string[] =>
+  history
+    .filter((op) => labelOf(op) !== undefined || isCallEvent(op))
+    .map((op) => JSON.stringify({ ...op, index: 0 }, (name, value) => (name === 'leadMs' ? undefined : value)));
+
+async function expectRepeated({ plan, target }: Targeted) {
+  const { history, result } = await follow(plan, target);
+  const failure = failureOf(result.checkers);
+  const whole = toReproductionPlan({ plan, target }, history, failure ?? NO_FAILURE);
+  const again = await follow(await throughFile({ plan: whole, target }), target);
+  // The reproduction of episodes has only those that have failed.
+  if (plan.episodes === undefined) expect(eventsOf(again.history), result.replay).toEqual(eventsOf(history));
+  if (failure !== undefined) expect(again.result.reproduction?.failed, result.replay).toBe(true);
+  return { history, failure };
+}
+
+function* drawn(request: EntryRequest, own?: Target): Generator<Targeted, never> {
+  const entries = entriesOf({ env: ['sim'], ...request }, () => '', own);
+  for (let number = fewer(0, 200); ; number++) {
+    const { plan } = drawRun({ seed: SEED, entries }, { lane: 'simulated', number }, own);
+    if (costOf(plan) <= fewer(Number.POSITIVE_INFINITY, 2_000)) yield { plan, target: own ?? targetNamed(plan.target) };
+  }
+}
+
+test.each<[string, string | undefined, number, EntryRequest]>([
+  ['built-in protocols', undefined, 400, {}],
+  ["a user's protocol", 'examples/counter/target.ts', 100, {}],
+  ['a service', 'examples/http-kv/target.yaml', 20, {}],
+  ['scenarios', 'harness/testing/scenarios/pair.yaml', 10, { nemesis: ['alone', 'in-turn'] }],
+  ['stand-ins and episodes', CHARGES, 12, {}],
+  ['lockstep', 'examples/lockstep/python/target.yaml', 30, {}],
+])('a reproduction has the history of its drawn run: %s', inGate(/protocol/), async (_, file, count, request) => {
+  const runs = drawn(request, file === undefined ? undefined : await load(file));
+  for (let run = 0; run < fewer(count, 3); run++) await expectRepeated(runs.next().value);
+});
+
+test('the shrunk file of a drawn run is accepted, and fails', ONLY_IN_FULL_RUN, async () => {
+  const runs = drawn({ target: ['raft', 'locks', 'quorum'], bug: ['random'] });
+  for (let found = 0; found < 20; ) {
+    const { plan, target } = runs.next().value;
+    const { history, failure } = await expectRepeated({ plan, target });
+    if (failure === undefined) continue;
+    found++;
+    const shrunk = await shrink({ plan, target, history, failure }, { budget: 300_000 });
+    const again = shrunk && (await follow(await throughFile({ plan: shrunk.plan, target }), target));
+    expect(again?.result.reproduction?.failed, `seed ${plan.seed}`).toBe(true);
+  }
+});
+
+const VISITED = { nodes: 3, nemesis: 'pause@0.3,partition@0.3,packet:loss@0.2', failoverSeconds: 0.05 };
+const SHORT = { rate: 20, timeLimitSeconds: 2, opTimeoutSeconds: 0.5 };
+
+test.each<[string, Partial<PlanOptions>]>([
+  ['visitors, and faults that are overdue', VISITED],
+  ['a healing at the timers of nodes', { nemesis: 'slow', rate: 2 }],
+  ['faults that overlap', { ...VISITED, nemesis: 'adversary:steps=300,operator@0.3' }],
+])('a reproduction repeats %s', async (_, options) => {
+  await expectRepeated({ plan: planWith({ ...SHORT, ...options }), target: targetNamed('raft') });
+});
+
+test('a stored history tells which clients were closed', async () => {
+  const [plan, store] = [planWith({ ...SHORT, ...VISITED }), sandbox.path('store')];
+  const { history } = openRun((await runTest(plan, { store })).run ?? '', store).history();
+  const { recording } = toReproductionPlan({ plan, target: targetNamed('raft') }, history, NO_FAILURE).reproduction;
+  expect(new Set(recording?.closed.map(({ before }) => before === undefined))).toEqual(new Set([true, false]));
+});
+
+test('a copy of a message may wait for an answer to the operator', async () => {
+  const { reproduction } = await read(join(import.meta.dirname, 'fixtures/operator-cue.json'), targetNamed('raft'));
+  expect(reproduction?.messages.map(({ cue }) => cue?.to)).toContain('nemesis');
+});
+
+test('a shrunk file may have fewer nodes than its nemeses need', async () => {
+  const plan = { ...scriptedPlan({ nodes: ['n3'] }), nemesis: 'kill:n3,partition:bridge' };
+  expect(await throughFile({ plan, target: targetNamed('raft') })).toMatchObject({ nodes: 1 });
+});
+
+test('a file may have faults and messages of stand-ins', async () => {
+  const target = await load(CHARGES);
+  const host = 'api.pay.example';
+  const reproduction: Reproduction = {
+    ...scriptedPlan({ nodes: ['db', 'api'] }).reproduction,
+    faults: [{ atMs: 1, f: 'stop-outside', value: { nemesis: 'outside' } }],
+    messages: [host, 'harness'].map((to) => ({ afterMs: 1, from: 'api', to, fate: 'drop' })),
+  };
+  const plan = planWith({ target, nodes: 2, reproduction });
+  expect(await throughFile({ plan, target })).toMatchObject({ reproduction });
+});
