@@ -34,8 +34,8 @@ async function injectFaults(context: RunContext, script: Script, isOver: () => b
   const { faultSchedule, turns } = script;
   const injections: Promise<void>[] = [];
   for (let fault = faultSchedule.peek(); fault !== undefined; fault = faultSchedule.peek()) {
-    await waitUntil(context, fault.timeNs);
-    if (turns.mustWait(fault.timeNs, fault.f)) {
+    if (!turns.hadFault(fault.timeNs)) await waitUntil(context, fault.timeNs);
+    if (turns.hadFault(fault.timeNs) || turns.mustWait(fault.timeNs, fault.f)) {
       await turns.reached(clock, fault.timeNs, fault.f);
       // As in the run, a node that the fault before has resumed takes its steps first.
       await waitUntil(context, fault.timeNs);

@@ -12,6 +12,7 @@ export class Turns {
   readonly #remaining: ReadonlyMap<number, string[]>;
   readonly #watchers = new Set<() => void>();
   #begunNs = -1;
+  #faultNs = -1;
 
   constructor(instants: Recording['instants']) {
     this.#remaining = new Map(instants.map(({ atMs, events }) => [nsOf(atMs), [...events]]));
@@ -23,6 +24,7 @@ export class Turns {
     const place = events?.indexOf(labelOf(op) ?? '') ?? -1;
     if (place < 0) return;
     this.#begunNs = op.time;
+    if (op.process === 'nemesis') this.#faultNs = op.time;
     events?.splice(place, 1);
     for (const watcher of this.#watchers) watcher();
   }
@@ -36,6 +38,10 @@ export class Turns {
   mustWait(timeNs: number, label?: string): boolean {
     const events = this.#remaining.get(timeNs) ?? [];
     return (label === undefined ? events.length : events.indexOf(label)) > 0;
+  }
+
+  hadFault(timeNs: number): boolean {
+    return this.#faultNs === timeNs;
   }
 
   /** True at the first call in an instant that begins with several invocations, as a visit does. */
