@@ -13,6 +13,8 @@ export class Turns {
   readonly #watchers = new Set<() => void>();
   #begunNs = -1;
   #faultNs = -1;
+  /** The faults that are being injected, and the healing, by the label of their end. */
+  readonly #underWay = new Set<string>();
 
   constructor(instants: Recording['instants']) {
     this.#remaining = new Map(instants.map(({ atMs, events }) => [nsOf(atMs), [...events]]));
@@ -20,6 +22,9 @@ export class Turns {
 
   /** Call this for each event of the history. */
   record(op: Op): void {
+    const fault = op.process === 'nemesis' ? labelOf(op) : undefined;
+    if (fault?.endsWith(' ends')) this.#underWay.delete(fault);
+    else if (fault !== undefined) this.#underWay.add(`${fault} ends`);
     const events = this.#remaining.get(op.time);
     const place = events?.indexOf(labelOf(op) ?? '') ?? -1;
     if (place < 0) return;
@@ -44,11 +49,11 @@ export class Turns {
     return this.#faultNs === timeNs;
   }
 
-  /** True at the first call in an instant that begins with several invocations, as a visit does. */
+  /** True at the first call in an instant that begins with several invocations, as the visits during a fault do. */
   yieldsOnce(timeNs: number): boolean {
     const isFirst = this.#begunNs !== timeNs;
     this.#begunNs = timeNs;
-    return isFirst && isInvocationLabel(this.#remaining.get(timeNs)?.[1] ?? '');
+    return isFirst && this.#underWay.size > 0 && isInvocationLabel(this.#remaining.get(timeNs)?.[1] ?? '');
   }
 
   /** Resolves at this time, when it is the turn of the event. */

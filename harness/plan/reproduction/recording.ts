@@ -42,7 +42,7 @@ function endOf(history: readonly Op[], untilMs: number): RecordedEnd | undefined
     healingMs: msOf(start.time),
     healedMs: msOf(done.time),
     nemeses: [...new Set(faults.filter(({ decision }) => decision === undefined).map(({ nemesis }) => nemesis))],
-    atMs: msOf((history.findLast(({ f }) => f === RECOVERY_OVER) ?? done).time),
+    atMs: msOf((history.findLast((op) => op.f === RECOVERY_OVER || labelOf(op) !== undefined) ?? done).time),
     untilMs,
   };
 }

@@ -54,7 +54,7 @@ export interface RecordedEnd {
   readonly healedMs: number;
   /** In the order in which they heal. */
   readonly nemeses: readonly string[];
-  /** The end of the recovery, or of the healing if the run had none. */
+  /** The end of the recovery, or the last event of a run that stopped early. */
   readonly atMs: number;
   /** That of the unchanged reproduction. A reproduction with another end does not use these times. */
   readonly untilMs: number;
