@@ -243,7 +243,8 @@ export function toReproductionPlan(context: Targeted, history: readonly Op[], fa
   const moved = new Map(
     history.flatMap((op) => ('node' in op && op.node !== undefined ? [[op.process, op.node]] : [])),
   );
-  const untilMs = msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op))?.time ?? 0) + MARGIN_MS;
+  const untilMs =
+    msOf(history.findLast((op) => !isRuleEvent(op) && !isCallEvent(op) && !isRestartEvent(op))?.time ?? 0) + MARGIN_MS;
   const reproduction: Reproduction = plan.reproduction ?? {
     version: REPRODUCTION_VERSION,
     failure,

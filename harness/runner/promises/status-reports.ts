@@ -14,7 +14,7 @@ const ANSWERS_AFTER_WRITE = 2;
 /** Equal answers of one node in a row. */
 export interface Report {
   readonly node: NodeId;
-  readonly term: number;
+  readonly term: number | bigint;
   readonly primary: boolean;
   readonly sinceNs: number;
   untilNs: number;
@@ -65,7 +65,7 @@ export class StatusReports {
    * The claims of this term that were true. A leader that serves a write shows that no later term had a leader when the write
    * began. So all earlier claims have their right term, also that of a node which is cut off and serves nothing.
    */
-  provenClaims(term: number): readonly Report[] {
+  provenClaims(term: number | bigint): readonly Report[] {
     const claims = (this.claims.get(term) ?? []).filter((claim) => this.#stands(claim));
     const currentNs = claims.reduce((latest, claim) => Math.max(latest, claim.currentNs ?? latest), -1);
     return claims.filter((claim) => claim.hasServed || (claim.sinceNs <= currentNs && !keptRole(claim)));
@@ -102,7 +102,8 @@ export const isSteady = (report: Report): boolean => lengthNs(report) >= STEADY_
 
 const lengthNs = ({ sinceNs, untilNs }: Report): number => untilNs - sinceNs;
 const keptTerm = ({ previous, term }: Report): boolean => previous?.term === term;
-const keptRole = ({ previous, primary, term }: Report): boolean => previous?.primary === primary && previous.term < term;
+const keptRole = ({ previous, primary, term }: Report): boolean =>
+  previous?.primary === primary && previous.term < term;
 
 /** Whether the other field has followed: "follows in 6, leads in 6, leads in 8", or "leads in 6, leads in 8, follows in 8". */
 function wasCorrected(claim: Report): boolean {

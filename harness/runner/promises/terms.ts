@@ -197,7 +197,7 @@ export class ReportedTerms {
     this.#findings.broken('oneLeaderPerTerm', twoLeaders(first, { node, term, sinceNs }), doubt);
   }
 
-  #judgeClaims(term: number): void {
+  #judgeClaims(term: number | bigint): void {
     const violation = twoLeadersIn(this.#reports.provenClaims(term));
     if (violation !== undefined) this.#findings.broken('oneLeaderPerTerm', violation);
   }
