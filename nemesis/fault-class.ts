@@ -38,23 +38,37 @@ export function classOf({ f, value }: FaultOp): string {
   const { task, fault = task, fates, answers, requests, floods } = fieldsIn(value) ?? {};
   if (family === 'late' && [fates].flat().includes('twice')) return DUPLICATE;
   if (family === 'adversary' && (answers || requests || floods)) return DUPLICATE;
-  return CLASSES.get(`${family}:${String(fault).split('+')[0]}`) ?? CLASSES.get(family) ?? family;
+  return classNamed(family, String(fault).split('+')[0]);
+}
+
+const classNamed = (family: string, word = ''): string =>
+  CLASSES.get(`${family}:${word}`) ?? CLASSES.get(family) ?? family;
+
+/** The classes that the faults of these families can have. */
+export const classesOfFamilies = (families: readonly string[]): readonly string[] => [
+  ...new Set([...Object.keys(MEMBERS), ...families.map((family) => classNamed(family))]),
+];
+
+/** The classes that an ordinary nemesis can cause, such as `disk` or `packet:duplicate`. */
+export function classesOfNemesis(name: string): readonly string[] {
+  const [family = '', word] = name.split(/[:+]/);
+  if (word !== undefined) return withRestart([classNamed(family, word)]);
+  const ofShapes = [...CLASSES].flatMap(([member, faultClass]) => (member.startsWith(`${family}:`) ? faultClass : []));
+  return withRestart([classNamed(family), ...ofShapes]);
 }
 
 /** Each fault can delay something, and a power failure restarts its node. */
 const includes = (strong: string, weak: string): boolean =>
   strong === weak || weak === DELAY || (strong === POWER && weak === RESTART);
 
-export const includeAll = (present: readonly string[], needed: readonly string[]): boolean =>
-  needed.every((weak) => present.some((strong) => includes(strong, weak)));
-
 /** Sorted, and without the classes that others include. */
 export const strongest = (classes: readonly string[]): readonly string[] =>
   [...new Set(classes)].filter((one, _, all) => !all.some((other) => other !== one && includes(other, one))).sort();
 
-/** A bug that needs a restart also shows after each power failure. */
-export const withRestarts = (classes: readonly string[]): readonly string[] =>
-  classes.map((one) => (one === POWER ? RESTART : one));
+/** A run with a power failure has had a restart, too. */
+export const withRestart = (classes: readonly string[]): readonly string[] => [
+  ...new Set(classes.includes(POWER) ? [...classes, RESTART] : classes),
+];
 
 /** A kill ends a leader's term at once, and a pause does so only after a timeout. */
 const LONG_PAUSE_MS = 1_000;

@@ -15,7 +15,7 @@ permissions:
 jobs:
   hunt:
     runs-on: ubuntu-latest
-    # Longer than --minutes, because failures are shrunk afterwards.
+    # Longer than the time that the campaign prints at its start, which --extra-minutes sets.
     timeout-minutes: 90
     strategy:
       fail-fast: false

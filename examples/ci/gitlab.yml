@@ -12,7 +12,7 @@ hunt:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   parallel: 4
-  # Longer than --minutes, because failures are shrunk afterwards, and a job that times out uploads nothing.
+  # Longer than the time that the campaign prints at its start, because a job that times out uploads nothing.
   timeout: 90 minutes
   # The job `result` decides.
   allow_failure: true

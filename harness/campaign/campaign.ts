@@ -1,16 +1,17 @@
 /**
- * A campaign: many runs whose plans are drawn at random. Run number N depends only on the campaign's seed and on N.
+ * A campaign: many runs whose plans are drawn at random. Run number N depends only on the campaign's seed, on N, and on what its record says that it has left out.
  * Therefore shards can divide the numbers between them without communication, and an interrupted campaign continues
  * with the numbers that are left. Simulated runs have unlimited numbers. Runs on real processes and containers have
  * numbers of their own. The first numbers of each entry are its classics.
  */
 
 import type { Target } from '../../targets/target.ts';
-import { randomOf } from '../core/random.ts';
+import { type Random, randomOf } from '../core/random.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { classicsOf } from './classics.ts';
 import { type Entry, isRealTime } from './entry.ts';
+import { drawWithout, type Need } from './left-out.ts';
 import { drawMixed, type MixedPlan } from './mix.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
@@ -49,17 +50,19 @@ export type Lane = 'simulated' | 'real';
 export interface RunNumber {
   readonly lane: Lane;
   readonly number: number;
+  /** What the run is drawn without, because a frequent or accepted finding needs it. */
+  readonly leftOut?: Need | undefined;
 }
 
 /** The plan of a run, and the index of the entry from which it was drawn. */
-export interface DrawnRun extends MixedPlan {
+export interface DrawnRun extends MixedPlan, Pick<RunNumber, 'leftOut'> {
   readonly entry: number;
 }
 
 /** `own` replaces the target that the entries name. */
 export function drawRun(
   { seed, entries }: Pick<Campaign, 'seed' | 'entries'>,
-  { lane, number }: RunNumber,
+  { lane, number, leftOut }: RunNumber,
   own?: Target,
 ): DrawnRun {
   const targetOf = (entry: Entry): Target => own ?? targetNamed(entry.target);
@@ -75,7 +78,10 @@ export function drawRun(
   const chosen = entry === undefined ? undefined : entries[entry];
   if (entry === undefined || chosen === undefined) throw new RangeError(`no ${lane} run has the number ${number}`);
   if (classic) return { ...classic, plan: drawPlan(chosen, classic.way, random, targetOf(chosen)) };
-  return { entry, ...drawMixed(chosen, targetOf(chosen), { seed, number: inMix }, random) };
+  const draw = (stream: Random): MixedPlan => drawMixed(chosen, targetOf(chosen), { seed, number: inMix }, stream);
+  const without =
+    leftOut && drawWithout(leftOut, targetOf(chosen), (attempt) => draw(random.fork(`without/${attempt}`)));
+  return without === undefined ? { entry, ...draw(random) } : { entry, ...without, leftOut };
 }
 
 /** By the numbers of their runs. */

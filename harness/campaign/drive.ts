@@ -8,6 +8,9 @@ import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
 import { outcomeWithAnyVictim, type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
+import { SearchAround } from './around.ts';
+import { type Watched, watchedBy } from './bugs/condition.ts';
+import type { KnownBug } from './bugs/known-bugs.ts';
 import {
   countedRounds,
   type DrawnRun,
@@ -34,6 +37,9 @@ interface DriveOptions {
   readonly refused: ReadonlySet<string>;
   /** For the field of each record. */
   readonly otherCode?: string | undefined;
+  readonly watched?: Watched;
+  /** Some runs leave out what these bugs need. */
+  readonly accepted?: readonly KnownBug[];
   /** A clock in milliseconds, with any origin. */
   now(): number;
   onRecord?(record: RunRecord): void;
@@ -69,6 +75,8 @@ class CampaignDriver {
   readonly #signal: AbortSignal;
   readonly #refused: Set<string>;
   readonly #realLane: RealLane;
+  readonly #around: SearchAround;
+  readonly #watched: Watched;
   /** They end the runs in progress when the minutes are over. */
   readonly #timeOver = { real: new AbortController(), simulated: new AbortController() };
   /** The numbers of the runs with episodes that are in progress. */
@@ -80,7 +88,10 @@ class CampaignDriver {
     this.#options = options;
     this.#refused = new Set(options.refused);
     this.#signal = AbortSignal.any([options.signal, this.#failed.signal]);
+    this.#around = new SearchAround(options.journal, options.accepted ?? []);
+    this.#watched = options.watched ?? watchedBy([]);
     this.#realLane = new RealLane({
+      watchedLogs: this.#watched.logs,
       jobs: options.pool.jobs,
       store: options.store,
       signal: AbortSignal.any([this.#signal, this.#timeOver.real.signal]),
@@ -121,14 +132,23 @@ class CampaignDriver {
     if (this.#refused.has('sim')) return;
     // Without a count even a short campaign uses workers. A run that ended this process would end each resumption, too.
     const signal = AbortSignal.any([this.#signal, this.#timeOver.simulated.signal]);
-    const options = { pool, signal, timeMs: this.#limitMs - this.#atMs, spareJobs };
-    for await (const finished of runMany(this.#simulatedTasks(), options)) this.#finish(finished);
+    const numbers = this.#unfinished('simulated', simulatedNumbers(this.#options.journal.campaign));
+    const waiting: number[] = [];
+    do {
+      const options = { pool, signal, timeMs: this.#limitMs - this.#atMs, spareJobs };
+      for await (const finished of runMany(this.#simulatedTasks(numbers, waiting), options)) this.#finish(finished);
+    } while (waiting.some((number) => this.#around.isReady(number)) && !signal.aborted && this.#atMs < this.#limitMs);
   }
 
-  *#simulatedTasks(): Generator<CampaignTask> {
-    const numbers = simulatedNumbers(this.#options.journal.campaign);
-    for (const number of this.#unfinished('simulated', numbers))
-      yield this.#begun(this.#task({ lane: 'simulated', number }));
+  /** A run that has to learn from an unfinished one waits, and lets the others pass, so that no core is idle. */
+  *#simulatedTasks(numbers: Iterator<number>, waiting: number[]): Generator<CampaignTask> {
+    for (;;) {
+      const isDue = waiting[0] !== undefined && this.#around.isReady(waiting[0]);
+      const number: number | undefined = isDue ? waiting.shift() : numbers.next().value;
+      if (number === undefined) return;
+      if (this.#around.isReady(number)) yield this.#begun(this.#newTask({ lane: 'simulated', number }));
+      else waiting.push(number);
+    }
   }
 
   #begun(task: CampaignTask): CampaignTask {
@@ -157,7 +177,7 @@ class CampaignDriver {
     const counted = countedRounds(campaign.entries).length;
     let skipped = 0;
     for (const number of this.#unfinished('real', realNumbers(campaign))) {
-      const task = this.#task({ lane: 'real', number });
+      const task = this.#newTask({ lane: 'real', number });
       if (!this.#refused.has(task.plan.env)) {
         skipped = 0;
         yield task;
@@ -197,11 +217,24 @@ class CampaignDriver {
       if (this.#hasRunIn(lane) && this.#exploring[lane].size === 0) this.#timeOver[lane].abort();
   }
 
+  #newTask(runNumber: RunNumber): CampaignTask {
+    const task = this.#task(runNumber);
+    const leftOut = this.#around.leftOutOf(runNumber, task.drawn.entry);
+    return leftOut === undefined ? task : this.#task({ ...runNumber, leftOut });
+  }
+
   #task(runNumber: RunNumber): CampaignTask {
     const { campaign } = this.#options.journal;
     const drawn = drawRun(campaign, runNumber);
     const { nemeses = [], draws } = campaign.entries[drawn.entry] ?? {};
-    return { plan: drawn.plan, runNumber, drawn, nemeses, ...(draws && { draws }) };
+    return {
+      plan: drawn.plan,
+      options: { watchedLogs: this.#watched.logs },
+      runNumber,
+      drawn,
+      nemeses,
+      ...(draws && { draws }),
+    };
   }
 
   /**
@@ -233,7 +266,7 @@ class CampaignDriver {
     if (finished.outcome !== undefined) {
       const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
       this.#record({
-        ...recordOf(done, outcome),
+        ...recordOf(done, outcome, this.#watched.situations),
         ...(stored && { without: stored.without }),
         ...(changed && { changed }),
       });

@@ -1,9 +1,10 @@
 /** Turns the bugs of a night into what is stored and reported: their files, their rows in the history, and the findings. */
 
 import { existsSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
+import { groupedBy } from '../core/lists.ts';
 import { shellWord } from '../core/wording.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
@@ -12,12 +13,15 @@ import { replayLine } from '../plan/replay-line.ts';
 import { replayLineOf } from '../plan/stored-plan.ts';
 import { preciseKindOf } from '../runner/failure.ts';
 import { discard } from '../search/kept-runs.ts';
-import type { Bug } from './bugs/bug.ts';
+import type { Bug, LaterViolation } from './bugs/bug.ts';
 import { writeBugFile } from './bugs/bug-file.ts';
+import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
-import { isRace, isSimulated, type Sighting } from './bugs/sighting.ts';
+import type { Group } from './bugs/grouping.ts';
+import { symptomKey } from './bugs/identity.ts';
+import { besides, isRace, isSimulated, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
-import { shownOf } from './bugs/triage.ts';
+import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
 import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
 import { classicOf } from './classics.ts';
@@ -40,17 +44,19 @@ export interface Finding {
   readonly cause?: CauseFields;
 }
 
-export interface FindingsOptions extends Storing {
+export interface FindingsOptions extends Storing, Pick<TriageOptions, 'mostKept'> {
   readonly cwd: string;
   /** Returns an existing folder for the file of a bug. Without it, no files are written. */
   folderFor?(bug: TrackedBug): string;
+  /** The one among these folders whose files may be replaced. */
+  readonly ownFolder?: string;
   /** Called when all files of a stored run are written. */
   onStored(run: string): Promise<void>;
 }
 
 export const isPlanted = ({ group }: TrackedBug): boolean => (group?.members[0].plan.bug ?? null) !== null;
 
-/** Writes its file, and removes the runs that were stored only to be compared. */
+/** Writes its file, and removes the stored runs that were less sturdy. */
 export async function storeBug(tracked: TrackedBug, options: FindingsOptions): Promise<Bug> {
   const { name, target, state, identity, failure, accepted, notes, tries, firstNight, nightBefore, group, known } =
     tracked;
@@ -74,6 +80,8 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     identity,
     headline: failure.because.split('\n')[0] ?? '',
     accepted,
+    ...(group && { when: conditionOf(tracked) }),
+    ...(group?.isAccepted && { covers: conditionText(conditionOf(tracked)), later: laterIn(group) }),
     notes,
     ...(tracked.isUnjudged && { isUnjudged: true }),
     times: new Set(group?.members.map(({ plan, run }) => (isSimulated(plan) ? plan : (run ?? plan)))).size,
@@ -108,9 +116,23 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
 const replayOf = ({ plan, run }: Sighting): string =>
   plan.reproduction && run !== null ? replayLineOf(run) : replayLine(plan);
 
-/** A reproduction that still fails stays, so that its file does not change each night. */
+function laterIn({ members }: Group): readonly LaterViolation[] {
+  const all = members.flatMap((sighting) => sighting.later.map((failure) => besides(sighting, failure)));
+  return [...groupedBy(all, ({ symptom }) => symptomKey(symptom)).values()].map((same) => {
+    const best = same.find(({ record }) => record) ?? bestOf(same);
+    const { symptom, failure, plan } = best;
+    return {
+      rule: `"${ruleOf(symptom)}"${symptom.site === undefined ? '' : ` at "${symptom.site}"`}`,
+      headline: failure.because.split('\n')[0] ?? '',
+      times: same.length,
+      replay: replayOf(members.find((one) => one.plan === plan) ?? best),
+    };
+  });
+}
+
+/** A reproduction that still fails stays, so that its file does not change each night. So does an accepted one. */
 function reproductionOf({ group }: TrackedBug): Sighting | undefined {
-  return group && (group.members.find(({ proves }) => proves) ?? shownOf(group));
+  return group && (proofOf(group) ?? (group.isAccepted ? undefined : shownOf(group)));
 }
 
 function planOf(bug: TrackedBug): TestPlan | undefined {
@@ -118,15 +140,17 @@ function planOf(bug: TrackedBug): TestPlan | undefined {
   return sighting?.shrunk?.plan ?? sighting?.plan ?? bug.known?.plan;
 }
 
-function writtenFile(bug: TrackedBug, { folderFor, warn }: FindingsOptions): string | null {
+function writtenFile(bug: TrackedBug, { folderFor, ownFolder, mostKept, warn }: FindingsOptions): string | null {
   const sighting = reproductionOf(bug);
-  if (sighting === undefined || sighting.run === null || folderFor === undefined) return null;
+  if (sighting === undefined || (sighting.run === null && mostKept === 0) || folderFor === undefined) return null;
   const { plan, answers } = sighting.shrunk ?? { plan: sighting.plan };
   let written: string | null = null;
   warnIfRefused(() => {
     const file = join(folderFor(bug), `${bug.name}.json`);
     const failure = plan.reproduction?.failure ?? sighting.failure;
-    if (!existsSync(file)) writeBugFile(file, { ...bug, failure, plan, answers });
+    // A resumed campaign has more runs, which the proposed condition must cover.
+    if (!existsSync(file) || (dirname(file) === ownFolder && file !== bug.known?.file))
+      writeBugFile(file, { ...bug, failure, plan, answers });
     written = file;
   }, warn);
   return written;
@@ -145,7 +169,8 @@ const drawnRuns = ({ group }: TrackedBug): number => new Set(group?.members.flat
 
 /** Empty if only replays have shown the bug. */
 export function findingOf(tracked: TrackedBug, bug: Bug, cwd: string): readonly Finding[] {
-  const { record: best, plan } = (tracked.group && shownOf(tracked.group)) ?? {};
+  const drawn = tracked.group?.members.filter(({ record }) => record) ?? [];
+  const { record: best, plan } = drawn.length === 0 ? {} : bestOf(drawn);
   if (best === undefined || plan === undefined) return [];
   const { name, target, run, shrunk, cause } = bug;
   const shape = preciseKindOf(tracked.failure) ?? tracked.failure.shape;
@@ -158,7 +183,7 @@ export function findingOf(tracked: TrackedBug, bug: Bug, cwd: string): readonly 
     times: drawnRuns(tracked),
     best,
   };
-  const regression = shrunk && bug.regression && resolve(cwd, bug.regression);
+  const regression = (shrunk ?? bug.accepted) && bug.regression && resolve(cwd, bug.regression);
   return [
     {
       failing,
@@ -196,6 +221,7 @@ export function rowOf(bug: TrackedBug, store: string): BugRow {
     failure: plan?.reproduction?.failure ?? bug.failure,
     firstNight,
     nightBefore,
+    hitRate: bug.hitRate,
     plan: plan === undefined ? null : stringifyJson(plan),
     isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
     nightsUnseen: group === undefined ? nightsUnseen + Number(bug.tries > 0 || plan === undefined) : 0,

@@ -340,6 +340,8 @@ const isRecordShape = object({
   otherCode: optional(text),
   circumstances: optional(circumstances),
   reached: listOf(from0),
+  alsoReached: optional(texts),
+  leftOut: optional(anyOf(object({ fault: text }), object({ setting: text, value: anyOf(text, number) }))),
   under: listOf(text),
   without: optional(listOf(text)),
   episodes: optional(listOf(text)),

@@ -1,6 +1,6 @@
 /**
- * Follows the bugs through one campaign or merge. Before the drawn runs it replays the known bugs. Afterwards it tells the
- * failures apart, gives each bug its state, and adds the night to the history.
+ * Follows the bugs through one campaign or merge. Before the drawn runs it replays the known bugs. Afterwards it sorts the
+ * failures into findings, gives each bug its state, and adds the night to the history.
  */
 
 import { resolve } from 'node:path';
@@ -8,7 +8,10 @@ import { UserError, warnIfRefused } from '../core/errors.ts';
 import { discard } from '../search/kept-runs.ts';
 import type { Bug } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
+import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
+import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
+import { symptomKey, systemOf } from './bugs/identity.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
 import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
@@ -17,6 +20,7 @@ import { type TriageOptions, triage } from './bugs/triage.ts';
 import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
 import { addCampaign, hashOfEntries, readStoredCampaigns, type StoredCampaign, toStoredCampaign } from './database.ts';
+import { type Allowance, Deadline, within } from './deadline.ts';
 import { distinctReplays, type FailedReplay, writeFailedReplays } from './failed-replays.ts';
 import {
   causeOf,
@@ -34,7 +38,7 @@ import type { RunRecord } from './record.ts';
 import { type Totals, totalsOf } from './totals.ts';
 import { type NightVerdicts, verdictsOfNight } from './verdict.ts';
 
-export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'mostKept' | 'effort' | 'onShrinking'> {
+export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'effort' | 'onShrinking'> {
   readonly campaign: Campaign;
   /** Otherwise it is resumed or merged, and replaces its earlier result in the history. */
   readonly isFresh: boolean;
@@ -45,6 +49,7 @@ export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'most
   readonly failedReplays: readonly FailedReplay[];
   /** The folder for the file of failed replays. */
   readonly replaysDirectory: string;
+  readonly allowance: Allowance;
   onReplay(bug: KnownBug): void;
 }
 
@@ -65,31 +70,69 @@ export interface NightResult extends NightVerdicts, Pick<KnownBugs, 'notReplayed
 }
 
 export class NightOfCampaign {
+  readonly deadline: Deadline;
   readonly #options: NightOptions;
   readonly #history: History;
   readonly #known: KnownBugs;
   readonly #replays = new Map<KnownBug, Replayed>();
   readonly #sightings: Sighting[];
+  /** The findings that `newsIn` has returned. */
+  readonly #told = new Set<string>();
   #failedReplays: readonly FailedReplay[];
   /** A failed replay without its run cannot be matched with any bug. */
   readonly #hasLostRun: boolean;
 
   constructor(options: NightOptions) {
     const { campaign, regressions, failedReplays } = options;
-    this.#options = options;
+    this.#options = { ...options, watchedLogs: watchedBy(regressions.bugs).logs };
     this.#history = historyOf(options);
     this.#known = knownBugs(regressions.bugs, this.#history.earlier, { ...options, entries: campaign.entries });
     this.#failedReplays = failedReplays;
     this.#sightings = failedReplays.flatMap((replay) => carriedSighting(replay, this.#known.known) ?? []);
     this.#hasLostRun = this.#sightings.length < failedReplays.length;
+    this.deadline = new Deadline(options.allowance, campaign, options.skipsReplays ? [] : this.#toReplay);
+  }
+
+  /** What the drawn runs need to know, after the replays. */
+  get guidance(): { readonly accepted: readonly KnownBug[]; readonly watched: Watched } {
+    return { accepted: acceptedAmong(this.#sightings, this.#knowledge), watched: watchedBy(this.#known.known) };
+  }
+
+  /** A bug that still fails needs one run, so accepted ones come first. */
+  get #toReplay(): readonly KnownBug[] {
+    return this.#known.known
+      .toSorted((a, b) => Number(a.accepted === null) - Number(b.accepted === null))
+      .filter((bug) => isOpen(bug) && !this.#sightings.some(({ proves }) => proves === bug));
+  }
+
+  get #knowledge(): Knowledge {
+    return { known: this.#known.known, replays: this.#replays, entries: this.#options.campaign.entries };
+  }
+
+  /** The findings that this run is the first drawn one to show. */
+  newsIn(record: RunRecord): readonly { readonly sighting: Sighting; readonly group: Group }[] {
+    if (record.outcome !== 'invalid' || record.bug !== null) return [];
+    const sightings = [...this.#sightings, ...drawnSightings(this.#options.campaign, [record])];
+    return groupsOf(sightings, this.#knowledge).flatMap((group) => {
+      const sighting = group.members.find((one) => one.record === record);
+      if (sighting === undefined) return [];
+      const key =
+        group.known?.name ?? `${systemOf(sighting.plan, this.#knowledge.entries)} ${symptomKey(sighting.symptom)}`;
+      if (this.#told.has(key)) return [];
+      this.#told.add(key);
+      return { sighting, group };
+    });
   }
 
   async replayKnownBugs(): Promise<void> {
     const { signal, onReplay, replaysDirectory, warn } = this.#options;
-    for (const bug of this.#known.known.filter(isOpen)) {
-      if (signal.aborted || this.#sightings.some(({ proves }) => proves === bug)) continue;
+    const bugs = this.#toReplay;
+    for (const [at, bug] of bugs.entries()) {
+      if (signal.aborted) return;
       onReplay(bug);
-      const replayed = await replayBug(bug, this.#options);
+
+      const until = within(this.deadline.replayMs(bug, bugs.slice(at + 1)), signal);
+      const replayed = await replayBug(bug, { ...this.#options, until });
       for (const one of replayed.sightings) {
         const all = distinctReplays([...this.#failedReplays, failedReplayOf(one, bug)]);
         if (one.run === null || all.some(({ run }) => run === one.run)) this.#sightings.push(one);
@@ -112,7 +155,7 @@ export class NightOfCampaign {
     const sums = totalsOf(campaign, records, missing);
     const [bugs, findings]: [Bug[], Finding[]] = [[], []];
     for (const one of tracked) {
-      const bug = await storeBug(one, this.#options);
+      const bug = await storeBug(one, { ...this.#options, onStored: (run) => this.#addPage(run) });
       if (!isPlanted(one)) bugs.push(bug);
       findings.push(...findingOf(one, bug, cwd));
     }
@@ -161,22 +204,32 @@ export class NightOfCampaign {
     };
   }
 
+  async #addPage(run: string): Promise<void> {
+    if (this.deadline.hasTimeForPages) await this.#options.onStored(run);
+    else this.#options.warn(`the time is over, so ${run} has no page: write it with harness report`);
+  }
+
   async #track({ records, keptByShard }: DrawnRuns, atMs: number): Promise<readonly TrackedBug[]> {
     const { campaign, cwd, regressions } = this.#options;
-    const { name, seed, commit = null, entries } = campaign;
-    const [{ known }, { earlier }] = [this.#known, this.#history];
+    const { name, seed, commit = null } = campaign;
+    const [{ earlier }, { deadline }] = [this.#history, this];
+    const timeLeftMs = (): number | undefined => (deadline.leftMs === Infinity ? undefined : deadline.leftMs);
+    const options = { ...this.#options, signal: within(deadline.leftMs, this.#options.signal), timeLeftMs };
     const drawn = drawnSightings(campaign, records);
     for (const one of keptByShard ? drawn : []) {
       const kept = one.record && keptByShard?.(one.record);
       one.run = kept?.run ?? null;
       one.isOfShard = kept !== undefined;
-      if (kept?.shrunk) await examine(one, this.#options, kept.shrunk);
+      if (kept?.shrunk) await examine(one, options, kept.shrunk);
     }
+    const groups = groupsOf([...this.#sightings, ...drawn], this.#knowledge);
+    await triage(groups, options);
+    if (deadline.leftMs === 0 && groups.some(({ isAccepted }) => !isAccepted))
+      options.warn('the time is over, so not all findings are shrunk: raise --extra-minutes');
     return trackBugs({
-      groups: await triage([...this.#sightings, ...drawn], { ...this.#options, entries, known, runs: records.length }),
-      known,
-      entries,
-      replays: this.#replays,
+      ...this.#knowledge,
+      groups,
+      records,
       tonight: { name, atMs, seed, commit },
       takenNames: [...regressions.bugs, ...earlier.flatMap(({ bugs = [] }) => bugs)],
       nightBefore(target) {

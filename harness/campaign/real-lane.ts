@@ -181,6 +181,7 @@ function mayBeDisturbed(finished: Finished<RealTask>, { hadCompany, overload }: 
 }
 
 interface RealRunOptions extends Pick<RunOptions, 'target'> {
+  readonly watchedLogs?: readonly string[] | undefined;
   readonly store: string;
   readonly signal: AbortSignal;
   /** Called when a nemesis turns out to be unsupported. It is left out of all further runs of the target. */
@@ -235,10 +236,10 @@ export class RealRuns {
   }
 
   async #runAndStoreFailure(plan: TestPlan, runner: Runner, isDrawn: boolean): Promise<Omit<StoredRun, 'without'>> {
-    const { store, target } = this.#options;
+    const { store, target, watchedLogs } = this.#options;
     // Node.js warns of a signal with more than ten listeners.
     const signal = AbortSignal.any([this.#options.signal]);
-    const judged = await runKeepingEpisodes(plan, { store, signal, target, warn: warnByNode }, runner);
+    const judged = await runKeepingEpisodes(plan, { store, signal, target, watchedLogs, warn: warnByNode }, runner);
     const result = keepOrDrop(isDrawn ? withAnyVictim(judged) : judged, { store });
     return { result: isCutShort(result) ? undefined : result, run: result.run };
   }

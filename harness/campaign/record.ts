@@ -6,12 +6,13 @@
 
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decision.ts';
+import { targetNamed } from '../definitions/names.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ErrorSite } from '../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failuresByTime } from '../runner/failure.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { firstWith } from '../runner/verdict/decide.ts';
 import { itemsIn, type RunOutcome } from '../search/run-pool.ts';
@@ -65,6 +66,8 @@ export interface RunRecord extends RunNumber {
   readonly circumstances?: Circumstances;
   /** The situations that were reached, as indexes into the target's list. */
   readonly reached: readonly number[];
+  /** Those that the target does not declare: all of an invalid run, and of other runs those that an acceptance names. */
+  readonly alsoReached?: readonly string[];
   /** Situations that were reached during a fault: `3/kill` is situation 3 during a fault of `kill`. */
   readonly under: readonly string[];
   /** Nemeses of the drawn plan that were left out, because the environment does not support them. */
@@ -114,7 +117,11 @@ export interface FinishedRun extends RunNumber {
   readonly run: string | null;
 }
 
-export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): RunRecord {
+export function recordOf(
+  { drawn, ...done }: FinishedRun,
+  outcome: RunOutcome,
+  watched: readonly string[] = [],
+): RunRecord {
   const { plan } = drawn;
   const { circumstances = outcome.valid === false && storedCircumstances(done.run) } = outcome;
   const names = Object.keys(targetIn(plan).situations);
@@ -122,6 +129,9 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     const index = names.indexOf(name);
     return index < 0 ? [] : [{ index, families: Object.keys(under) }];
   });
+  const alsoReached = Object.keys(outcome.situations).filter(
+    (name) => !names.includes(name) && (outcome.valid === false || watched.includes(name)),
+  );
   return {
     ...commonFields(done, drawn),
     outcome: outcomeOf(outcome),
@@ -139,8 +149,14 @@ export function recordOf({ drawn, ...done }: FinishedRun, outcome: RunOutcome): 
     cause: causeOf(outcome),
     ...(circumstances && { circumstances }),
     reached: reached.map(({ index }) => index),
+    ...(alsoReached.length > 0 && { alsoReached }),
     under: reached.flatMap(({ index, families }) => families.map((family) => `${index}/${family}`)),
   };
+}
+
+export function situationsOf({ target, reached, alsoReached = [] }: RunRecord): readonly string[] {
+  const names = Object.keys(targetNamed(target).situations);
+  return [...reached.flatMap((index) => names[index] ?? []), ...alsoReached];
 }
 
 /** The record of a run that ended with an error of the harness. */
@@ -156,13 +172,17 @@ export function crashRecord({ drawn, ...done }: FinishedRun, error: unknown): Ru
   };
 }
 
-function commonFields({ lane, number, run, atMs }: Omit<FinishedRun, 'drawn'>, { entry, plan, way }: DrawnRun) {
+function commonFields(
+  { lane, number, run, atMs }: Omit<FinishedRun, 'drawn'>,
+  { entry, plan, way, leftOut }: DrawnRun,
+) {
   const { env, nodes, bug } = plan;
   return {
     lane,
     number,
     entry,
     ...(way && { way: way.name }),
+    ...(leftOut && { leftOut }),
     target: targetNameIn(plan),
     env,
     nodes,
@@ -183,7 +203,7 @@ export function outcomeOf(outcome: RunOutcome): Outcome {
 }
 
 function causeOf(outcome: RunOutcome): Cause | null {
-  if (outcome.valid === false) return failureOf(outcome.problems) ?? null;
+  if (outcome.valid === false) return failuresByTime(outcome.problems)[0] ?? null;
   const doubt = doubtIn(outcome);
   return doubt === undefined ? null : { checker: doubt.name, shape: 'unknown', because: doubt.because ?? '' };
 }

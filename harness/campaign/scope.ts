@@ -12,6 +12,7 @@ import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
+import { hasSettings, originalSettings } from '../plan/drawn-settings.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { trialsWithin } from '../plan/survived-faults.ts';
@@ -55,7 +56,7 @@ export function untestedPartOf(entries: readonly Entry[], plan: TestPlan): strin
   const variants = fitting.flatMap<Pick<Variant, 'settings'>>(({ settings }) =>
     settings === null ? variantsOf(targetIn(plan)) : [{ settings }],
   );
-  return variants.some((one) => hasSettings(targetIn(plan), one, plan))
+  return variants.some((one) => hasSettings(targetIn(plan), one, originalSettings(plan)))
     ? undefined
     : `other settings of ${plan.target}`;
 }
@@ -67,12 +68,7 @@ interface Scope {
 }
 
 const hasVariant = ({ target, variant }: Scope, plan: TestPlan): boolean =>
-  variant.workloads.includes(plan.workload) && hasSettings(target, variant, plan);
-
-const hasSettings = (target: Target, variant: Pick<Variant, 'settings'>, { settings }: TestPlan): boolean =>
-  Object.entries(target.settings).every(([name, { fallback }]) =>
-    (variant.settings[name] ?? [fallback]).map(String).includes(String(settings[name])),
-  );
+  variant.workloads.includes(plan.workload) && hasSettings(target, variant, originalSettings(plan));
 
 /** A single server is not to blame for what two copies of it do. */
 function hasNodes({ entry, target, variant }: Scope, plan: TestPlan): boolean {

@@ -18,6 +18,7 @@ import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
 import { isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
+import { needText } from './left-out.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
 export interface Totals {
@@ -35,6 +36,8 @@ export interface Totals {
   readonly targets: { readonly [target: string]: TargetTotals };
   /** The runs by the way in which they were drawn. Empty for campaigns of 0.2.0 and earlier. */
   readonly ways: { readonly [way: string]: TargetTotals };
+  /** The number of runs that were drawn without a fault or setting, because a frequent or accepted finding needs it. */
+  readonly runsWithout: { readonly [need: string]: number };
   /** What the episodes have tried, in lines of text such as `all 6 orders of pay and pay`. */
   readonly episodes: readonly string[];
   readonly environments: { readonly [env: string]: number };
@@ -126,6 +129,10 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     faults: sum(({ faults }) => faults),
     targets: totalsBy(simulated, ({ target }) => target),
     ways: totalsBy(records, ({ way, lane }) => (way !== undefined && lane === 'real' ? `${way}${IN_REAL_TIME}` : way)),
+    runsWithout: countBy(
+      records.flatMap(({ leftOut }) => leftOut ?? []),
+      needText,
+    ),
     episodes: episodesIn(records),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),

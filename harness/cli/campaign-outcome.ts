@@ -15,11 +15,12 @@ import {
 import type { Campaign } from '../campaign/campaign.ts';
 import { SUMMARY } from '../campaign/journal.ts';
 import type { DrawnRuns, NightOfCampaign, NightOptions } from '../campaign/night.ts';
-import { warnIfRefused } from '../core/errors.ts';
+import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import { printable } from '../core/wording.ts';
+import { duration, printable } from '../core/wording.ts';
 import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
+import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
 import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
@@ -28,6 +29,7 @@ import { EXIT } from './io.ts';
 import { writableDirectory, writeOutput } from './output-file.ts';
 
 export const MAX_STORED = 10;
+const MAX_EXTRA_MINUTES = 10_000;
 
 export const OUTCOME_FLAGS = {
   'most-kept': {
@@ -40,6 +42,11 @@ export const OUTCOME_FLAGS = {
     describe: `Limit for shrinking one failure, in millions of simulated events; ${EFFORT_TIME}`,
     fallback: EFFORT,
   },
+  'extra-minutes': {
+    group: 'Output:',
+    describe: 'Limit for replays, shrinking and reports together, in addition to --minutes',
+    fallback: 'by the minutes and the known bugs; it is printed at the start',
+  },
   regressions: {
     group: 'Output:',
     describe: 'Folder with the files of known bugs, which are replayed first, and for the files of new ones',
@@ -51,6 +58,7 @@ export const OUTCOME_FLAGS = {
 interface Limits {
   readonly mostKept: number | undefined;
   readonly effort: number;
+  readonly extraMs: number | undefined;
   readonly regressions: string | undefined;
   readonly outputs: CiOutputs;
 }
@@ -58,7 +66,11 @@ interface Limits {
 /** Reads the flags. Call this before the campaign starts, so that a wrong value is reported at once. */
 export async function limitsOf(values: Values, session: Session): Promise<Limits> {
   const regressions = values.text('regressions');
+  const extra = values.number('extra-minutes');
+  if (extra !== undefined && !(extra > 0 && extra <= MAX_EXTRA_MINUTES))
+    throw new UserError(`--extra-minutes must be a number above 0, at most ${MAX_EXTRA_MINUTES}, got ${extra}`);
   return {
+    extraMs: extra && extra * 60_000,
     mostKept: values.wholeNumber('most-kept', { low: 0 }),
     effort: values.wholeNumber('effort', { low: 1, high: 1_000 }) ?? EFFORT,
     regressions: regressions === undefined ? undefined : writableDirectory(resolve(session.io.cwd, regressions)),
@@ -74,6 +86,8 @@ export interface FinishOptions {
 
 interface Beginning extends Pick<NightOptions, 'campaign' | 'isFresh' | 'skipsReplays' | 'failedReplays'> {
   readonly directory: string;
+  /** The time that is left for drawn runs, if it is limited. */
+  readonly searchMs: number | undefined;
   /** Default: `directory`. */
   readonly replaysDirectory?: string;
 }
@@ -93,6 +107,8 @@ export async function beginNight(
   };
   const night = new NightOfCampaign({
     ...beginning,
+    allowance: { searchMs: beginning.searchMs, extraMs: limits.extraMs },
+    ownFolder: join(directory, REGRESSIONS),
     replaysDirectory,
     store,
     cwd: session.io.cwd,
@@ -105,14 +121,28 @@ export async function beginNight(
     warn,
     onStored: (run) => addReport(run, warn),
     onReplay: ({ name }) => tell(`replaying ${name}`),
-    onShrinking({ plan, failure: { checker } }) {
+    onShrinking({ plan, failure: { checker } }, { number, of }) {
       const planted = plan.bug === null ? '' : ` (${plan.bug})`;
       if (hasCause(checker, plan.env))
-        tell(`shrinking the failures that ${checker} found in ${targetNameIn(plan)}${planted}`);
+        tell(
+          `shrinking the failures that ${checker} found in ${targetNameIn(plan)}${planted}${of > 1 ? `, ${number} of ${of}` : ''}`,
+        );
     },
   });
-  if (!beginning.skipsReplays) await night.replayKnownBugs();
+  const announcement = night.deadline.announcement(Date.now());
+  if (announcement !== undefined) tell(`campaign ${campaign.name} ${announcement}`);
+  if (!beginning.skipsReplays) await withHeartbeat('replaying', session, night.replayKnownBugs());
   return night;
+}
+
+/** A CI job that prints nothing for minutes looks as if it hung. */
+function withHeartbeat<T>(doing: string, { isJson, warn }: Session, work: Promise<T>): Promise<T> {
+  const startedAt = performance.now();
+  const timer = setInterval(
+    () => isJson || warn(`still ${doing} after ${duration(performance.now() - startedAt)}`),
+    LINE_EVERY_MS,
+  );
+  return work.finally(() => clearInterval(timer));
 }
 
 async function regressionsOf({ regressions: named }: Limits, session: Session): Promise<Regressions> {
@@ -141,7 +171,7 @@ export async function finishCampaign(
   { limits: { outputs }, session }: FinishOptions,
 ): Promise<number> {
   const { campaign, refusals, directory, resume } = finished;
-  const { rest, ...result } = await night.conclude(finished);
+  const { rest, ...result } = await withHeartbeat('shrinking', session, night.conclude(finished));
   const interrupted = session.io.interrupted.aborted;
   const all = {
     campaign,

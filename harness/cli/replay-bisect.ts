@@ -1,8 +1,13 @@
 /** `harness replay --bisect`: tells `git bisect run` whether this commit has one bug. Any other failure skips the commit. */
+
+import { join } from 'node:path';
 import { openReproduction } from '../../histories/runs/opened-run.ts';
-import { readBugFile } from '../campaign/bugs/bug-file.ts';
+import { isFolder, REGRESSIONS, type ReadBugFile, readBugFile, readRegressions } from '../campaign/bugs/bug-file.ts';
+import { conditionOf, lacksOf, watchedBy } from '../campaign/bugs/condition.ts';
+import { groupsOf, lacksFor } from '../campaign/bugs/grouping.ts';
 import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
 import { replayBug } from '../campaign/bugs/replays.ts';
+import { factsOf } from '../campaign/bugs/sighting.ts';
 import { UserError, unlessRefused } from '../core/errors.ts';
 import { count, printable } from '../core/wording.ts';
 import type { Input, Session } from './command.ts';
@@ -30,13 +35,38 @@ export async function bisect(
   const options = { store: writableStoreOf(values), signal: session.io.interrupted, warn: session.warn };
   try {
     const bug = await readBugFile(file, session.io.cwd);
-    const replayed = await replayBug(bug, { ...options, tries, isExact: values.isOn('exact') }, REPLAY_RULES.bisect);
+    const others = await acceptedBeside(bug, session.io.cwd);
+    const watchedLogs = watchedBy([bug, ...others]).logs;
+    const replayed = await replayBug(
+      bug,
+      { ...options, tries, watchedLogs, isExact: values.isOn('exact') },
+      REPLAY_RULES.bisect,
+    );
     const { state, because } = judgeReplay(replayed.evidence);
     if (state === 'still fails') return answer(EXIT.invalid, 'bad', because);
+    // The original test may hit other mistakes with the same rule.
+    const own = { ...bug, accepted: null };
+    const groups = groupsOf(replayed.sightings, { known: [own, ...others], replays: new Map(), entries: [] });
+    const alike = groups.find(({ known }) => known === own)?.members ?? [];
+    const hit = alike.find((one) => lacksFor(bug, one).length === 0);
+    if (hit !== undefined) return answer(EXIT.invalid, 'bad', hit.failure.because);
+    if (alike.length > 0)
+      return answer(SKIP, 'skip', 'Its original test breaks the same rule, but without the condition of its file.');
     if (state !== 'repaired') return answer(SKIP, 'skip', because);
     return answer(EXIT.valid, 'good', `${bug.name} did not show in ${count(replayed.tries, 'runs')}`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return answer(SKIP, 'skip', error.message);
   }
+}
+
+/** The accepted bugs whose conditions leave this one out. */
+async function acceptedBeside(bug: ReadBugFile, cwd: string): Promise<readonly ReadBugFile[]> {
+  const { bugs } = await readRegressions([join(cwd, REGRESSIONS)].filter(isFolder), cwd);
+  return bugs.filter(
+    (other) =>
+      other.accepted !== null &&
+      other.name !== bug.name &&
+      lacksOf(conditionOf(other), factsOf(bug.plan, watchedBy([bug]).situations)).length > 0,
+  );
 }

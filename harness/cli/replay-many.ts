@@ -5,6 +5,8 @@ import { mergeValidity } from '../../checkers/checker.ts';
 import { addReport } from '../actions/test.ts';
 import { type Bug, isFailing, itemsOfBugs } from '../campaign/bugs/bug.ts';
 import { readRegressions } from '../campaign/bugs/bug-file.ts';
+import { watchedBy } from '../campaign/bugs/condition.ts';
+import { groupsOf } from '../campaign/bugs/grouping.ts';
 import type { KnownBug } from '../campaign/bugs/known-bugs.ts';
 import { type Replayed, type ReplayOptions, replayBug } from '../campaign/bugs/replays.ts';
 import { trackBugs } from '../campaign/bugs/states.ts';
@@ -44,7 +46,14 @@ export async function replayMany(
   for (const sentence of unreadable) warn(printable(sentence));
   const outputs = await CiOutputs.prepare(values, session);
   const startedMs = performance.now();
-  const options = { store: writableStoreOf(values), signal, warn, tries, isExact: values.isOn('exact') };
+  const options = {
+    store: writableStoreOf(values),
+    signal,
+    warn,
+    tries,
+    watchedLogs: watchedBy(known).logs,
+    isExact: values.isOn('exact'),
+  };
   const bugs = await replayAll(known, { ...options, mostKept: values.isOn('no-shrink') ? 0 : MAX_STORED }, session);
   const rest = validityOf(itemsOfBugs(bugs, unreadable));
   const valid = mergeValidity([rest, ...bugs.map((bug) => !isFailing(bug) && (bug.state === 'repaired' || 'unknown'))]);
@@ -90,12 +99,14 @@ async function replayAll(
   const sightings = [...replays.values()].flatMap((one) => one.sightings);
   // No campaign says which settings are drawn, so each of them counts.
   const entries = known.map(({ target, plan }) => ({ target, settings: plan?.settings ?? null }));
-  const groups = await triage(sightings, { ...options, known, entries, runs: 0, effort: EFFORT });
+  const groups = groupsOf(sightings, { known, replays, entries });
+  await triage(groups, { ...options, effort: EFFORT });
   const tracked = trackBugs({
     groups,
     known,
     replays,
     entries,
+    records: [],
     tonight: null,
     takenNames: [],
     nightBefore: () => null,

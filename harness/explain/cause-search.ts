@@ -24,6 +24,8 @@ import { PROMISE_CHECKERS } from '../runner/promises/verdict.ts';
 import { START } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
+import type { Measuring } from '../search/hit-rate.ts';
+import { hitRateNear } from '../search/nearby.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
@@ -163,7 +165,7 @@ async function replayStored(search: CauseSearch, { signal }: SearchContext): Pro
   return (await firstReplay(one, trying)) ?? first;
 }
 
-const budgetOf = ({ effort = EFFORT }: CauseSearch): number => effort * EVENTS_PER_EFFORT;
+export const budgetOf = ({ effort = EFFORT }: SearchLimits): number => effort * EVENTS_PER_EFFORT;
 
 function store(
   { cause, plan }: Pick<FirstReplay, 'cause' | 'plan'>,
@@ -199,7 +201,7 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
   const within = (share: number) =>
     timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
   const [shrinking, proving] = [within(SHRINKING_SHARE), within(1)];
-  const shrunk = known ? undefined : await shrinkStored(search, { ...context, signal: shrinking });
+  const shrunk = known ? undefined : await shrinkStored(search, { ...context, signal: shrinking }, proving);
   const isLate = shrinking?.aborted === true;
   const plan = known ?? shrunk?.plan ?? (isLate && first === undefined ? wholeRun(search) : undefined);
   const nothing = { shrunk, cause: undefined, doubt: undefined };
@@ -258,7 +260,11 @@ export function unfinishedWarning(
  * Returns undefined if the run does not fail when it is repeated. After an abort, the smallest reproduction so far
  * counts. A new reproduction removes the stored cause, which tells the old one.
  */
-async function shrinkStored(search: LaterSearch, context: SearchContext): Promise<StoredShrunk | undefined> {
+async function shrinkStored(
+  search: LaterSearch,
+  context: SearchContext,
+  measuring: AbortSignal | undefined,
+): Promise<StoredShrunk | undefined> {
   const { run, plan, target, first } = search;
   const trying = { target, signal: context.signal };
   const { history } = run.history();
@@ -295,8 +301,24 @@ async function shrinkStored(search: LaterSearch, context: SearchContext): Promis
   }
   if (first === undefined) removeCause(run.path);
   else store(first, search, context);
-  storeReproduction(join(run.path, reproductionFile), { plan: shrunk.plan, target }, shrunk.answers);
-  return shrunk;
+  const measured = await withHitRate(shrunk.plan, {
+    target,
+    signal: measuring,
+    budget: budgetOf(search),
+    runCost: costOfModules(modules),
+  });
+  storeReproduction(join(run.path, reproductionFile), { plan: measured, target }, shrunk.answers);
+  return { ...shrunk, plan: measured };
+}
+
+/** A planted bug is never repaired, and all orders of episodes can be tried. */
+export async function withHitRate(plan: ReproductionPlan, measuring: Measuring): Promise<ReproductionPlan> {
+  const { reproduction } = plan;
+  if (plan.bug !== null || reproduction.episodes !== undefined) return plan;
+  return {
+    ...plan,
+    reproduction: { ...reproduction, hitRate: await hitRateNear(plan, reproduction.failure, measuring) },
+  };
 }
 
 /** The reproduction in the folder of a run. `own` is the target of the run, if it is from a file. */

@@ -1,8 +1,9 @@
 /** Formats reports about reproductions: how small shrinking made one, and whether it still fails in the same way. */
 
-import { count, number } from '../core/wording.ts';
+import { count, joinNames, number, printable } from '../core/wording.ts';
 import { episodeLines } from '../episodes/verdict.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
+import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Size } from '../plan/reproduction/reproduction.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
@@ -108,10 +109,12 @@ export function shrinkReport(
   const { failure, timing } = plan.reproduction;
   const rows = ROWS.map(([name, of]): string[] => [name, number(of(before)), number(of(after))]);
   const drawn = Object.values(timing).includes('drawn');
+  const needs = settingTexts(neededSettings(plan));
   return [
     table(['Reproduction', 'before', 'after'], rows, { align: ['left', 'right', 'right'], isTitled: true }, canvas),
     [
       labelled('Fails as', `${failure.checker}: ${failure.because}`, canvas),
+      ...(needs.length === 0 ? [] : [labelled('Needs', printable(joinNames(needs)), canvas)]),
       labelled('Times', drawn ? 'random, from the seed' : 'constant: every message takes the same time', canvas),
       ...(passesWithoutBug === undefined ? [] : [labelled('Without bug', withoutBug(passesWithoutBug), canvas)]),
       labelled('Runs', `${number(runs)}${cutShort ? `; ${ending} before everything was tried` : ''}`, canvas),

@@ -1,12 +1,12 @@
-/** What an invalid run shows around its violation. A campaign compares these before it has shrunk anything. */
+/** What an invalid run shows around its violation. A campaign compares this with the conditions of accepted bugs. */
 import { comparedIn, failedIn } from '../../histories/episodes.ts';
 import { type Fault, faultsIn } from '../../histories/faults.ts';
 import { isFinding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
 import { classOf } from '../../nemesis/fault-class.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { failuresOf } from './failure.ts';
-import { notValid, type Verdicts } from './result.ts';
+import { failuresByTime, findingOf, provenAtNs } from './failure.ts';
+import type { Verdicts } from './result.ts';
 
 export interface Circumstances {
   /** The classes of the faults before the violation. */
@@ -15,9 +15,9 @@ export interface Circumstances {
   readonly near: readonly string[];
   /** The races of requests after which it showed. */
   readonly races: readonly string[];
-  /** Words that often differ between two bugs. They choose the runs to shrink, and decide nothing else. */
+  /** Empty, except in the campaigns of 0.4.0. */
   readonly hints: readonly string[];
-  /** The violations that further checkers have found. */
+  /** The later violations. */
   readonly others: readonly Failure[];
   /** Why the run would be unknown without its races, as a clause. */
   readonly doubt?: string;
@@ -25,27 +25,20 @@ export interface Circumstances {
 
 /** These describe the first violation. */
 export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Circumstances {
-  const [[, verdict] = []] = notValid(checkers);
-  const finding = verdict?.valid === false && isFinding(verdict.finding) ? verdict.finding : undefined;
-  const operations = finding?.operations ?? [];
-  const times = operations.flatMap(({ fromNs, toNs = fromNs }) => [fromNs, toNs]);
-  const endNs = finding?.timeNs ?? (times.length > 0 ? Math.max(...times) : Number.POSITIVE_INFINITY);
+  const [first, ...others] = failuresByTime(checkers);
+  const finding = first && findingOf(checkers, first);
+  const times = isFinding(finding) ? finding.operations.map(({ fromNs }) => fromNs) : [];
+  const endNs = provenAtNs(finding);
   const faults = faultsIn(history).filter(({ decidedNs }) => decidedNs <= endNs);
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
-  const culprit = operations.findLast(({ role }) => role === 'culprit');
-  const tookNs = culprit?.toNs === undefined ? 0 : culprit.toNs - culprit.fromNs;
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   return {
     before: since(0),
     near: since(times.length > 0 ? Math.min(...times) : 0),
     races: racesOf(failedIn(history) ?? [], history),
-    hints: [
-      ...since(culprit?.fromNs ?? endNs).map((name) => `during ${name}`),
-      ...classesOf(faults.slice(-1)).map((name) => `after ${name}`),
-      ...(culprit ? [`by ${history[culprit.id]?.f}`, `took 1e${String(Math.round(tookNs)).length} ns`] : []),
-    ],
-    others: failuresOf(checkers).slice(1),
+    hints: [],
+    others,
     ...(decides && doubt !== undefined && { doubt }),
   };
 }

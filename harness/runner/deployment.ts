@@ -75,7 +75,13 @@ export async function deploy<T>(
   const leaders = new LeaderChanges();
   const durations = new DurationRecorder((node, text) => writer.warnOf(node, text));
   const reached = (situation: string) => coverage.reached(situation);
-  const logs = new NodeLogs({ rules: target.logRules, program, stored: writer.logFolder, reached });
+  const logs = new NodeLogs({
+    rules: target.logRules,
+    program,
+    stored: writer.logFolder,
+    reached,
+    watchedLogs: options.watchedLogs,
+  });
   let cluster: Cluster | undefined;
   const nowNs = (): number => cluster?.clock.now() ?? 0;
   const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker, nowNs);

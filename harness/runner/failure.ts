@@ -5,7 +5,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
-import { type Finding, kindNamed, UNNAMED_KIND, withOthers } from '../../histories/finding.ts';
+import { type Finding, isFinding, kindNamed, UNNAMED_KIND, withOthers } from '../../histories/finding.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
 import { printable } from '../core/wording.ts';
@@ -58,6 +58,26 @@ export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
   const alike = groupedBy([...first, ...later], (one) => JSON.stringify([one.checker, one.shape, one.race, one.site]));
   return [...alike.values()].flatMap((same) => same.slice(0, 1));
+}
+
+/** The same in the order of time. A violation without a time counts at the end of the run. */
+export function failuresByTime(checkers: Verdicts): readonly Failure[] {
+  const all = failuresOf(checkers);
+  const timeOf = (failure: Failure): number =>
+    all.find(({ checker }) => checker === failure.checker) === failure
+      ? provenAtNs(findingOf(checkers, failure))
+      : Infinity;
+  return all.toSorted((a, b) => timeOf(a) - timeOf(b) || 0);
+}
+
+/** When the run had all that proves this violation. */
+export function provenAtNs(finding: Finding | undefined): number {
+  if (!isFinding(finding)) return Infinity;
+  const { timeNs, operations, facts } = finding;
+  if (typeof facts.loggedNs === 'number') return facts.loggedNs;
+  return (
+    timeNs ?? (operations.length === 0 ? Infinity : Math.max(...operations.map(({ fromNs, toNs = fromNs }) => toNs)))
+  );
 }
 
 /** A later invariant is left out, because it mostly follows from the first one. */

@@ -21,7 +21,7 @@ if (currentNamespaces() === undefined) {
   process.on('message', () => interruption.abort()).on('disconnect', () => process.exit(137));
 }
 await waitForPermission();
-const { plan, store, replay, wants } = JSON.parse(process.argv[2] ?? '') as NamespacedRequest;
+const { plan, store, replay, watchedLogs, wants } = JSON.parse(process.argv[2] ?? '') as NamespacedRequest;
 try {
   const result = await runTest(plan, {
     store,
@@ -29,6 +29,7 @@ try {
     signal: interruption.signal,
     onProgress: (progress) => void send({ progress }),
     warn: (warning) => void send({ warning }),
+    watchedLogs,
     ...(wants.history && { onHistory: (history) => void send({ history }) }),
     ...(wants.traffic && { onTraffic: (traffic) => void send({ traffic }) }),
   });

@@ -27,6 +27,7 @@ export interface NamespacedRequest {
   readonly replay: string | undefined;
   /** Both can be large, so they are sent only on request. */
   readonly wants: { readonly history: boolean; readonly traffic: boolean };
+  readonly watchedLogs: readonly string[] | undefined;
 }
 
 /**
@@ -106,7 +107,13 @@ async function runInProcess(
 ): Promise<TestResult> {
   const { enterNamespaces, startBeside } = await import('../environments/local/enter.ts');
   const wants = { history: options.onHistory !== undefined, traffic: options.onTraffic !== undefined };
-  const request: NamespacedRequest = { plan, store: options.store, replay: options.replay, wants };
+  const request: NamespacedRequest = {
+    plan,
+    store: options.store,
+    replay: options.replay,
+    watchedLogs: options.watchedLogs,
+    wants,
+  };
   let outcome: NamespacedMessage | undefined;
   const main = {
     command: [process.execPath, mainFile() ?? '', JSON.stringify(request)],

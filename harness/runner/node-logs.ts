@@ -63,12 +63,17 @@ interface NodeLogsOptions {
   readonly stored: string | undefined;
   /** Called with the name of an assertion whenever it holds. */
   reached(situation: string): void;
+  /** A line with one of these texts reaches the situation that `situationOfLog` names. */
+  readonly watchedLogs?: readonly string[] | undefined;
 }
+
+export const situationOfLog = (text: string): string => `logged: ${text}`;
 
 export class NodeLogs {
   readonly #forbidden: readonly RegExp[];
   readonly #allowed: readonly RegExp[];
   readonly #reached: (situation: string) => void;
+  readonly #watchedLogs: readonly string[];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
   readonly #defects = new Findings();
@@ -78,7 +83,8 @@ export class NodeLogs {
   /** By their text without its numbers. */
   readonly #errors = new Map<string, LoggedError>();
 
-  constructor({ rules: { forbidden, allowed }, program, stored, reached }: NodeLogsOptions) {
+  constructor({ rules: { forbidden, allowed }, program, stored, reached, watchedLogs = [] }: NodeLogsOptions) {
+    this.#watchedLogs = watchedLogs;
     this.#folder = stored;
     if (stored === undefined && program.kind === 'service' && (program.logs ?? []).length > 0) {
       this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
@@ -91,6 +97,7 @@ export class NodeLogs {
 
   /** The lines of log files have no known time. */
   read(node: NodeId, line: string, timeNs = Infinity): void {
+    for (const text of this.#watchedLogs) if (line.includes(text)) this.#reached(situationOfLog(text));
     const at = line.indexOf(MARK);
     if (at >= 0) this.#assertion(node, line.slice(at), timeNs);
     else this.#ordinaryLine(node, line, timeNs);
@@ -209,12 +216,14 @@ class Findings {
     );
     const [first, ...others] = found;
     if (first === undefined) return undefined;
+    const loggedNs = this.#first.get(first.invariant)?.timeNs;
     const times = this.count === 1 ? '' : ` (the first of ${this.count} such lines)`;
     const details = others.map(({ node, message }) => `Also, ${node} ${describe(message)}`);
     return {
       ...invalid(kindNamed(first.invariant), `${first.node} ${describe(first.message)}${times}`, {
         nodes: [first.node],
         details,
+        ...(Number.isFinite(loggedNs) && { facts: { loggedNs } }),
       }),
       witness: found.map((finding) => ({ ...finding })),
     };

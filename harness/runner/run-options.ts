@@ -31,6 +31,8 @@ export interface RunOptions {
   onHistory?(history: readonly Op[]): void;
   /** @internal Receives the statements and answers of real processes in a run with episodes. */
   readonly onTraffic?: DeployRequest['onTraffic'];
+  /** @internal Texts for which a line of a log counts as a situation, because an acceptance names them. */
+  readonly watchedLogs?: readonly string[] | undefined;
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;
   onProgress?(progress: RunProgress): void;

@@ -15,11 +15,13 @@ import { DEFAULTS, nodeNames, type ReproductionPlan, type TestPlan } from '../pl
 import { replayLine } from '../plan/replay-line.ts';
 import {
   type Failure,
+  type HitRate,
   type Mismatch,
   type Original,
   originalOf,
   type Reproduction,
 } from '../plan/reproduction/reproduction.ts';
+import type { Targeted } from '../plan/test.ts';
 import { failsAs, needsFinalReads } from '../runner/failure.ts';
 import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
@@ -27,8 +29,9 @@ import type { Trying } from '../runner/run-options.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
+import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
-import { checkingOnly, checkingOptions, costOf, reusesProcesses } from './search.ts';
+import { checkingOnly, checkingOptions, costOf, isOtherCrash, reusesProcesses, tryCandidate } from './search.ts';
 import { type Pace, variationOf } from './variations.ts';
 
 export interface NearbyOptions extends Trying {
@@ -36,8 +39,8 @@ export interface NearbyOptions extends Trying {
   onProgress?(progress: { readonly runs: number; readonly spent: number }): void;
   /** Called for each invalid run, also if it fails in another way and the search continues. */
   onInvalid?(result: TestResult): void;
-  /** Leaves out the original test, in which other bugs may show. */
-  readonly skipsSeeds?: boolean;
+  /** The search goes on until it has enough runs for this rate. Without it, the usual limits count as enough. */
+  readonly hitRate?: HitRate | undefined;
   /** Whether an invalid run ends the search. Default: any other schedule does, and another seed with the same failure. */
   isSought?(result: TestResult): boolean;
 }
@@ -61,6 +64,8 @@ export interface Searched {
   readonly passing?: TestPlan;
   /** Why the runs that passed do not show a repair. */
   readonly doubt?: string;
+  /** The same if the runs were in order, and only too unlikely to hit the failure. */
+  readonly weakness?: string | undefined;
 }
 
 /** Each part of the search ends after this many runs, or events of the simulation. It makes at least `fewest` runs. */
@@ -68,6 +73,8 @@ const LIMITS = {
   schedule: { runs: 400, fewest: 20, events: 1_500_000 },
   seed: { runs: 10, fewest: 2, events: 600_000 },
 } as const;
+/** The search gives up if fewer of its runs are valid. */
+const RUNS_PER_PASS = 3;
 /** The original test is shortened to this many operations. */
 const MOST_OPERATIONS = { program: 2_000, service: 300 };
 /** The distances between the operations of calm runs: shorter than a lease, and longer than a slow request. */
@@ -90,10 +97,9 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
   const { pace, broken } = await tryCalmly(plan, exact, options);
-  const random = randomOf(plan.seed).fork('nearby');
   const original = originalPlan(plan, target);
   const found =
-    (await search.among('schedule', (index) => variationOf({ plan, target }, pace, random.fork(String(index))))) ??
+    (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan.seed)) ??
     (original && (await search.amongSeeds(original)));
   if (found !== undefined) return { nearby: search.nearby, found };
   const doubt =
@@ -103,7 +109,35 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     bugDoubt(plan);
   if (doubt !== undefined) return { nearby: search.nearby, doubt };
   const passing = lacksOccasion(exact.result, failure) ? search.passing : undefined;
-  return { nearby: search.nearby, ...(passing && { passing }) };
+  return { nearby: search.nearby, weakness: search.weakness, ...(passing && { passing }) };
+}
+
+type PlanAt = (index: number, needsNewSeed?: boolean) => TestPlan;
+
+const variationsOf =
+  (of: Targeted<ReproductionPlan>, pace: Pace, stream: string): PlanAt =>
+  (index, needsNewSeed = true) => {
+    const random = randomOf(of.plan.seed).fork(stream).fork(String(index));
+    return { ...variationOf(of, pace, random), ...(needsNewSeed && { seed: random.int(2 ** 31) }) };
+  };
+
+const seedsOf =
+  (plan: TestPlan, first = 0): PlanAt =>
+  (index) => ({ ...plan, seed: nextSeed(plan.seed, first + index) });
+
+/** How often the search near a simulated run finds its failure while the bug is there. */
+export async function hitRateNear(plan: TestPlan, failure: Failure, options: Measuring): Promise<HitRate> {
+  const ofTest = (test: TestPlan | undefined) => (test ? [{ of: 'seed', planAt: seedsOf(test, 1) } as const] : []);
+  if (plan.reproduction === undefined) return measureHitRate(ofTest(plan), failure, options);
+  const own = { plan: { ...plan, reproduction: plan.reproduction }, target: options.target };
+  let history: readonly Op[] = [];
+  const onHistory = (recorded: readonly Op[]): void => {
+    history = recorded;
+  };
+  await tryCandidate(plan, options, { isTrial: true, judging: checkingOnly(failure), onHistory });
+  const { pace } = await tryCalmly(own.plan, { history }, options);
+  const variations = { of: 'schedule', planAt: variationsOf(own, pace, 'hit rate') } as const;
+  return measureHitRate([variations, ...ofTest(originalPlan(own.plan, own.target))], failure, options);
 }
 
 /** Orders that did not go as planned may include the one that failed, unless the exact replay has followed it. */
@@ -125,7 +159,12 @@ export async function searchOtherSeeds(plan: TestPlan, failure: Failure, options
   const search = new NearbySearch(failure, options);
   const found = await search.amongSeeds({ ...plan, seed: nextSeed(plan.seed, 1) });
   const doubt = found === undefined ? interruption(options) : undefined;
-  return { nearby: search.nearby, ...(found && { found }), ...(doubt !== undefined && { doubt }) };
+  return {
+    nearby: search.nearby,
+    weakness: search.weakness,
+    ...(found && { found }),
+    ...(doubt !== undefined && { doubt }),
+  };
 }
 
 /** Why a run of the exact schedule alone does not show a repair. `advice` follows events that do not fit. */
@@ -168,7 +207,7 @@ function brokenText({ operation: { f, client }, type, error }: Ending): string {
 
 async function tryCalmly(
   plan: ReproductionPlan,
-  { history }: ExactRun,
+  { history }: Pick<ExactRun, 'history'>,
   options: NearbyOptions,
 ): Promise<{ readonly pace: Pace; readonly broken: Ending | undefined }> {
   const { operations, faults, failure, healAtMs } = plan.reproduction;
@@ -210,7 +249,7 @@ function originalPlan({ reproduction, ...plan }: ReproductionPlan, target: Targe
   const original = reproduction.original ?? guessedOriginal(plan, target);
   if (original === undefined) return undefined;
   const mostSeconds = MOST_OPERATIONS[isService(target) ? 'service' : 'program'] / plan.rate;
-  const whole = { ...plan, ...originalOf(original) };
+  const whole = { ...plan, ...original, settings: { ...plan.settings, ...original.settings } };
   if (whole.timeLimitSeconds <= mostSeconds) return whole;
   const timeLimitSeconds = Math.max(0.01, Math.round(mostSeconds * 100) / 100);
   // The shorter run still needs a few faults.
@@ -240,12 +279,25 @@ class NearbySearch {
   readonly #failure: Failure;
   readonly #options: NearbyOptions;
   readonly #runs = { schedule: 0, seed: 0 };
+  /** The runs with a new seed that the rate of hits still asks for. */
+  #passesLeft: number;
+  #hasSameRule = false;
   #foundBy: Part | undefined;
   #other: Nearby['other'];
 
   constructor(failure: Failure, options: NearbyOptions) {
     this.#failure = failure;
     this.#options = options;
+    this.#passesLeft = options.hitRate && canShowRepair(options.hitRate) ? passesForRepair(options.hitRate) : 0;
+  }
+
+  get weakness(): string | undefined {
+    const { hitRate } = this.#options;
+    if (hitRate === undefined) return undefined;
+    if (!canShowRepair(hitRate)) return tooRareText(hitRate);
+    return this.#passesLeft > 0
+      ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
+      : undefined;
   }
 
   get nearby(): Nearby {
@@ -261,19 +313,22 @@ class NearbySearch {
   }
 
   async amongSeeds(plan: TestPlan): Promise<Found | undefined> {
-    if (this.#options.skipsSeeds) return undefined;
-    return this.among('seed', (index) => ({ ...plan, seed: nextSeed(plan.seed, index) }));
+    return this.among('seed', seedsOf(plan), plan.seed);
   }
 
   /** Returns the first run that fails. */
-  async among(part: Part, planAt: (index: number) => TestPlan): Promise<Found | undefined> {
+  async among(part: Part, planAt: PlanAt, recordedSeed: number): Promise<Found | undefined> {
     const { target, signal, onProgress, onInvalid } = this.#options;
     const limit = this.orders?.isExhaustive ? { ...LIMITS[part], runs: LIMITS[part].fewest } : LIMITS[part];
     let events = 0;
     const run = (plan: TestPlan) => this.#run(plan).then((result) => result && outcomeWith(result));
+    const isMeasured = this.#options.hitRate?.of === part;
+    const passesLeft = (): number => (isMeasured && !this.#hasSameRule ? Math.max(0, this.#passesLeft) : 0);
+    const mostRuns = limit.runs + RUNS_PER_PASS * this.#passesLeft;
+    const isUsual = (index: number): boolean => index < limit.runs && (events < limit.events || index < limit.fewest);
     function* tasks() {
-      for (let index = 0; index < limit.runs && (events < limit.events || index < limit.fewest); index++) {
-        const plan = planAt(index);
+      for (let index = 0; isUsual(index) || (passesLeft() > 0 && index < mostRuns); index++) {
+        const plan = planAt(index, !isUsual(index));
         yield { plan, runHere: () => run(plan) };
       }
     }
@@ -283,7 +338,13 @@ class NearbySearch {
       const { plan } = finished.task;
       events += costOf(target, result);
       const runs = ++this.#runs[part];
-      const spent = Math.min(1, Math.max(runs / limit.runs, events / limit.events));
+      if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
+      this.#hasSameRule ||=
+        isMeasured &&
+        part === 'seed' &&
+        failsAs(result.checkers, this.#failure) &&
+        !isOtherCrash(result, this.#failure);
+      const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
       if (part === 'schedule' && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       if (result.valid === false) onInvalid?.(result);

@@ -65,6 +65,8 @@ export interface RunOutcome {
 
 export interface PoolRunOptions extends Pick<RunOptions, 'target' | 'isTrial' | 'judging' | 'replay'> {
   readonly keepsResult?: boolean;
+  /** @internal */
+  readonly watchedLogs?: readonly string[] | undefined;
 }
 
 /** Runs simulated plans on several cores. */

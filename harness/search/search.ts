@@ -51,6 +51,8 @@ export class Search {
   mustPassWithoutBug = false;
   /** Events of the simulation so far, which are the cost of the search. */
   events = 0;
+  /** The limit of `events`. */
+  budget: number;
   #lastSeed: number;
   readonly #options: SearchOptions;
 
@@ -64,6 +66,7 @@ export class Search {
     this.best = best;
     this.result = result;
     this.#options = options;
+    this.budget = options.budget;
     this.#lastSeed = best.seed;
   }
 
@@ -80,7 +83,7 @@ export class Search {
   }
 
   get isFinished(): boolean {
-    return this.events >= this.#options.budget || this.#options.signal?.aborted === true;
+    return this.events >= this.budget || this.#options.signal?.aborted === true;
   }
 
   /**
@@ -192,11 +195,14 @@ export async function repeated(
   // A step that never ends costs its whole time limit.
   if (result === undefined)
     return { valid: 'unknown', checkers: {}, counts: { events: CANDIDATE_BUDGET }, virtualMs: 0 };
-  // Shrinking must not slip from one crash into another. The message may have data, which shrinking changes.
-  const { failure } = plan.reproduction;
-  const [wanted, found] = [failure, failureOf(result.checkers, failure.checker) ?? failure].map(errorSiteOf);
-  const isOther = wanted?.error !== found?.error && wanted?.frames[0] !== found?.frames[0];
+  const isOther = isOtherCrash(result, plan.reproduction.failure);
   return isOther ? { ...result, reproduction: { misfits: [], failed: false } } : result;
+}
+
+/** A search must not slip from one crash into another. The message may have data, which a search changes. */
+export function isOtherCrash({ checkers }: Pick<TestResult, 'checkers'>, failure: Failure): boolean {
+  const [wanted, found] = [failure, failureOf(checkers, failure.checker) ?? failure].map(errorSiteOf);
+  return wanted?.error !== found?.error && wanted?.frames[0] !== found?.frames[0];
 }
 
 type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction' | 'answers'>;

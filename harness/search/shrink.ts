@@ -58,6 +58,7 @@ import {
   shortenGaps,
   useConstantLatency,
 } from './passes/schedule.ts';
+import { resetSettings } from './passes/settings.ts';
 import { checkingOptions, reusesProcesses, Search, tryCandidate } from './search.ts';
 
 interface ShrinkOptions {
@@ -165,6 +166,10 @@ export async function shrink(
     if (partCount(search) >= before) break;
   }
   await runPasses(FINAL_PASSES, search);
+  const isExhausted = search.isFinished;
+  // This takes one candidate for each setting, and tells the most about a run that has stayed large.
+  search.budget = Number.POSITIVE_INFINITY;
+  await runPasses([['settings', resetSettings]], search);
   if (reusesProcesses(target) && !(await failsInNewThreads(search))) search.restore(first);
   return {
     plan: finalPlan(search),
@@ -172,7 +177,7 @@ export async function shrink(
     after: sizeOf(search.reproduction),
     runs: search.runs,
     answers: await answersOfReplay(search),
-    cutShort: search.isFinished,
+    cutShort: isExhausted || search.isFinished,
     passesWithoutBug: plan.bug === null ? undefined : await passesWithoutBug(search),
   };
 }

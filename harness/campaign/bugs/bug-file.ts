@@ -1,20 +1,25 @@
 /**
  * The file of a bug, which a team commits: its reproduction, or the plan of a run that cannot be shrunk, with the fields
- * `accepted` and `finding`. A reproduction without them is such a file, too.
+ * `accepted`, `when` and `finding`. A reproduction without them is such a file, too.
  */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
 import { type JsonObject, planFile } from '../../../histories/index.ts';
 import { readJsonIfExists, withStoreError } from '../../../histories/runs/json-file.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
+import type { Json } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
+import { neededSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { SUMMARY } from '../journal.ts';
+import type { Condition } from './condition.ts';
 import { needsIn, symptomOf } from './identity.ts';
+import { readCondition } from './read-condition.ts';
 import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
 
 export const REGRESSIONS = 'regressions';
@@ -22,16 +27,18 @@ export const REGRESSIONS = 'regressions';
 export interface BugFile extends StoredFinding {
   readonly plan: TestPlan;
   readonly accepted: string | null;
+  /** Until the bug is accepted, this is a proposal. Missing in files up to 0.4.0. */
+  readonly when?: Condition | undefined;
   readonly answers?: Versions | undefined;
 }
 
 export function writeBugFile(file: string, bug: BugFile): void {
-  const { plan, accepted, answers } = bug;
-  const whole = { accepted, finding: findingFields(bug), ...plan };
+  const { plan, accepted, when, answers } = bug;
+  const whole = { accepted, ...(when && { when }), finding: findingFields(bug), ...plan };
   storeReproduction(file, { plan: whole, target: targetIn(plan) }, answers);
 }
 
-type ReadBugFile = BugFile & { readonly target: string; readonly file: string };
+export type ReadBugFile = BugFile & { readonly target: string; readonly file: string };
 
 /** Loads its target file. Throws UserError. */
 export async function readBugFile(file: string, cwd: string): Promise<ReadBugFile> {
@@ -46,13 +53,32 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   const { assertApplicable } = await import('../../search/applicable.ts');
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
-  return { ...findingIn(stored, plan, file), ...rest };
+  const bug = { ...findingIn(stored, plan, file), ...rest };
+  return stored.when === undefined ? bug : { ...bug, when: conditionIn(stored.when, bug) };
 }
 
-export function findingIn({ finding }: JsonObject, { reproduction }: TestPlan, file: string): StoredFinding {
+function conditionIn(when: Json, { file, identity, plan }: ReadBugFile): Condition {
+  try {
+    return readCondition(when, identity, targetIn(plan));
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    const line = readFileSync(file, 'utf8')
+      .split('\n')
+      .findIndex((text) => text.includes('"when"'));
+    throw new UserError(`${file}${line < 0 ? '' : `:${line + 1}`}: ${error.message}`);
+  }
+}
+
+export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string): StoredFinding {
+  const { reproduction } = plan;
   if (finding === undefined && reproduction !== undefined) {
     const { failure } = reproduction;
-    const identity = { ...symptomOf(failure), needs: needsIn(reproduction), isShrunk: false };
+    const identity = {
+      ...symptomOf(failure),
+      needs: needsIn(reproduction),
+      settings: neededSettings(plan),
+      isShrunk: false,
+    };
     return { name: basename(file, '.json'), identity, failure, firstNight: null, nightBefore: null };
   }
   if (hasFinding(finding)) return findingFields(finding as unknown as StoredFinding);
@@ -88,6 +114,15 @@ export function freeName(wanted: string, taken: readonly { readonly name: string
     const name = number === 1 ? wanted : `${wanted}-${number}`;
     if (taken.every((other) => other.name !== name)) return name;
   }
+}
+
+/** The path for a bug that the folder does not have. A file there may have a mistake in its condition, and must not be lost. */
+export function freeFile(folder: string, name: string): string {
+  const file = join(folder, `${name}.json`);
+  if (!existsSync(file)) return file;
+  throw new UserError(
+    `${file} exists, but cannot be read as this bug: correct or move it; harness replay of its folder says why`,
+  );
 }
 
 export const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();

@@ -3,6 +3,7 @@
 import type { Item } from '../../../checkers/checker.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
+import type { Condition } from './condition.ts';
 import type { Identity } from './identity.ts';
 
 /** In the order of the reports. `not seen` proves nothing, and is all that real processes can show of a repair. */
@@ -29,8 +30,14 @@ export interface Bug {
   readonly identity: Identity;
   /** The violation in one sentence. */
   readonly headline: string;
-  /** The reason in its file, if all its failures were matched with confidence. */
+  /** The reason in its file, if its runs meet the condition there. */
   readonly accepted: string | null;
+  /** The condition of its acceptance, or else the one that `accept` proposes. Missing if it has not failed. */
+  readonly when?: Condition | undefined;
+  /** The same in words, if it is accepted. */
+  readonly covers?: string | undefined;
+  /** What the runs of an accepted bug have broken after it. These do not make the night red. */
+  readonly later?: readonly LaterViolation[];
   /** What else the reader must know about its state, in sentences. */
   readonly notes: readonly string[];
   /** Its file could not be replayed, or no longer tests anything. The night is unknown then. */
@@ -59,11 +66,18 @@ export interface Bug {
   readonly otherRuns: readonly OtherRun[];
 }
 
+export interface LaterViolation {
+  /** With the place, if it has one. */
+  readonly rule: string;
+  readonly headline: string;
+  readonly times: number;
+  readonly replay: string;
+}
+
 export interface OtherRun {
   /** Its number in the journal; null for a replay. */
   readonly number: number | null;
   readonly replay: string;
-  /** Otherwise it only looks like this bug. */
   readonly wasShrunk: boolean;
 }
 

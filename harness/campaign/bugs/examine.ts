@@ -1,54 +1,56 @@
 /** Stores, shrinks and explains one sighting, and finds out which classes of faults it needs. */
+
 import { openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
-import { hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
+import { budgetOf, hasCause, searchCause, storedReproduction, withHitRate } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
+import { neededSettings } from '../../plan/drawn-settings.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
-import { failuresOf } from '../../runner/failure.ts';
-import { tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { discard } from '../../search/kept-runs.ts';
-import type { ShrinkProgress } from '../../search/shrink.ts';
-import { hasFewFaults, type Identity, isSameSymptom, leadingFailure, needsIn, symptomOf } from './identity.ts';
-import { narrowedNeeds } from './narrow.ts';
+import { hitRateNear } from '../../search/nearby.ts';
+import { hasFewFaults, type Identity, needsIn } from './identity.ts';
+import { neededFaults } from './needed-faults.ts';
 import { isRace, isSimulated, type Sighting } from './sighting.ts';
 
 export interface Storing {
   readonly store: string;
   readonly signal: AbortSignal;
+  readonly watchedLogs?: readonly string[] | undefined;
   warn(text: string): void;
 }
 
 export interface ExamineOptions extends Storing {
   /** The limit for shrinking one failure, in millions of simulated events. */
   readonly effort: number;
+  readonly timeLimitMs?: number | undefined;
 }
 
 /** A night shrinks many failures, and thousands of tiny runs take much longer than their events say. */
 const RUN_COST = 1_500;
-/** A backend that is not shrunk is still replayed and traced several times. */
-const SHARE_WITHOUT_SHRINKING = 0.5;
 
 /**
- * Returns the share of the effort that it has used. If the run cannot be stored, as on a full disk, it is still reported.
- * `ofShard` is the text of a shard that has shrunk the stored run.
+ * If the run cannot be stored, as on a full disk, it is still reported. `ofShard` is the text of a shard that has shrunk the
+ * stored run.
  */
-export async function examine(sighting: Sighting, options: ExamineOptions, ofShard?: string): Promise<number> {
+export async function examine(sighting: Sighting, options: ExamineOptions, ofShard?: string): Promise<void> {
   const { plan, failure, proves } = sighting;
-  const { effort, signal, warn } = options;
-  let spent = SHARE_WITHOUT_SHRINKING;
-  const update = (progress: ShrinkProgress): void => {
-    spent = progress.spent;
-  };
+  const { effort, timeLimitMs, signal, warn } = options;
   sighting.isExamined = true;
   try {
     if (isSimulated(plan)) sighting.run ??= await storedRun(plan, options);
-    if (sighting.run === null || !hasCause(failure.checker, plan.env)) return spent;
+    if (sighting.run === null) return;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
+    const measuring = { target, signal, budget: budgetOf({ effort }), runCost: RUN_COST };
+    if (!hasCause(failure.checker, plan.env)) {
+      if (isSimulated(plan) && plan.bug === null && !proves?.hitRate?.runs)
+        sighting.hitRate = await hitRateNear(plan, failure, measuring);
+      return;
+    }
     const known = proves && plan.reproduction && { ...plan, reproduction: { ...plan.reproduction, failure } };
     const stored = ofShard === undefined ? undefined : storedReproduction(run, target.file && target);
     const kept = stored?.reproduction.failure.checker === failure.checker && !isRace(sighting) ? stored : undefined;
@@ -60,22 +62,21 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       checker: failure.checker,
       known,
       effort,
+      timeLimitMs,
       runCost: RUN_COST,
       shrinks: 'if-cheap',
     } as const;
-    const found = kept
-      ? undefined
-      : await searchCause(search, { signal, warn, showProgress: () => ({ update, end() {} }) });
+    const found = kept ? undefined : await searchCause(search, { signal, warn });
     const { shrunk, doubt } = found ?? {};
     if (doubt !== undefined && (isRace(sighting) || (shrunk === undefined && !isSimulated(plan)))) warn(doubt);
     // The file of a known race stays as it is, although each replay has other objects.
     const smallest =
       kept ?? (isRace(sighting) && known?.episodes === undefined ? known : undefined) ?? shrunk?.plan ?? known;
-    const hasSlipped = !isSameSymptom(symptomOf(failure), symptomOf(smallest?.reproduction.failure ?? failure));
-    if (hasSlipped && sighting.isBehindAccepted) return spent;
+    // A backend that is too costly to shrink gets the fewest runs.
+    const isMeasured = known !== undefined || smallest?.reproduction.hitRate !== undefined;
     sighting.shrunk = smallest && {
-      plan: smallest,
-      identity: await identify(smallest, { target, signal }),
+      plan: isMeasured ? smallest : await withHitRate(smallest, { ...measuring, budget: 0 }),
+      identity: await identify(sighting, smallest, { target, signal }),
       answers: shrunk?.answers,
       text: shrunk ? shrunkText(shrunk) : (ofShard ?? null),
     };
@@ -83,13 +84,12 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
     // Even a crash, such as that of a monitor, must not cost the report of a whole night.
     warn(`${error instanceof UserError ? error.message : stackOf(error)}; the failure is reported but not shrunk`);
   }
-  return spent;
 }
 
 /** A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. */
-export async function storedRun(plan: TestPlan, { store, signal, warn }: Storing): Promise<string | null> {
+export async function storedRun(plan: TestPlan, { store, signal, warn, watchedLogs }: Storing): Promise<string | null> {
   try {
-    const result = await runKeepingEpisodes(plan, { store, signal, warn });
+    const result = await runKeepingEpisodes(plan, { store, signal, warn, watchedLogs });
     if (result.valid === false) return result.run;
     discard(result, { store, warn });
   } catch (error) {
@@ -99,14 +99,16 @@ export async function storedRun(plan: TestPlan, { store, signal, warn }: Storing
   return null;
 }
 
-async function identify(plan: ReproductionPlan, trying: Trying): Promise<Identity> {
-  const { failure } = plan.reproduction;
-  if (!isSimulated(plan) || failure.race !== undefined)
-    return { ...symptomOf(failure), needs: needsIn(plan.reproduction), isShrunk: true };
-  const { checkers = {} } = (await tryRun(plan, trying)) ?? {};
+async function identify({ symptom, proves }: Sighting, plan: ReproductionPlan, trying: Trying): Promise<Identity> {
+  // A second bug could make a reproduction fail with fewer faults, so the recorded needs stay.
+  if (proves?.identity.isShrunk || (proves?.when && proves.plan?.reproduction))
+    return { ...proves.identity, ...symptom };
+  if (!isSimulated(plan) || symptom.race !== undefined)
+    return { ...symptom, needs: needsIn(plan.reproduction), isShrunk: true };
   return {
-    ...symptomOf(leadingFailure(failuresOf(checkers)) ?? failure),
-    needs: await narrowedNeeds(plan, trying),
+    ...symptom,
+    needs: await neededFaults(plan, trying),
+    ...(plan.reproduction.neededSettings && { settings: neededSettings(plan) }),
     isShrunk: hasFewFaults(plan.reproduction) && trying.signal?.aborted !== true,
   };
 }

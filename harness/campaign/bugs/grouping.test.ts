@@ -1,41 +1,127 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DELAY, POWER, RESTART } from '../../../nemesis/fault-class.ts';
+import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
+import { type Condition, type Facts, lacksOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
+import { symptomOf } from './identity.ts';
+import type { KnownBug } from './known-bugs.ts';
 import type { Sighting } from './sighting.ts';
 
-const identity = (needs: string[]) => ({ checker: 'linearizable', kind: 'stale-read', needs, isShrunk: true });
-
-function seen(near: string[], { env = 'sim', shape = 'stale-read', races = [] as string[] } = {}): Sighting {
-  return {
-    plan: { target: 'raft', env, bug: null, settings: {} },
-    failure: { checker: 'linearizable', shape, because: 'It is wrong.' },
-    circumstances: { before: near, near, races, hints: [], others: [] },
-  } as unknown as Sighting;
-}
-
-const shrunk = (near: string[], needs: string[]) =>
-  ({ ...seen(near), isExamined: true, shrunk: { identity: identity(needs) } }) as unknown as Sighting;
-const accepted = {
-  ...seen([DELAY]),
-  proves: { identity: identity([DELAY]), accepted: 'later' },
-} as unknown as Sighting;
-const [BOTH, env] = [[DELAY, RESTART], 'local'];
-
-test.each([
-  ['shrunk runs that need other faults', [shrunk(BOTH, [DELAY]), shrunk(BOTH, [RESTART])], [1, 1]],
-  ['a stale read and a lost update', [shrunk(BOTH, [DELAY]), seen(BOTH, { shape: 'lost-update' })], [2]],
-  ['a run without the needed fault', [shrunk(BOTH, [RESTART]), seen([DELAY])], [1, 1]],
-  ['an accepted bug and a run with a further fault', [accepted, shrunk([DELAY], [DELAY]), seen(BOTH)], [2, 1]],
-  ['the same after that fault did not matter once', [accepted, shrunk(BOTH, [DELAY]), seen(BOTH)], [3]],
-  ['a loss after a power failure and after a kill', [seen([POWER], { env }), seen([RESTART], { env })], [2]],
-  ['real runs', [seen([DELAY], { env }), seen([RESTART], { env }), seen([DELAY], { env })], [2, 1]],
-  ['a real and a simulated run', [seen([DELAY], { env }), seen([DELAY])], [1, 1]],
-  ['races of other requests', [seen([], { races: ['pay and pay'] }), seen([], { races: ['pay and refund'] })], [1, 1]],
-])('groups %s', (_, sightings, sizes) => {
-  expect(groupsOf(sightings, []).map(({ members }) => members.length)).toEqual(sizes);
+const failureOf = (shape: string) => ({ checker: 'linearizable', shape, because: 'It is wrong.' });
+const crashAt = (line: number) => ({
+  checker: 'nodes',
+  shape: 'node-failed',
+  because: '',
+  site: { error: 'Error', frames: [`log.py:${line}`] },
 });
 
-test('an accepted loss after a kill of real processes does not cover one after a power failure', () => {
-  const known = [{ identity: identity([RESTART]), accepted: 'later' }] as never;
-  expect(groupsOf([seen([POWER], { env }), seen([RESTART], { env })], [], known)).toHaveLength(2);
+function seen(faults: string[], more: Partial<Sighting> & { env?: string } = {}): Sighting {
+  const { env = 'sim', failure = failureOf('stale-read') } = more;
+  const plan = { target: 'raft', env, bug: null, settings: {} };
+  const facts = { faults: withRestart(faults), requests: [], situations: [], settings: {} };
+  return { plan, failure, symptom: symptomOf(failure), later: [], run: null, ...facts, ...more } as Sighting;
+}
+
+/** Without `when`, it is a file of 0.4.0. */
+function fileOf({ plan, symptom, failure }: Sighting, needs: string[], when?: Partial<Condition>): KnownBug {
+  const identity = { ...symptom, needs, isShrunk: true };
+  return {
+    name: 'known',
+    file: 'known.json',
+    accepted: 'later',
+    plan,
+    failure,
+    identity,
+    when: when && { ...proposal(identity, []), ...when },
+  } as unknown as KnownBug;
+}
+
+const groups = (sightings: Sighting[], ...known: KnownBug[]) =>
+  groupsOf(sightings, { known, replays: new Map(), entries: [] })
+    .map(({ isAccepted, members }) => `${members.length} ${isAccepted ? 'accepted' : 'red'}`)
+    .join(', ');
+const env = 'local';
+
+test.each([
+  ['other faults', [seen([DELAY]), seen([POWER]), seen([])], '3 red'],
+  ['a stale read and a lost update', [seen([]), seen([], { failure: failureOf('lost-update') })], '2 red'],
+  ['a later violation', [seen([]), seen([], { later: [crashAt(1)] })], '2 red'],
+  ['crashes at two places', [1, 2, 1].map((line) => seen([], { failure: crashAt(line) })), '2 red, 1 red'],
+  ['a real and a simulated run', [seen([], { env }), seen([])], '1 red, 1 red'],
+  [
+    'random load and two races',
+    [[], ['pay'], ['pay and refund']].map((requests) => seen([], { requests })),
+    '2 red, 1 red',
+  ],
+])('the findings of %s', (_, sightings, expected) => {
+  expect(groups(sightings)).toBe(expected);
+});
+
+test.each<[Partial<Condition>, Sighting, Sighting]>([
+  [{ faults: [POWER] }, seen([POWER, DELAY]), seen([RESTART])],
+  [{ faults: [RESTART] }, seen([POWER]), seen([DELAY])],
+  [
+    { settings: { pipeline: [2, 8] } },
+    seen([], { settings: { pipeline: 8 } }),
+    seen([], { settings: { pipeline: 1 } }),
+  ],
+  [{ reached: ['a', 'b'] }, seen([], { situations: ['b', 'a'] }), seen([], { situations: ['a'] })],
+  [{}, seen([], { later: [crashAt(1)] }), seen([], { failure: crashAt(1), later: [failureOf('stale-read')] })],
+])('the condition %j covers one run, and not the other', (when, covered, other) => {
+  expect(groups([covered, other], fileOf(covered, [], when))).toBe('1 accepted, 1 red');
+});
+
+test('the place of an accepted crash moves with its replay', () => {
+  const proves = fileOf(seen([], { failure: crashAt(10) }), [], {});
+  const drawn = [12, 12, 10].map((line) => seen([], { failure: crashAt(line) }));
+  expect(groups([seen([], { failure: crashAt(12), proves }), ...drawn], proves)).toBe('3 accepted, 1 red');
+});
+
+test('the place stays if shrinking has turned the crash into another one', () => {
+  const proves = { ...fileOf(seen([], { failure: crashAt(10) }), [], {}), failure: crashAt(12) };
+  const drawn = [12, 12, 10].map((line) => seen([], { failure: crashAt(line) }));
+  expect(groups([seen([], { failure: crashAt(12), proves }), ...drawn], proves)).toBe('2 accepted, 2 red');
+});
+
+test('an acceptance does not cover the replay of a committed file with its rule', () => {
+  const accepted = fileOf(seen([]), [], {});
+  const proves = { ...accepted, name: 'other', accepted: null };
+  expect(groups([seen([], { proves }), seen([])], accepted, proves)).toBe('1 red, 1 accepted');
+});
+
+test('a file of 0.4.0 keeps its needs, and covers no later violation', () => {
+  const real = [seen([RESTART], { env }), seen([POWER], { env })];
+  expect(groups(real, fileOf(seen([], { env }), [RESTART]))).toBe('1 accepted, 1 red');
+  const proves = fileOf(seen([]), [RESTART]);
+  expect(groups([seen([POWER], { proves }), seen([DELAY])], proves)).toBe('1 accepted, 1 red');
+  expect(groups([seen([POWER], { proves, later: [crashAt(1)] })], proves)).toBe('1 accepted, 1 red');
+  expect(groups([seen([POWER])], proves)).toBe('1 red');
+  const open = { ...fileOf(seen([]), [POWER]), file: null, accepted: null };
+  expect(groups([seen([POWER], { proves }), seen([POWER], { proves: open })], proves, open)).toBe('1 accepted, 1 red');
+});
+
+/** The parts of a condition are independent, so a few values of each give all cases. */
+test('a proposal covers all its runs, and a widened condition those of both', () => {
+  const run = fc.record({
+    faults: fc.subarray([DELAY, POWER, RESTART]).map(withRestart),
+    settings: fc.record({ pipeline: fc.constantFrom(1, 8) }),
+    requests: fc.subarray(['pay', 'refund']),
+    situations: fc.subarray(['a']),
+  });
+  const finding = fc
+    .tuple(run, fc.array(run, { minLength: 1, maxLength: 3 }))
+    .map(([{ faults, settings, requests }, runs]) => {
+      const needs = [...faults, ...requests.map((one) => `an episode of ${one}`)];
+      return {
+        runs,
+        when: proposal({ ...seen([]).symptom, needs, settings, isShrunk: true }, runs, [{ reached: ['a'], log: [] }]),
+      };
+    });
+  const lacks = (when: Condition, runs: Facts[]) => runs.flatMap((one) => lacksOf(when, one));
+  fc.assert(
+    fc.property(finding, finding, (one, other) => {
+      expect(lacks(one.when, one.runs)).toEqual([]);
+      expect(lacks(widened(one.when, other.when), [...one.runs, ...other.runs])).toEqual([]);
+    }),
+  );
 });

@@ -1,153 +1,173 @@
 /**
- * Sorts the sightings of a night into groups, one for each bug. Shrunk runs are grouped by their identity. Any other run joins
- * a group that can explain it, or begins its own. This file runs nothing.
+ * Sorts the sightings of a night into findings. It runs nothing, and the first rule that fits decides:
+ *
+ * 1. The replay of a file belongs to the bug of that file.
+ * 2. A run that meets the condition of an acceptance belongs to that bug.
+ * 3. A run belongs to a known bug with its system, rule and place, unless that one is accepted.
+ * 4. The other runs are one new finding for each system, rule and place.
  */
-import { DELAY, includeAll, POWER, withRestarts } from '../../../nemesis/fault-class.ts';
-import { isService } from '../../../targets/target.ts';
-import { targetIn, targetNameIn } from '../../plan/test.ts';
+import { joinNames } from '../../core/wording.ts';
+import { targetNameIn } from '../../plan/test.ts';
+import { type Condition, conditionOf, hasRule, lacksOf, mayBeSameRequests, placeOf } from './condition.ts';
 import {
   type ChosenSettings,
-  hasFewFaults,
-  type Identity,
-  identityKey,
+  hasItsPlace,
   isSameSymptom,
   needsOf,
+  type Symptom,
   symptomKey,
-  symptomOf,
   systemOf,
-  withoutLines,
 } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { isSimulated, type Sighting } from './sighting.ts';
+import { judgeReplay } from './replay-verdict.ts';
+import type { Replayed } from './replays.ts';
+import { besides, isSimulated, type Sighting, withIndependent } from './sighting.ts';
 
 export interface Group {
-  readonly system: string;
-  readonly identity: Identity;
-  /** Set if the replay of this bug is a member. */
-  readonly proven: KnownBug | undefined;
+  readonly known: KnownBug | undefined;
+  readonly isAccepted: boolean;
   readonly members: [Sighting, ...Sighting[]];
-  /** The members on which shrinking was tried, without that replay. */
-  readonly examples: Sighting[];
+  /** Of an accepted bug, with the line numbers of today's code. */
+  readonly present?: Pick<Candidate, 'symptom' | 'condition'> | undefined;
+  /** Why the acceptance in its file no longer holds. */
+  readonly lapse?: string | undefined;
+  /** The accepted bugs with its rule and place, whose conditions its runs do not meet. */
+  readonly beside: readonly KnownBug[];
 }
 
-export function groupsOf(
-  sightings: readonly Sighting[],
-  entries: ChosenSettings,
-  known: readonly KnownBug[] = [],
-): readonly Group[] {
-  const accepted = known.filter((bug) => bug.accepted).map(({ identity }) => identityKey(withoutLines(identity)));
-  const groups: Group[] = [];
-  const all = sightings.map((sighting) => ({ sighting, identity: identityOf(sighting) }));
-  const faults = ({ identity: { needs = [] } }: (typeof all)[number]): number =>
-    2 * needs.length + Number(needs.includes(POWER)) + Number(!needs.includes(DELAY));
-  all.sort((a, b) => certaintyOf(b.sighting) - certaintyOf(a.sighting) || faults(a) - faults(b));
-  for (const { sighting, identity } of all) {
-    const { proves: proven, isExamined, plan } = sighting;
-    const system = systemOf(plan, entries);
-    const fitting = groups.filter((one) =>
-      proven ? one.proven === proven : one.system === system && explains(one, sighting, identity, accepted),
+export interface Knowledge {
+  readonly known: readonly KnownBug[];
+  readonly replays: ReadonlyMap<KnownBug, Replayed>;
+  readonly entries: ChosenSettings;
+}
+
+export function groupsOf(given: readonly Sighting[], knowledge: Knowledge): readonly Group[] {
+  const sightings = given.flatMap(withIndependent);
+  const candidates = knowledge.known.map((bug) => new Candidate(bug, sightings, knowledge));
+  const groups: (Group & { readonly key: string; requests: readonly string[] })[] = [];
+  for (const sighting of sightings) {
+    const { plan, symptom, requests } = sighting;
+    const system = systemOf(plan, knowledge.entries);
+    const alike = candidates.filter((one) => one.isAlike(sighting, system));
+    const owner = ownerOf(sighting, alike);
+    const { bug: known, isAccepted = false, lapse } = owner ?? {};
+    const present = isAccepted ? owner : undefined;
+    const key = `${system} ${symptomKey(symptom)}`;
+    const group = groups.find(
+      (one) => one.known === known && (known || (one.key === key && hasRequests(sighting, one.requests))),
     );
-    const [group] = fitting.sort((a, b) => distance(sighting, a.examples) - distance(sighting, b.examples) || 0);
-    const examples = isExamined && !proven ? [sighting] : [];
-    if (group === undefined) groups.push({ system, identity, proven, members: [sighting], examples });
-    group?.members.push(sighting);
-    group?.examples.push(...examples);
+    const beside = isAccepted ? [] : alike.flatMap((one) => (one.isAccepted ? one.bug : []));
+    if (group === undefined)
+      groups.push({ key, known, isAccepted, lapse, present, beside, requests, members: [sighting] });
+    else group.members.push(sighting);
+    if (group?.requests.length === 0) group.requests = requests;
+    // With a file of 0.4.0, each later violation makes the night red, too. This loop reaches them at its end.
+    if (isAccepted && known?.when === undefined) sightings.push(...sighting.later.map((one) => besides(sighting, one)));
   }
   return groups;
 }
 
-const certaintyOf = ({ proves, shrunk, isExamined }: Sighting): number =>
-  proves ? 3 : shrunk?.identity.isShrunk ? 2 : Number(isExamined === true);
+/** Those whose acceptance still holds after their replays. */
+export const acceptedAmong = (replayed: readonly Sighting[], knowledge: Knowledge): readonly KnownBug[] =>
+  knowledge.known.filter((bug) => new Candidate(bug, replayed, knowledge).isAccepted);
 
-function identityOf({ proves, shrunk, failure, circumstances, plan }: Sighting): Identity {
-  // A second bug could make a reproduction fail with fewer faults, so the recorded needs stay.
-  if (proves !== undefined && (proves.identity.isShrunk || shrunk === undefined))
-    return { ...proves.identity, ...symptomOf(failure) };
-  if (shrunk !== undefined) return shrunk.identity;
-  if (failure.race !== undefined) return { ...symptomOf(failure), isShrunk: false };
-  const needs = circumstances && needsOf(circumstances[isSimulated(plan) ? 'before' : 'near'], circumstances.races);
-  return { ...symptomOf(failure), ...(needs && { needs }), isShrunk: false };
-}
-
-function explains(group: Group, sighting: Sighting, identity: Identity, accepted: readonly string[]): boolean {
-  const { plan, isExamined, circumstances } = sighting;
-  const key = symptomKey(identity);
-  if ((identity.race ?? group.identity.race) !== undefined) return key === symptomKey(group.identity);
-  // The cause of these is known.
-  if (plan.bug !== null && key === symptomKey(group.identity)) return true;
-  // Only in a simulated protocol does a kill lose un-synced writes, too. Elsewhere a missing sync is a bug of its own.
-  const mayWeaken =
-    (isSimulated(plan) && !isService(targetIn(plan))) || !accepted.includes(identityKey(withoutLines(group.identity)));
-  const weaker = identity.needs && mayWeaken ? { ...identity, needs: withRestarts(identity.needs) } : identity;
-  const isEqual = [identity, weaker].map(identityKey).includes(identityKey(group.identity));
-  if (identity.isShrunk || !isSimulated(plan) || (isEqual && isExamined)) return isEqual;
-  // Shrinking may have turned this symptom into that of the group.
-  const alike = group.examples.filter(({ failure }) => symptomKey(symptomOf(failure)) === key);
-  if (alike.length === 0 && key !== symptomKey(group.identity)) return false;
-  if (identity.needs && !includeAll(identity.needs, group.identity.needs ?? []) && !hasTwin(sighting, alike))
-    return false;
-  if (!group.proven?.accepted || (isEqual && sighting.isNarrowed)) return true;
-  // An accepted bug takes a run only if shrinking has once shown that all else near the violation did not matter.
-  return alike.some(
-    ({ circumstances: other }) =>
-      circumstances &&
-      other &&
-      includeAll(other.near, circumstances.near) &&
-      includeAll(other.races, circumstances.races),
+function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | undefined {
+  const proven = alike.find(({ bug }) => bug === sighting.proves);
+  if (proven?.bug.file) return proven;
+  const fitting = alike.filter(({ bug }) => lacksFor(bug, sighting).length === 0);
+  // What 0.4.0 has told apart from an accepted bug stays apart.
+  const accepted = fitting.find(
+    ({ isAccepted, bug }) => isAccepted && (bug.when !== undefined || proven === undefined),
   );
+  // A team can have several files with one rule. Each of them makes the night red, so this only chooses a name.
+  const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
+  return accepted ?? proven ?? open.find(({ proof }) => proof) ?? open[0];
 }
 
-/** A shrunk run may name what its original had only by chance, such as a slow message or an order of statements. */
-const hasTwin = ({ circumstances: own }: Sighting, examples: readonly Sighting[]): boolean =>
-  examples.some(
-    ({ circumstances: other }) =>
-      own && other && includeAll(own.before, other.before) && own.races.join() === other.races.join(),
-  );
+/** The identity of a race names its requests already. */
+const hasRequests = ({ symptom, requests }: Sighting, others: readonly string[]): boolean =>
+  symptom.race !== undefined || mayBeSameRequests(requests, others);
 
-/** The number of features in which a sighting differs from the most similar example. Infinite without examples. */
-export function distance(sighting: Sighting, examples: readonly Sighting[]): number {
-  const own = featuresOf(sighting);
-  const differences = examples
-    .map(featuresOf)
-    .map((other) => 2 * new Set([...own, ...other]).size - own.length - other.length);
-  return Math.min(...differences);
+/** The parts of the bug's condition that this run does not meet, in words. */
+export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
+  if (bug.when !== undefined) return lacksOf(bug.when, sighting);
+  if (sighting.proves === bug || sighting.symptom.race !== undefined) return [];
+  // A file of 0.4.0 covers a real run only if that has no other faults.
+  const hasOtherFaults = needsOf(sighting.faults, sighting.requests).join() !== bug.identity.needs?.join();
+  const lacks = lacksOf(conditionOf(bug), sighting);
+  return lacks.length === 0 && !isSimulated(sighting.plan) && hasOtherFaults
+    ? ['exactly the faults of that file']
+    : lacks;
 }
 
-export function featuresOf({ plan, failure, circumstances }: Sighting): readonly string[] {
-  const { near = [], races = [], hints = [] } = circumstances ?? {};
-  return [`workload ${plan.workload}`, `kind ${failure.shape}`, ...near, ...races, ...hints];
-}
+/** A known bug, as this night sees it. */
+class Candidate {
+  readonly bug: KnownBug;
+  readonly proof: Sighting | undefined;
+  readonly lapse: string | undefined;
+  readonly isAccepted: boolean;
+  readonly #system: string | undefined;
+  /** Both have the line numbers of today's code. */
+  readonly symptom: Symptom;
+  readonly condition: Condition;
 
-/** Gives each known bug at most one group: that of its replay, or else the one with its identity. */
-export function knownBugsOf(
-  groups: readonly Group[],
-  known: readonly KnownBug[],
-  entries: ChosenSettings,
-): ReadonlyMap<Group, KnownBug> {
-  const links = new Map(groups.flatMap((group) => (group.proven ? [[group, group.proven] as const] : [])));
-  for (const matches of MATCHES) {
-    for (const bug of known.filter((one) => ![...links.values()].includes(one))) {
-      const isOfSystem = ({ system, members: [{ plan }] }: Group): boolean =>
-        bug.plan === undefined ? bug.target === targetNameIn(plan) : system === systemOf(bug.plan, entries);
-      const group = groups.find((one) => !links.has(one) && isOfSystem(one) && matches(bug, one));
-      if (group !== undefined) links.set(group, bug);
-    }
+  constructor(bug: KnownBug, sightings: readonly Sighting[], { entries, replays }: Knowledge) {
+    this.bug = bug;
+    this.#system = bug.plan && systemOf(bug.plan, entries);
+    this.proof = sightings.find(({ proves }) => proves === bug);
+    const [own, stated] = [conditionOf({ identity: bug.identity }), conditionOf(bug)];
+    const drawn = sightings.filter(({ proves }) => proves !== bug);
+    this.symptom = this.proof && hasItsPlace(bug) ? this.proof.symptom : presentSymptom(bug, drawn);
+    const place = placeOf(this.symptom);
+    const moved = (one: Condition): Condition =>
+      one.place === own.place && place !== undefined ? { ...one, place } : one;
+    this.lapse = bug.accepted === null ? undefined : this.#lapseOf(moved(stated), replays.get(bug));
+    this.isAccepted = bug.accepted !== null && this.lapse === undefined;
+    this.condition = moved(this.isAccepted ? stated : own);
   }
-  return links;
+
+  /** Whether the run has its system, rule and place. */
+  isAlike(sighting: Sighting, system: string): boolean {
+    const { proves, plan, symptom } = sighting;
+    if (proves === this.bug) return true;
+    const isOfSystem =
+      this.#system === undefined
+        ? this.bug.target === targetNameIn(plan) && plan.bug === null
+        : this.#system === system;
+    const { place, requests = [] } = this.condition;
+    // A race of 0.3.0 has no identity.
+    const hasItsRequests =
+      place === undefined ? mayBeSameRequests(sighting.requests, requests) : hasRequests(sighting, requests);
+    return isOfSystem && hasRuleAndPlace(this.condition, symptom) && hasItsRequests;
+  }
+
+  #lapseOf(condition: Condition, replay: Replayed | undefined): string | undefined {
+    const { bug, proof } = this;
+    const { accepted, latest, identity, plan, when } = bug;
+    if (accepted === latest?.outdatedReason)
+      return 'The reason in its file is from before its repair. To accept it again, give another reason.';
+    if (proof !== undefined) {
+      const lacks = hasRuleAndPlace(condition, this.symptom) ? lacksFor(bug, proof) : ['the rule or the place'];
+      return lacks.length === 0
+        ? undefined
+        : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;
+    }
+    const canRepeat = plan !== undefined && (isSimulated(plan) || plan.reproduction !== undefined);
+    const isRepaired =
+      replay !== undefined &&
+      judgeReplay(replay.evidence).state === 'repaired' &&
+      !replay.sightings.some((one) => hasRuleAndPlace(condition, one.symptom) && lacksFor(bug, one).length === 0);
+    if (identity.race !== undefined || !(when === undefined ? canRepeat : isRepaired)) return undefined;
+    return 'Its file is accepted, but the run in that file no longer shows it, so this may be another bug. If it is the same, accept the new file.';
+  }
 }
 
-/** From the most certain to the least. */
-const MATCHES: readonly ((bug: KnownBug, group: Group) => boolean)[] = [
-  (bug, group) => identityKey(bug.identity) === identityKey(group.identity),
-  (bug, group) => identityKey(withoutLines(bug.identity)) === identityKey(withoutLines(group.identity)),
-  ({ identity: earlier, plan: own }, { identity: now, members: [{ plan }] }) => {
-    if (!isSameSymptom(earlier, now)) return false;
-    if (now.race !== undefined) return earlier.needs !== undefined && earlier.needs.join() === now.needs?.join();
-    if (earlier.needs === undefined || now.needs === undefined) return true;
-    const isRough = !earlier.isShrunk && !(own?.reproduction && hasFewFaults(own.reproduction));
-    return (
-      isSimulated(plan) &&
-      ((isRough && includeAll(earlier.needs, now.needs)) || (!now.isShrunk && includeAll(now.needs, earlier.needs)))
-    );
-  },
-];
+const hasRuleAndPlace = (condition: Condition, symptom: Symptom): boolean =>
+  hasRule(condition, symptom) && (condition.place === undefined || condition.place === placeOf(symptom));
+
+/** Each edit moves the lines of a crash. If no run has the recorded ones, the first run with its error and files has the new ones. */
+function presentSymptom({ identity }: KnownBug, sightings: readonly Sighting[]): Symptom {
+  const { site } = identity;
+  if (site === undefined || sightings.some(({ symptom }) => symptom.site === site)) return identity;
+  return sightings.find(({ symptom }) => isSameSymptom(identity, symptom))?.symptom ?? identity;
+}

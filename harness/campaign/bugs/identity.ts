@@ -1,12 +1,14 @@
 /**
- * Decides what makes two failures one bug: the same symptom, and the same needs. It does so for simulated runs, real runs and
- * races of requests. Two mistakes that break the same rule after the same classes of faults have one identity.
+ * Decides what makes two failures one finding: the same system, the same first broken rule, and the same place. A run says all
+ * of that itself. Two mistakes that break one rule are one finding, until the condition of an acceptance tells them apart.
  */
 
 import { createHash } from 'node:crypto';
 import { GENERAL_KIND } from '../../../checkers/kinds.ts';
 import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
 import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
+import type { Settings } from '../../../targets/settings.ts';
+import { originalSettings } from '../../plan/drawn-settings.ts';
 import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
 import {
   countsAsFault,
@@ -29,9 +31,12 @@ export interface Symptom {
   readonly race?: string;
 }
 
+/** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
 export interface Identity extends Symptom {
   /** Classes of faults, and races. Missing if an earlier release has not recorded them. */
   readonly needs?: readonly string[];
+  /** The settings with whose default the shrunk run passes. */
+  readonly settings?: Settings;
   /** Otherwise the run only had these faults, and may not need them all. */
   readonly isShrunk: boolean;
 }
@@ -56,9 +61,6 @@ export function symptomKey({ checker, kind, site, race }: Symptom): string {
   ]);
 }
 
-export const identityKey = (identity: Identity): string =>
-  identity.race === undefined ? `${symptomKey(identity)} ${identity.needs?.join()}` : symptomKey(identity);
-
 /** For comparisons between nights, because each edit of a file moves its lines. */
 export const withoutLines = <T extends Symptom>(symptom: T): T =>
   symptom.site === undefined ? symptom : { ...symptom, site: symptom.site.replaceAll(/:\d+/g, '') };
@@ -69,21 +71,35 @@ export function isSameSymptom(earlier: Symptom, now: Symptom): boolean {
   return symptomKey(withoutLines(earlier)) === symptomKey(withoutLines(earlier.race === undefined ? anyRace : now));
 }
 
-/** If a shrunk run breaks several rules, what the nodes report is nearer to the mistake than what clients see. */
-export function leadingFailure(failures: readonly Failure[]): Failure | undefined {
-  return failures.find(({ checker }) => ['nodes', 'invariants', 'assertions'].includes(checker)) ?? failures[0];
-}
+/** Whether the reproduction of a bug fails where its drawn runs do. */
+export const hasItsPlace = ({
+  identity,
+  failure,
+}: {
+  readonly identity: Symptom;
+  readonly failure: Failure;
+}): boolean => identity.site === symptomOf(failure).site;
+
+const EPISODE = 'an episode of ';
 
 export const needsOf = (faults: readonly string[], races: readonly string[]): readonly string[] => [
   ...strongest(faults),
-  ...races.map((race) => `an episode of ${race}`),
+  ...races.map((race) => `${EPISODE}${race}`),
 ];
 
-export function needsIn({ faults, messages, episodes = [], operations }: Reproduction): readonly string[] {
+export const faultsAmong = (needs: readonly string[]): readonly string[] =>
+  needs.filter((need) => !need.startsWith(EPISODE));
+
+export const racesAmong = (needs: readonly string[]): readonly string[] =>
+  needs.flatMap((need) => (need.startsWith(EPISODE) ? need.slice(EPISODE.length) : []));
+
+export function classesIn({ faults, messages, episodes = [] }: Reproduction): readonly string[] {
   const kills = episodes.flatMap(({ kill }) => (kill === undefined ? [] : RESTART));
-  const classes = [...faults.filter(countsAsFault).map(classOf), ...kills, ...messages.map(classOfFate)];
-  return needsOf(classes, racesOf(episodes, operations));
+  return [...faults.filter(countsAsFault).map(classOf), ...kills, ...messages.map(classOfFate)];
 }
+
+export const needsIn = (reproduction: Reproduction): readonly string[] =>
+  needsOf(classesIn(reproduction), racesOf(reproduction.episodes ?? [], reproduction.operations));
 
 /** If shrinking leaves more, most of them only keep the timing of the run, and their classes say little. */
 const MOST_FAULTS = 8;
@@ -94,9 +110,9 @@ export const hasFewFaults = ({ faults, messages }: Reproduction): boolean =>
 export const classOfFate = ({ fate }: MessageEvent): string => (fate === 'duplicate' ? DUPLICATE : DELAY);
 
 /** Shards, and nights without a history, give one bug the same name. */
-export function nameOf(target: string, system: string, identity: Identity): string {
+export function nameOf(target: string, system: string, identity: Symptom): string {
   const hash = createHash('sha256')
-    .update(`${system} ${identityKey(identity)}`)
+    .update(`${system} ${symptomKey(identity)}`)
     .digest('hex');
   return `${kindNamed(`${target} ${identity.kind}`.slice(0, 60))}-${hash.slice(0, 6)}`;
 }
@@ -111,8 +127,9 @@ export type ChosenSettings = readonly { readonly target: string; readonly settin
 export function systemOf(plan: TestPlan, entries: ChosenSettings): string {
   const own = entries.filter(({ target }) => target === targetNameIn(plan));
   const chosen = new Set(own.flatMap(({ settings }) => Object.keys(settings ?? {})));
+  const values = originalSettings(plan);
   const settings = Object.entries(targetIn(plan).settings)
-    .filter(([name, { fallback }]) => chosen.has(name) && plan.settings[name] !== fallback)
-    .map(([name]) => [name, plan.settings[name]]);
+    .filter(([name, { fallback }]) => chosen.has(name) && values[name] !== fallback)
+    .map(([name]) => [name, values[name]]);
   return JSON.stringify([targetNameIn(plan).replace(/^\.\//, ''), plan.env === DEFAULTS.env, plan.bug, settings]);
 }

@@ -1,4 +1,5 @@
 /** Collects the bugs with which a night begins: the files of the team, and what earlier campaigns in the store have found. */
+
 import { basename, extname, join, resolve } from 'node:path';
 import { type JsonObject, openRun } from '../../../histories/index.ts';
 import { reproductionOf } from '../../../histories/runs/opened-run.ts';
@@ -15,6 +16,7 @@ import { type Entry, testsCorrectSystem } from '../entry.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
 import type { Regressions } from './bug-file.ts';
+import type { Condition } from './condition.ts';
 import { type ChosenSettings, nameOf, needsIn, symptomOf, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
 
@@ -24,6 +26,7 @@ export interface KnownBug extends StoredFinding {
   readonly plan: TestPlan | undefined;
   readonly file: string | null;
   readonly accepted: string | null;
+  readonly when?: Condition | undefined;
   /** What the latest campaign that tested it has recorded. */
   readonly latest?: BugRow | undefined;
 }

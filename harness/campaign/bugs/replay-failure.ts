@@ -7,7 +7,7 @@ import type { Op } from '../../../histories/op.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
 import type { TestPlan } from '../../plan/plan.ts';
-import type { Failure } from '../../plan/reproduction/reproduction.ts';
+import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
@@ -30,6 +30,10 @@ export interface Sought {
   readonly failure: Failure;
   /** A known bug may be named after another failure of the same run. */
   readonly identity?: Symptom;
+  /** For a plan without a reproduction. */
+  readonly hitRate?: HitRate | undefined;
+  /** An earlier night has made all the runs that show a repair. */
+  readonly wasRepaired?: boolean | undefined;
 }
 
 export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'onProgress' | 'onInvalid'> {
@@ -95,10 +99,10 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
   const { rules } = options;
   const search: NearbyOptions = {
     ...options,
-    skipsSeeds: rules.skipsSeeds,
+    hitRate: sought.wasRepaired ? undefined : (plan.reproduction?.hitRate ?? sought.hitRate),
     ...(rules.symptom === 'own' && { isSought: (result) => provingFailure(result, sought) !== undefined }),
   };
-  const { nearby, found, passing, doubt } = await (plan.reproduction === undefined
+  const { nearby, found, passing, doubt, weakness } = await (plan.reproduction === undefined
     ? searchOtherSeeds(plan, sought.failure, search)
     : searchNearby({ ...plan, reproduction: plan.reproduction }, exact, search));
   if (found !== undefined) {
@@ -108,11 +112,17 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
     const failure = soughtIn(found.result, sought, rules);
     return { nearby, found, failure, isHiddenNearby, ...passOf(exact.result, sought) };
   }
-  if (passing === undefined) return { nearby, doubt, ...passOf(exact.result, sought) };
+  if (passing === undefined) return { nearby, doubt, weakness, ...passOf(exact.result, sought) };
   // This schedule stands in for the exact one, and the search has asked only one checker about it.
   const { result } = (await runOnce(passing, options)) ?? {};
   if (result === undefined) return { nearby, doubt: INTERRUPTED };
-  return { nearby, failure: soughtIn(result, sought, rules), doubt: exactDoubt(result), ...passOf(result, sought) };
+  return {
+    nearby,
+    weakness,
+    failure: soughtIn(result, sought, rules),
+    doubt: exactDoubt(result),
+    ...passOf(result, sought),
+  };
 }
 
 function passOf(result: TestResult, sought: Sought): Pick<ReplayEvidence, 'hasPassed' | 'undecided'> {

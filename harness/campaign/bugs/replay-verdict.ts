@@ -7,8 +7,6 @@ import type { Failure } from '../../plan/reproduction/reproduction.ts';
 export interface ReplayRules {
   /** Which violation of the recorded events is the failure. With `own`, the others are reported as other bugs. */
   readonly symptom: 'any' | 'own';
-  /** Leaves out the original test, in which other bugs may show. */
-  readonly skipsSeeds: boolean;
   /** Whether a run counts if its faults found no leader, and hit random nodes. */
   readonly allowsAnyVictim: boolean;
   /** Which reproductions of real processes are decided by the orders of their statements, and not by repeats. */
@@ -27,7 +25,6 @@ const CONVINCING_RUNS = 20;
 export const REPLAY_RULES = {
   file: {
     symptom: 'any',
-    skipsSeeds: false,
     allowsAnyVictim: false,
     ordersDecide: 'all',
     realRuns: { timed: 5, ordered: 1 },
@@ -36,7 +33,6 @@ export const REPLAY_RULES = {
   },
   folder: {
     symptom: 'own',
-    skipsSeeds: false,
     allowsAnyVictim: true,
     ordersDecide: 'races',
     realRuns: { timed: 3, ordered: 1 },
@@ -45,7 +41,6 @@ export const REPLAY_RULES = {
   },
   bisect: {
     symptom: 'own',
-    skipsSeeds: true,
     allowsAnyVictim: true,
     ordersDecide: 'races',
     realRuns: { timed: CONVINCING_RUNS, ordered: CONVINCING_RUNS },
@@ -73,6 +68,8 @@ export interface ReplayEvidence {
   readonly isHiddenNearby?: boolean;
   /** Why the runs have not tested the failure, whatever their verdicts are. */
   readonly doubt?: string | undefined;
+  /** Why the runs near it were too unlikely to hit the failure. */
+  readonly weakness?: string | undefined;
   /** The reason of a checker that could not decide. */
   readonly undecided?: string | undefined;
 }
@@ -101,7 +98,9 @@ export function judgeReplay(evidence: ReplayEvidence, { isAccepted = false } = {
     return { state: 'not seen', because: tooFewPasses(passed, runs, passesNeeded) };
   }
   if (evidence.hasPassed) {
-    if (!evidence.isHiddenNearby) return { state: 'repaired' };
+    const { isHiddenNearby, weakness } = evidence;
+    if (!isHiddenNearby)
+      return weakness === undefined ? { state: 'repaired' } : { state: 'not seen', because: weakness };
     const state = isAccepted ? 'not seen' : 'not judged';
     return { state, because: 'Another order of its statements fails in another way.' };
   }

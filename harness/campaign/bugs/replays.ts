@@ -5,23 +5,24 @@
 
 import { openRun } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
+import { objectOf } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { storedCircumstances, storedViolations } from '../../explain/stored-failure.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { circumstancesOf } from '../../runner/circumstances.ts';
-import { failuresOf } from '../../runner/failure.ts';
+import { failuresByTime, failuresOf } from '../../runner/failure.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
 import { discard } from '../../search/kept-runs.ts';
+import { INTERRUPTED } from '../../search/nearby.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
-import { symptomKey, symptomOf } from './identity.ts';
+import { hasItsPlace, isSameSymptom, symptomKey, symptomOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { provingFailure, type Replay, type Replaying, replayFailure } from './replay-failure.ts';
 import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
-import { isSimulated, type Sighting } from './sighting.ts';
+import { factsOf, isSimulated, type Sighting } from './sighting.ts';
 
 export interface Replayed {
   readonly evidence: ReplayEvidence;
@@ -29,7 +30,14 @@ export interface Replayed {
   readonly tries: number;
 }
 
-export type ReplayOptions = Storing & Pick<Replaying, 'isExact'> & { readonly tries?: Replaying['runs'] };
+export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {
+  readonly tries?: Replaying['runs'];
+  /** Aborts with `signal`, and when the time for this replay is over. */
+  readonly until?: AbortSignal;
+}
+
+const SAME_RULE = 'A run near it still breaks the same rule.';
+const OUT_OF_TIME = 'The time for replays was over before it had tried enough: raise --extra-minutes.';
 
 export async function replayBug(
   bug: KnownBug,
@@ -37,56 +45,94 @@ export async function replayBug(
   rules: ReplayRules = REPLAY_RULES.folder,
 ): Promise<Replayed> {
   const { plan } = bug;
-  const { store, signal, warn, isExact = false, tries: runs } = options;
+  const { store, until: signal = options.signal, warn, watchedLogs, isExact = false, tries: runs } = options;
   const invalid: TestResult[] = [];
   let replay: Replay;
   try {
     if (plan === undefined) throw new UserError('its run is no longer stored');
     const target = targetIn(plan);
     const run: Replaying['run'] = async (one, onHistory) => {
-      if (isSimulated(one)) return tryRun(one, { target, signal }, { onHistory });
-      const result = await runKeepingEpisodes(one, { store, signal, warn, ...(one.reproduction && { onHistory }) });
+      if (isSimulated(one)) return tryRun(one, { target, signal }, { onHistory, watchedLogs });
+      const result = await runKeepingEpisodes(one, {
+        store,
+        signal,
+        warn,
+        watchedLogs,
+        ...(one.reproduction && { onHistory }),
+      });
       if (result.valid !== false) discard(result, options);
       return result;
     };
     const onInvalid = (result: TestResult): void => {
-      if (result.run !== null || invalid.every((other) => keyOf(other) !== keyOf(result))) invalid.push(result);
+      const alike = invalid.filter((other) => keyOf(other) === keyOf(result));
+      if (result.run !== null || alike.length < (result.plan.reproduction ? 1 : MOST_SEEDS)) invalid.push(result);
     };
-    replay = await replayFailure({ ...bug, plan }, { rules, target, signal, isExact, runs, run, onInvalid });
+    replay = await replayFailure(
+      { ...bug, plan, wasRepaired: bug.latest?.isRepaired },
+      { rules, target, signal, isExact, runs, run, onInvalid },
+    );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     replay = { doubt: `It could not be replayed: ${error.message}` };
   }
+  if (replay.doubt === INTERRUPTED && !options.signal.aborted)
+    replay = replay.hasPassed
+      ? { ...replay, doubt: undefined, weakness: OUT_OF_TIME }
+      : { ...replay, doubt: OUT_OF_TIME };
   const sightings: Sighting[] = [];
   for (const result of invalid) {
+    const isFirst = invalid.find((other) => keyOf(other) === keyOf(result)) === result;
+    if (signal.aborted && !isFirst && result.run === null) continue;
     const run = result.run ?? (await storedRun(result.plan, options));
     sightings.push(sightingOf({ ...result, run }, bug));
   }
   const failure = replay.failure ?? sightings.find(({ proves }) => proves)?.failure;
   const { runs: made = 0, passed = 0, failed = 0, schedules = 0, seeds = 0 } = { ...replay.counts, ...replay.nearby };
   const tries = (plan && isSimulated(plan) ? made : passed + failed) + schedules + seeds;
-  return { evidence: { ...replay, failure }, sightings, tries };
+  // Unless its variations are known to find the bug, such a run may be all that is left of it.
+  const isUnclear =
+    plan?.reproduction?.hitRate?.of !== 'schedule' &&
+    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom));
+  return { evidence: { ...replay, failure, ...(isUnclear && { weakness: SAME_RULE }) }, sightings, tries };
 }
 
-type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run'>;
+type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run' | 'situations'>;
 
-/** Of the many schedules that fail alike, one is stored. */
-const keyOf = ({ plan: { reproduction, seed }, checkers }: InvalidRun): string =>
-  `${reproduction ? '' : seed} ${failuresOf(checkers).map(symptomOf).map(symptomKey)}`;
+/** Of the many schedules that fail alike, one is stored, and of the seeds of the original test so many. */
+const MOST_SEEDS = 10;
+
+const keyOf = ({ plan: { reproduction }, checkers }: InvalidRun): string =>
+  `${reproduction === undefined} ${failuresOf(checkers).map(symptomOf).map(symptomKey)}`;
 
 function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   const { plan, run } = result;
   // The search near a reproduction asks one checker, and the stored run has the verdicts of all.
-  const stored = run === null ? undefined : unlessRefused(() => storedViolations(openRun(run).results));
-  const checkers = { ...result.checkers, ...stored };
+  const stored = run === null ? undefined : unlessRefused(() => openRun(run).results);
+  const checkers = { ...result.checkers, ...storedViolations(stored) };
   const own = bug && provingFailure({ plan, checkers }, bug);
-  const failure = own ?? failuresOf(checkers)[0];
+  const failure = own ?? failuresByTime(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
-  const others = failuresOf(checkers).filter(
+  const later = failuresByTime(checkers).filter(
     ({ checker, because, race }) => checker !== failure.checker || because !== failure.because || race !== failure.race,
   );
-  const circumstances = { ...(storedCircumstances(run) ?? circumstancesOf(checkers, [])), others };
-  return { plan, run, failure, circumstances, replayOf: bug, proves: own && bug };
+  const situations = Object.keys({ ...result.situations, ...objectOf(objectOf(stored).situations) });
+  const facts = factsOf(plan, situations, storedCircumstances(run));
+  // Shrinking may have changed how the checker names the violation, or the message of a crash.
+  const kind = own &&
+    bug.identity.checker === own.checker && {
+      kind: bug.identity.kind,
+      ...(!hasItsPlace(bug) && bug.identity.site && { site: bug.identity.site }),
+    };
+  return {
+    plan,
+    run,
+    failure,
+    symptom: { ...symptomOf(failure), ...kind },
+    later,
+    replayOf: bug,
+    proves: own && bug,
+    ...facts,
+  };
 }
 
 export function failedReplayOf(

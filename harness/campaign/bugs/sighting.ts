@@ -1,35 +1,38 @@
-/** A sighting is one violation in one run of a night: a drawn run, or the replay of a known bug. */
+/** A sighting is the first violation of one run of a night: a drawn run, or the replay of a known bug. */
 
+import { withRestart } from '../../../nemesis/fault-class.ts';
 import type { Versions } from '../../core/versions.ts';
+import { originalSettings } from '../../plan/drawn-settings.ts';
 import { DEFAULTS, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
-import type { Failure } from '../../plan/reproduction/reproduction.ts';
-import type { Circumstances } from '../../runner/circumstances.ts';
+import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
+import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
-import type { RunRecord } from '../record.ts';
-import type { Identity } from './identity.ts';
+import { type RunRecord, situationsOf } from '../record.ts';
+import type { Facts } from './condition.ts';
+import { classesIn, type Identity, type Symptom, symptomOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 
-export interface Sighting {
+export interface Sighting extends Facts {
   readonly plan: TestPlan;
   readonly failure: Failure;
-  circumstances: Circumstances | undefined;
+  readonly symptom: Symptom;
+  /** The other violations of its run that are no sightings themselves. */
+  readonly later: readonly Failure[];
   /** Set for a drawn run. */
   readonly record?: RunRecord | undefined;
   /** The bug whose replay has made the run. */
   readonly replayOf?: KnownBug | undefined;
-  /** The run has the events and the symptom of this bug, so it needs no comparison. */
+  /** The run has the events and the symptom of this bug. */
   readonly proves?: KnownBug | undefined;
-  /** Its run also has an accepted bug, into which shrinking must not turn it. */
-  readonly isBehindAccepted?: boolean;
   run: string | null;
   /** The summary of a shard may name its run, which therefore stays in the store. */
   isOfShard?: boolean;
-  /** Its circumstances have only the classes of faults without which it has passed. */
-  isNarrowed?: boolean;
   /** Set once shrinking was tried. */
   isExamined?: boolean;
   shrunk?: ShrunkSighting | undefined;
+  /** Of a simulated run that could not be shrunk. */
+  hitRate?: HitRate;
 }
 
 export interface ShrunkSighting {
@@ -45,8 +48,44 @@ export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]
   return invalid.map((record) => {
     const { cause, circumstances, run } = record;
     const failure = cause ?? { checker: 'journal', shape: 'violation', because: 'The journal does not say why.' };
-    return { plan: planOfRecord(campaign, record), failure, circumstances, record, run };
+    const plan = planOfRecord(campaign, record);
+    const facts = factsOf(plan, situationsOf(record), circumstances);
+    return { plan, failure, symptom: symptomOf(failure), later: circumstances?.others ?? [], record, run, ...facts };
   });
+}
+
+/** A real cluster goes through all kinds of fault in one run, so only those around the violation count. */
+export function factsOf(plan: TestPlan, situations: readonly string[], circumstances?: Circumstances): Facts {
+  const [{ reproduction }, { before = [], near = [], races = [] } = {}] = [plan, circumstances];
+  return {
+    settings: originalSettings(plan),
+    faults: withRestart(reproduction ? classesIn(reproduction) : isSimulated(plan) ? before : near),
+    requests: reproduction ? racesOf(reproduction.episodes ?? [], reproduction.operations) : races,
+    situations,
+  };
+}
+
+/** A run goes on after a race. So each race is a sighting, and so is the first violation beside them. */
+export function withIndependent(sighting: Sighting): readonly Sighting[] {
+  const races = sighting.later.filter(({ race }) => race !== undefined).map((race) => besides(sighting, race));
+  const rest = sighting.later.filter(({ race }) => race === undefined);
+  if (!isRace(sighting)) return [{ ...sighting, later: rest }, ...races];
+  const first = rest.slice(0, 1).map((failure) => ({ ...besides(sighting, failure), later: rest.slice(1) }));
+  return [{ ...sighting, later: [] }, ...races, ...first];
+}
+
+/** Another violation of the same run. A folder has files for each race, but only one other reproduction. */
+export function besides(sighting: Sighting, failure: Failure): Sighting {
+  const { proves: _, shrunk: __, ...same } = sighting;
+  const sharesRun = !isSimulated(same.plan) || (isRace(sighting) && failure.race !== undefined);
+  return {
+    ...same,
+    failure,
+    symptom: symptomOf(failure),
+    later: [],
+    isExamined: false,
+    run: sharesRun ? same.run : null,
+  };
 }
 
 export const isRace = ({ failure }: Sighting): boolean => failure.race !== undefined;

@@ -1,31 +1,33 @@
-/** Compares the groups of a night with the known bugs. It decides each state, and whether an acceptance applies. */
-import { isDeepStrictEqual } from 'node:util';
+/** Gives each finding of a night, and each known bug without one, its name, its state and its condition. */
+
 import { kindNamed } from '../../../histories/finding.ts';
+import { hasEpisodes } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
+import { NEVER_HIT } from '../../search/hit-rate.ts';
+import type { RunRecord } from '../record.ts';
+import { acceptanceNotes } from './acceptance-notes.ts';
 import { type Bug, type BugState, type Night, STATES } from './bug.ts';
 import { freeName } from './bug-file.ts';
-import { type Group, knownBugsOf } from './grouping.ts';
-import { type ChosenSettings, isSameSymptom, nameOf, symptomOf } from './identity.ts';
+import { commonFaults, conditionOf, marksOf, proposal } from './condition.ts';
+import type { Group, Knowledge } from './grouping.ts';
+import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
-import type { Replayed } from './replays.ts';
-import { isSimulated } from './sighting.ts';
+import { factsOf, isSimulated } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
-import { shownOf } from './triage.ts';
+import { proofOf, shownOf } from './triage.ts';
 
 export interface TrackedBug
   extends StoredFinding,
-    Pick<Bug, 'target' | 'state' | 'accepted' | 'notes' | 'tries' | 'isUnjudged'> {
+    Pick<Bug, 'target' | 'state' | 'accepted' | 'when' | 'notes' | 'tries' | 'isUnjudged'> {
   /** Undefined if it has not failed in this night. */
   readonly group: Group | undefined;
   readonly known: KnownBug | undefined;
 }
 
-export interface Evidence {
+export interface Evidence extends Knowledge {
   readonly groups: readonly Group[];
-  readonly known: readonly KnownBug[];
-  readonly replays: ReadonlyMap<KnownBug, Replayed>;
-  readonly entries: ChosenSettings;
+  readonly records: readonly RunRecord[];
   readonly tonight: Night | null;
   /** Those of bugs that this campaign does not test are not given again. */
   readonly takenNames: readonly { readonly name: string }[];
@@ -35,15 +37,18 @@ export interface Evidence {
 
 export function trackBugs(evidence: Evidence): readonly TrackedBug[] {
   const { groups, known, entries, takenNames } = evidence;
-  const links = knownBugsOf(groups, known, entries);
   const bugs: TrackedBug[] = [];
   for (const group of groups) {
-    const { target, bug: planted } = group.members[0].plan;
-    const wanted = planted === null ? nameOf(target, group.system, group.identity) : kindNamed(`${target} ${planted}`);
-    const name = links.get(group)?.name ?? freeName(wanted, planted === null ? [...takenNames, ...known, ...bugs] : []);
-    bugs.push({ name, ...failing(group, links.get(group), evidence) });
+    const [{ plan, symptom }] = group.members;
+    const { target, bug: planted } = plan;
+    const wanted =
+      planted === null ? nameOf(target, systemOf(plan, entries), symptom) : kindNamed(`${target} ${planted}`);
+    const name = group.known?.name ?? freeName(wanted, planted === null ? [...takenNames, ...known, ...bugs] : []);
+    bugs.push({ name, ...failing(group, evidence) });
   }
-  const unseen = known.filter((bug) => isOpen(bug) && !bugs.some((one) => one.known === bug));
+  // A widened acceptance takes over the finding that has widened it, with its replay.
+  const seen = new Set(groups.flatMap((group) => [group.known, ...group.members.map(({ proves }) => proves)]));
+  const unseen = known.filter((bug) => isOpen(bug) && !seen.has(bug));
   const rankOf = ({ state, accepted }: TrackedBug): number => 2 * STATES.indexOf(state) + Number(accepted !== null);
   const timesOf = ({ group }: TrackedBug): number => group?.members.length ?? 0;
   return [...bugs, ...unseen.map((bug) => notFailing(bug, evidence))].sort(
@@ -51,29 +56,49 @@ export function trackBugs(evidence: Evidence): readonly TrackedBug[] {
   );
 }
 
-function failing(group: Group, known: KnownBug | undefined, evidence: Evidence): Omit<TrackedBug, 'name'> {
+function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
+  const { known, isAccepted, members, beside } = group;
   const { plan, failure } = shownOf(group);
   const [target, state] = [targetNameIn(plan), failingState(known, evidence.tonight)];
   const { firstNight, nightBefore } =
     known && state === 'still failing'
       ? known
       : { firstNight: evidence.tonight, nightBefore: evidence.nightBefore(target) };
-  const refusal = known?.accepted ? whyNotAccepted(group, known) : undefined;
-  const accepted = refusal === undefined ? (known?.accepted ?? null) : null;
-  const notes = [refusal ?? (known ? undefined : likeness(group, evidence)) ?? []].flat();
-  const tries = (known && evidence.replays.get(known)?.tries) ?? 0;
+  const [identity, { shrunk, situations, hitRate, proves }] = [identityOf(group), proofOf(group) ?? shownOf(group)];
+  const runs = [...members, ...(shrunk ? [factsOf(shrunk.plan, situations)] : [])];
+  const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
+  const needsRate = isSimulated(plan) && shrunk === undefined && !hasEpisodes(plan);
   return {
     target,
     state,
-    identity: group.identity,
+    identity,
     failure,
     firstNight,
     nightBefore,
-    accepted,
-    notes,
-    tries,
+    accepted: known && isAccepted ? known.accepted : null,
+    when: isAccepted ? known?.when && group.present?.condition : proposal(identity, runs, stated),
+    seed: isAccepted ? known?.seed : (evidence.tonight?.seed ?? undefined),
+    beside: beside.find((bug) =>
+      marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
+    )?.name,
+    hitRate: hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
+    notes: acceptanceNotes(group, evidence.records),
+    tries: (known && evidence.replays.get(known)?.tries) ?? 0,
     group,
     known,
+  };
+}
+
+function identityOf(group: Group): Identity {
+  const { known, present, members } = group;
+  const { symptom, shrunk, proves, requests } = proofOf(group) ?? shownOf(group);
+  if (known && present) return { ...(shrunk && proves ? shrunk : known).identity, ...present.symptom };
+  if (proves && shrunk === undefined) return { ...proves.identity, ...symptom };
+  if (shrunk !== undefined) return shrunk.identity;
+  return {
+    ...symptom,
+    ...(symptom.race === undefined && { needs: needsOf(commonFaults(members), requests) }),
+    isShrunk: false,
   };
 }
 
@@ -86,42 +111,11 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
   return isOfTonight && known.latest === undefined && known.accepted === null ? 'new' : 'still failing';
 }
 
-function whyNotAccepted({ members, identity }: Group, known: KnownBug): string | undefined {
-  if (known.accepted === known.latest?.outdatedReason)
-    return 'The reason in its file is from before its repair. To accept it again, give another reason.';
-  if (identity.race !== undefined && identity.race === known.identity.race) return undefined;
-  // Another schedule of its events may have hit another bug.
-  const isProven = members.some(
-    ({ proves, plan, shrunk }) =>
-      proves &&
-      (isDeepStrictEqual([plan.seed, plan.reproduction], [known.plan?.seed, known.plan?.reproduction]) ||
-        shrunk?.identity.needs?.join() === known.identity.needs?.join()),
-  );
-  const canRepeat = isSimulated(members[0].plan) || known.plan?.reproduction !== undefined;
-  if (isProven || (!canRepeat && identity.needs !== undefined && known.identity.needs !== undefined)) return undefined;
-  return 'Its file is accepted, but the run in that file no longer shows it, so this may be another bug. If it is the same, accept the new file.';
-}
-
-function likeness({ identity, system }: Group, { groups }: Evidence): string | undefined {
-  const like = groups.find(
-    (other) => other.proven?.accepted && other.system === system && isSameSymptom(other.identity, identity),
-  );
-  const why = identity.isShrunk
-    ? 'needs other faults or has another place'
-    : 'was not shrunk enough to match it: raise --effort or --most-kept';
-  return like && `It has the symptom of the accepted ${like.proven?.name}, but ${why}.`;
-}
-
 function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
-  const { sightings = [], tries = 0, evidence = { doubt: 'It was not replayed.' } } = replays.get(known) ?? {};
+  const { tries = 0, evidence = { doubt: 'It was not replayed.' } } = replays.get(known) ?? {};
   // No group is this bug, so each failure of its replay has turned out to be another one.
   const verdict = judgeReplay({ ...evidence, failure: undefined }, { isAccepted: known.accepted !== null });
-  const isUnclear = sightings.some(
-    ({ failure, shrunk }) => !shrunk?.identity.isShrunk && isSameSymptom(known.identity, symptomOf(failure)),
-  );
-  const doubt =
-    verdict.because ??
-    (isUnclear ? 'A run near it has its symptom, and was not shrunk enough to tell them apart.' : undefined);
+  const doubt = verdict.because;
   const advice = doubt === undefined ? 'set accepted to null' : 'if it is repaired, set accepted to null';
   const notes = [
     doubt ?? [],
@@ -129,7 +123,7 @@ function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
   ].flat();
   return {
     ...known,
-    state: verdict.state === 'repaired' && !isUnclear ? 'repaired' : 'not seen',
+    state: verdict.state === 'repaired' ? 'repaired' : 'not seen',
     notes,
     tries,
     isUnjudged: known.file !== null && verdict.state === 'not judged',

@@ -1,12 +1,20 @@
 /** What a file and the history of campaigns both keep of a bug. */
-import { listOf, number, object, optional, orNull, type Shape, text } from '../../../histories/shape.ts';
-import type { Failure } from '../../plan/reproduction/reproduction.ts';
+
+import { listOf, number, object, optional, orNull, type Shape, text, whole } from '../../../histories/shape.ts';
+import { isObject } from '../../core/json.ts';
+import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { CAUSE_FIELDS } from '../journal.ts';
 import { isCommit } from '../tested-code.ts';
 import type { Bug } from './bug.ts';
 
 export interface StoredFinding extends Pick<Bug, 'name' | 'identity' | 'firstNight' | 'nightBefore'> {
   readonly failure: Failure;
+  /** That of the campaign whose runs have given its condition. */
+  readonly seed?: number | undefined;
+  /** The accepted bug with the same rule and place, whose condition its runs did not meet. */
+  readonly beside?: string | undefined;
+  /** For a simulated run that has no reproduction. */
+  readonly hitRate?: HitRate | undefined;
 }
 
 const isTime: Shape = (value) => typeof value === 'number' && !Number.isNaN(new Date(value).getTime());
@@ -20,19 +28,35 @@ const isFinding = object({
     site: optional(text),
     race: optional(text),
     needs: optional(listOf(text)),
+    settings: optional((value) => isObject(value) && Object.values(value).every((one) => text(one) || number(one))),
     isShrunk: (value) => typeof value === 'boolean',
   }),
   failure: object(CAUSE_FIELDS),
   firstNight: night,
   nightBefore: night,
+  seed: optional(number),
+  beside: optional(text),
+  hitRate: optional(object({ of: (value) => value === 'seed', hits: whole, runs: whole })),
 });
 
-export const findingFields = ({ name, identity, failure, firstNight, nightBefore }: StoredFinding): StoredFinding => ({
+export const findingFields = ({
   name,
   identity,
   failure,
   firstNight,
   nightBefore,
+  seed,
+  beside,
+  hitRate,
+}: StoredFinding): StoredFinding => ({
+  name,
+  identity,
+  failure,
+  firstNight,
+  nightBefore,
+  ...(seed !== undefined && { seed }),
+  ...(beside !== undefined && { beside }),
+  ...(hitRate !== undefined && { hitRate }),
 });
 
 export const hasFinding: Shape = (value) => isFinding(Object(findingFields(Object(value))));

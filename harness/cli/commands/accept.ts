@@ -1,14 +1,17 @@
 /** `harness accept`: puts the file of a bug among the regressions, with the reason why it may fail for now. */
 
 import { join, resolve } from 'node:path';
-import { REGRESSIONS, readBugFile, readRegressions, writeBugFile } from '../../campaign/bugs/bug-file.ts';
-import { nameOf, systemOf } from '../../campaign/bugs/identity.ts';
-import { isSameRace } from '../../campaign/bugs/known-bugs.ts';
+import { acceptanceOf, statedBy } from '../../campaign/bugs/accepting.ts';
+import { freeFile, REGRESSIONS, readBugFile, readRegressions, writeBugFile } from '../../campaign/bugs/bug-file.ts';
+import { conditionText, partTexts } from '../../campaign/bugs/condition.ts';
+import { isOneLine } from '../../campaign/bugs/read-condition.ts';
 import { UserError } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
-import { printable } from '../../core/wording.ts';
-import { labelledPath, paragraph } from '../../report/layout.ts';
+import { joinNames, printable } from '../../core/wording.ts';
+import { coversText, present } from '../../report/campaign/bug-text.ts';
+import { labelled, labelledPath, paragraph } from '../../report/layout.ts';
 import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS } from '../command.ts';
+import type { Values } from '../config.ts';
 import { writableDirectory } from '../output-file.ts';
 
 export const accept: Command = {
@@ -25,6 +28,16 @@ export const accept: Command = {
       describe: 'Why the bug may stay for now, such as its ticket',
       isConfigurable: false,
     },
+    reached: {
+      group: 'Acceptance:',
+      describe: 'Cover only runs that have reached this situation, which your code reports where the mistake acts',
+      isConfigurable: false,
+    },
+    log: {
+      group: 'Acceptance:',
+      describe: 'Cover only runs in which a node has logged a line with this text',
+      isConfigurable: false,
+    },
     regressions: {
       group: 'Acceptance:',
       describe: 'Folder with the files of known bugs',
@@ -36,36 +49,47 @@ export const accept: Command = {
   examples: [['store/latest/reproduction.json --reason TICKET-12', 'Accept the failure of the newest run']],
   async run({ positional = '', values }, session) {
     const { cwd } = session.io;
-    const accepted = values.text('reason')?.trim();
-    if (!accepted) throw new UserError('harness accept needs a reason: add --reason with a ticket or a sentence');
     const read = await readBugFile(resolve(cwd, positional), cwd);
+    const accepted = values.text('reason')?.trim() ?? read.accepted;
+    if (!accepted) throw new UserError('harness accept needs a reason: add --reason with a ticket or a sentence');
+    const marks = { reached: markOf(values, 'reached'), log: markOf(values, 'log') };
     const folder = writableDirectory(resolve(cwd, values.text('regressions') ?? REGRESSIONS));
     const { bugs } = await readRegressions([folder], cwd);
-    const inPlace = bugs.find(({ file }) => file === read.file);
-    // Only campaigns give names that no other bug has.
-    const isUnnamed = inPlace === undefined && read.firstNight === null;
-    // Each run that has a race writes another reproduction of it.
-    const entries = [{ target: read.target, settings: read.plan.settings }];
-    const twin = inPlace ? undefined : bugs.find((bug) => isSameRace(bug, read, entries));
-    const system = read.identity.race === undefined ? stringifyJson(read.plan) : systemOf(read.plan, entries);
-    const name = twin?.name ?? (isUnnamed ? nameOf(read.plan.target, system, read.identity) : read.name);
-    const earlier = inPlace ?? bugs.find((bug) => bug.name === name);
-    const file = earlier?.file ?? join(folder, `${name}.json`);
-    if (earlier && stringifyJson(earlier.plan.reproduction ?? null) !== stringifyJson(read.plan.reproduction ?? null)) {
+    const { bug, earlier } = acceptanceOf(read, bugs, { reason: accepted, ...marks });
+    const { name, when } = bug;
+    const file = earlier?.file ?? freeFile(folder, name);
+    if (earlier && stringifyJson(earlier.plan.reproduction ?? null) !== stringifyJson(bug.plan.reproduction ?? null)) {
       // Among the regressions it would compete with the new file for the same failures.
       const copy = join(folder, `.${name}-${earlier.plan.seed}.json`);
       writeBugFile(copy, { ...earlier, accepted: null });
       session.warn(`this replaces the reproduction in ${file}; the earlier one is now ${copy}, which is not replayed`);
     }
-    writeBugFile(file, { ...read, name, accepted });
+    writeBugFile(file, bug);
+    const dropped = earlier?.accepted
+      ? partTexts(statedBy(earlier)).filter((part) => !partTexts(when).includes(part))
+      : [];
+    const rows = present([
+      ['Covers', coversText(conditionText(when))],
+      ['Widened', dropped.length > 0 && `It no longer needs ${joinNames(dropped)}.`],
+    ]);
     session.print(
-      paragraph(
-        printable(`${name} is accepted. Campaigns still show it, and fail only for other bugs.`),
-        session.width,
-      ),
+      [
+        paragraph(
+          printable(`${name} is accepted. Campaigns still show it, and fail only for other bugs.`),
+          session.width,
+        ),
+        ...rows.map(([label, text]) => labelled(label, printable(text), session)),
+        labelledPath('Commit', file, session),
+      ].join('\n'),
     );
-    session.print(labelledPath('Commit', file, session));
-    session.printJson({ name, accepted, file });
+    session.printJson({ name, accepted: bug.accepted, when: { ...when }, file });
     return 0;
   },
 };
+
+function markOf(values: Values, flag: string): readonly string[] {
+  const text = values.text(flag);
+  if (text === undefined) return [];
+  if (!isOneLine(text)) throw new UserError(`--${flag} needs a text of one line, such as 'ticket 412'`);
+  return [text];
+}

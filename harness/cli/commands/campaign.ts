@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { addReport } from '../../actions/test.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
+import { within } from '../../campaign/deadline.ts';
 import { driveCampaign } from '../../campaign/drive.ts';
 import { readFailedReplays } from '../../campaign/failed-replays.ts';
 import { CAMPAIGNS, Journal, targetFilesIn } from '../../campaign/journal.ts';
@@ -92,7 +93,14 @@ const campaignMerge: Command = {
     };
     return finishCampaign(
       await beginNight(
-        { campaign: merged.campaign, directory, isFresh: false, skipsReplays: change !== undefined, ...replays },
+        {
+          campaign: merged.campaign,
+          directory,
+          searchMs: limits.extraMs === undefined && merged.campaign.minutes === null ? undefined : 0,
+          isFresh: false,
+          skipsReplays: change !== undefined,
+          ...replays,
+        },
         options,
       ),
       {
@@ -132,6 +140,8 @@ export const campaign: Command = {
     if (fresh !== undefined) requireAllSecrets(fresh);
     const store = fresh === undefined ? storeOf(input.values) : writableStoreOf(input.values);
     const finishOptions = { limits: await limitsOf(input.values, session), session, store };
+    if (fresh?.minutes === null && input.values.has('extra-minutes'))
+      throw new UserError('--extra-minutes adds to the time of the search, which has no limit here: add --minutes');
     const jobs = jobsOf(input.values);
     const fabric = fresh?.entries.find((entry) => entry.env === 'local')?.fabric;
     const prepared = await prepareFabric(fabric ?? undefined);
@@ -212,11 +222,13 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
   const failedReplays = readFailedReplays(directory);
   const change = isFresh ? undefined : await otherCode(plan, session);
   if (change !== undefined) session.warn(`${change}; known bugs are not replayed`);
+  const searchMs = plan.minutes === null ? undefined : Math.max(0, 60_000 * plan.minutes - (records.at(-1)?.atMs ?? 0));
   const night = await beginNight(
-    { campaign: plan, directory, isFresh, failedReplays, skipsReplays: change !== undefined },
+    { campaign: plan, directory, searchMs, isFresh, failedReplays, skipsReplays: change !== undefined },
     finishOptions,
   );
   const missing = change === undefined ? [] : [`${change}; start a new campaign`];
+  const signal = within(night.deadline.leftMs, session.io.interrupted);
   const pool = runPool(jobs);
   const progress = progressOf(journal, session);
   try {
@@ -224,11 +236,15 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
       journal,
       pool,
       store,
-      signal: session.io.interrupted,
+      signal,
+      ...night.guidance,
       refused: new Set(refusals.map(([env]) => env)),
       otherCode: missing[0],
       now: () => performance.now(),
-      onRecord: (record) => progress.update(record),
+      onRecord(record) {
+        for (const { sighting, group } of night.newsIn(record)) progress.found(sighting, group);
+        progress.update(record);
+      },
       onStored: (run) => addReport(run, (text) => session.warn(text)),
       onRefusal(env, because) {
         // Several targets can report the same reason.
@@ -240,6 +256,8 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
     progress.end();
     await pool.close();
   }
+  if (signal.aborted && !session.io.interrupted.aborted)
+    missing.push('a run had not ended when the time was over: raise --minutes or --extra-minutes');
   journal.refresh();
   const resume = `npx harness campaign --resume ${shellWord(directory)}`;
   return finishCampaign(

@@ -6,12 +6,13 @@
 import type { Episode, EpisodeKill } from '../../../histories/episodes.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
-import type { Json } from '../../core/json.ts';
+import { isObject, type Json } from '../../core/json.ts';
 import {
   DURATIONS,
   type ErrorSite,
   FATES,
   type Failure,
+  type HitRate,
   type MessageAddress,
   type MessageEvent,
   type Original,
@@ -49,6 +50,8 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     'untilMs',
     'version',
     'original',
+    'neededSettings',
+    'hitRate',
     'recording',
   );
   const healAtMs = fields.optionalTime('healAtMs');
@@ -64,6 +67,8 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     ...(healAtMs === undefined ? {} : { healAtMs }),
     untilMs: fields.time('untilMs'),
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
+    ...(fields.has('neededSettings') && { neededSettings: fields.list('neededSettings').map((name) => name.asText()) }),
+    ...(fields.has('hitRate') && { hitRate: hitRateIn(fields.field('hitRate')) }),
     ...(fields.has('recording') && { recording: recordingIn(fields.field('recording')) }),
   };
 }
@@ -112,14 +117,21 @@ function errorSiteIn(fields: JsonReader): ErrorSite {
 }
 
 function originalIn(fields: JsonReader): Original {
-  fields.allowOnly('seed', 'nemesis', 'nodes', 'concurrency', 'timeLimitSeconds');
+  fields.allowOnly('seed', 'nemesis', 'nodes', 'concurrency', 'timeLimitSeconds', 'settings');
   return {
     seed: fields.number('seed'),
     nemesis: fields.text('nemesis'),
     nodes: fields.wholeNumber('nodes'),
     concurrency: fields.wholeNumber('concurrency'),
     timeLimitSeconds: fields.number('timeLimitSeconds'),
+    ...(fields.has('settings') && { settings: fields.field('settings').mapValues((value) => value.asScalar()) }),
   };
+}
+
+function hitRateIn(fields: JsonReader): HitRate {
+  fields.allowOnly('of', 'hits', 'runs');
+  const [hits, runs] = [fields.wholeNumber('hits'), fields.wholeNumber('runs')];
+  return { of: fields.oneOf('of', ['schedule', 'seed'] as const), hits, runs };
 }
 
 const timingIn = (fields: JsonReader): Timing => {
@@ -232,7 +244,7 @@ function addressIn(fields: JsonReader): MessageAddress {
 }
 
 /** Reads a JSON value and knows its path in the file, for error messages. */
-class JsonReader {
+export class JsonReader {
   readonly #json: Json | undefined;
   readonly #path: string;
 
@@ -276,6 +288,23 @@ class JsonReader {
     throw this.error(
       low > high ? 'nothing more' : low === high ? String(low) : `a whole number from ${low} to ${high}`,
     );
+  }
+
+  asScalar(): string | number {
+    if (typeof this.#json === 'string' || typeof this.#json === 'number') return this.#json;
+    throw this.error('a text or a number');
+  }
+
+  /** A single value counts as a list of one. */
+  asSome(): readonly JsonReader[] {
+    return Array.isArray(this.#json)
+      ? this.#json.map((one, at) => new JsonReader(one, `${this.#path}[${at}]`))
+      : [this];
+  }
+
+  mapValues<T>(read: (value: JsonReader, name: string) => T): { readonly [name: string]: T } {
+    if (!isObject(this.#json)) throw this.error('an object');
+    return Object.fromEntries(Object.keys(this.#json).map((name) => [name, read(this.field(name), name)]));
   }
 
   text(name: string): string {

@@ -35,6 +35,10 @@ export interface Reproduction {
   readonly untilMs: number;
   /** The test in which the failure was found. Older files do not have it. */
   readonly original?: Original | undefined;
+  /** The settings with whose default the failure did not show. Missing in files up to 0.4.0. */
+  readonly neededSettings?: readonly string[] | undefined;
+  /** How often runs near this one had the failure when it was written. Missing in files up to 0.4.0. */
+  readonly hitRate?: HitRate | undefined;
   /** With this, an unchanged reproduction has the history of its run. Shrinking keeps it only if the failure needs it. */
   readonly recording?: Recording | undefined;
 }
@@ -60,6 +64,14 @@ export interface RecordedEnd {
   readonly untilMs: number;
 }
 
+/** Measured with new seeds, because any edit of a system can change what it draws from the recorded one. */
+export interface HitRate {
+  /** `schedule`: variations of the reproduction. `seed`: the original test. */
+  readonly of: 'schedule' | 'seed';
+  readonly hits: number;
+  readonly runs: number;
+}
+
 /** The fields of a plan that shrinking changes. */
 export interface Original {
   readonly seed: number;
@@ -67,6 +79,8 @@ export interface Original {
   readonly nodes: number;
   readonly concurrency: number;
   readonly timeLimitSeconds: number;
+  /** Missing if shrinking has reset none. */
+  readonly settings?: { readonly [name: string]: string | number };
 }
 
 export function originalOf({ seed, nemesis, nodes, concurrency, timeLimitSeconds }: Original): Original {

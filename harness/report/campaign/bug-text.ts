@@ -1,6 +1,9 @@
 /** The words for a bug that the terminal, the files for CI and the page share. */
+
+import { dirname } from 'node:path';
 import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug.ts';
 import { count, joinNames, number, shellWord } from '../../core/wording.ts';
+import { settingTexts } from '../../plan/drawn-settings.ts';
 
 /** `still failing, accepted`, `not seen in 3 tries` */
 export function bugStateText(bug: Bug): string {
@@ -33,15 +36,28 @@ export type Row = readonly [label: string, text: string];
 export const present = (rows: readonly (readonly [string, string | null | undefined | false])[]): readonly Row[] =>
   rows.flatMap(([label, text]) => (text ? [[label, text] as const] : []));
 
+export const coversText = (condition: string): string =>
+  `${condition}. Another mistake with the same rule and conditions would be covered, too.`;
+
 export function bugFacts(bug: Bug): readonly Row[] {
-  const { identity, accepted, notes, firstNight, nightBefore, shrunk } = bug;
-  const { site, needs, isShrunk } = identity;
+  const { identity, accepted, covers, later = [], notes, firstNight, nightBefore, shrunk } = bug;
+  const { site, needs, settings = {}, isShrunk } = identity;
+  const faults = needs?.length === 0 ? ['no fault'] : (needs ?? []);
+  const needed = [...settingTexts(settings), ...(isShrunk ? faults : [])];
   return present([
     ['Accepted', accepted],
+    ['Covers', covers && coversText(covers)],
+    ...later.map(({ rule, times }) => ['Later', `${count(times, 'runs')} then broke ${rule}`] as const),
     ...notes.map((note) => ['Note', note] as const),
     ['File', bug.file],
     ['Place', site],
-    [isShrunk ? 'Needs' : 'Seen with', needs && (needs.length === 0 ? 'no fault' : joinNames(needs))],
+    ['Needs', needed.length > 0 && joinNames(needed)],
+    [
+      'Seen with',
+      !isShrunk &&
+        needs &&
+        (needs.length === 0 && bug.times > 1 ? 'no fault that all its runs had' : joinNames(faults)),
+    ],
     ['Classic', bug.classic],
     ['Shrunk', shrunk],
     ['Since', firstNight && nightText(firstNight)],
@@ -50,11 +66,14 @@ export function bugFacts(bug: Bug): readonly Row[] {
 }
 
 export function bugCommands(bug: Bug): readonly Row[] {
-  const { replay, bisect, regression, accepted } = bug;
+  const { replay, bisect, regression, accepted, covers, file, env } = bug;
   const mayAccept = isFailing(bug) && accepted === null && regression !== null;
+  const folder = file && dirname(file) !== 'regressions' ? ` --regressions ${shellWord(dirname(file))}` : '';
+  const mark = env === 'sim' ? "--reached 'SITUATION'" : "--log 'TEXT'";
   return present([
     ['Replay', replay],
     ['Bisect', accepted === null && bisect],
     ['Accept', mayAccept && `npx harness accept ${shellWord(regression)} --reason 'WHY'`],
+    ['Narrow', covers && file && `npx harness accept ${shellWord(file)}${folder} ${mark}`],
   ]);
 }

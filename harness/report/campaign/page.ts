@@ -204,7 +204,7 @@ function otherRunsOf({ otherRuns }: Bug): PageFinding['otherRuns'] {
     rows: otherRuns
       .slice(0, MAX_OTHER_RUNS)
       .map((run) => [
-        `${run.number === null ? 'A replay' : `Run ${run.number}`}, ${run.wasShrunk ? 'shrunk' : 'only looks alike'}`,
+        `${run.number === null ? 'A replay' : `Run ${run.number}`}, ${run.wasShrunk ? 'shrunk' : 'not shrunk'}`,
         run.replay,
       ]),
   };

@@ -2,13 +2,17 @@
  * Shows the progress of a campaign: as live bars on a terminal, and elsewhere, such as in the log of a CI job, as a
  * line every 30 seconds.
  */
+
 import cliProgress from 'cli-progress';
+import type { Group } from '../../campaign/bugs/grouping.ts';
 import { symptomOf } from '../../campaign/bugs/identity.ts';
+import type { Sighting } from '../../campaign/bugs/sighting.ts';
 import { type Campaign, realCount } from '../../campaign/campaign.ts';
 import { isRealTime } from '../../campaign/entry.ts';
 import type { RunRecord } from '../../campaign/record.ts';
 import { failuresIn } from '../../campaign/totals.ts';
-import { count, duration, number } from '../../core/wording.ts';
+import { count, duration, number, printable } from '../../core/wording.ts';
+import { replayLine } from '../../plan/replay-line.ts';
 
 interface ProgressOptions {
   readonly campaign: Campaign;
@@ -20,7 +24,7 @@ interface ProgressOptions {
   line(text: string): void;
 }
 
-const LINE_EVERY_MS = 30_000;
+export const LINE_EVERY_MS = 30_000;
 const MS_PER_MINUTE = 60_000;
 
 export class CampaignProgress {
@@ -69,6 +73,21 @@ export class CampaignProgress {
     }
   }
 
+  /** Prints a finding at once, so that nobody has to wait for the end of the night. */
+  found({ failure, plan, run }: Sighting, { known, isAccepted }: Group): void {
+    if (this.#options.isQuiet) return;
+    const what =
+      known === undefined ? `a new bug of ${plan.target}` : `the ${isAccepted ? 'accepted' : 'known'} ${known.name}`;
+    const lines = [
+      `found ${what}: ${failure.because.split('\n')[0]}`,
+      ...(isAccepted ? [] : [`  ${run ?? replayLine(plan)}`]),
+    ];
+    for (const line of lines.map(printable)) {
+      if (this.#multi === undefined) this.#options.line(line);
+      else this.#multi.log(`${line}\n`);
+    }
+  }
+
   end(): void {
     this.#multi?.stop();
   }
@@ -110,7 +129,7 @@ export class CampaignProgress {
   get #failuresText(): string {
     return this.#failures === 0
       ? 'none'
-      : `${number(this.#failures)} failed, ${count(failuresIn([...this.#causes.values()]).length, 'symptoms')}`;
+      : `${number(this.#failures)} failed, ${count(failuresIn([...this.#causes.values()]).length, 'findings')}`;
   }
 
   get #coverageText(): string {

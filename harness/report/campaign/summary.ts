@@ -165,12 +165,18 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
-function waysRows({ ways, trials }: Totals): readonly Row[] {
+function waysRows({ ways, trials, runsWithout }: Totals): readonly Row[] {
   const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
   return [
     ['Classics', [...classics].join(', ')],
     ...trialRows(trials),
     ['Mix', mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
+    [
+      'Around',
+      Object.entries(runsWithout)
+        .map(([need, runs]) => `${count(runs, 'runs')} without ${need}`)
+        .join(', '),
+    ],
   ];
 }
 
@@ -268,17 +274,20 @@ export function bugsLines(bugs: readonly Bug[], canvas: Canvas, mostInFull = MAX
     const { accepted, headline: sentence, cause, run, file, regression } = bug;
     const word = isFailing(bug) ? `${colouredWord(accepted === null ? 'INVALID' : 'ACCEPTED', canvas.style)}  ` : '';
     const title = paragraph(`${word}${printable(bugTitle(bug))}`, canvas.width);
-    const remarks = bugFacts(bug).filter(([label]) => label === 'Note' || label === 'Accepted');
+    const remarks = bugFacts(bug).filter(([label]) => ['Note', 'Accepted', 'Covers', 'Later'].includes(label));
     if (!isFailing(bug)) return [...(bugs[at - 1]?.state === bug.state ? [] : ['']), title, ...remarks.map(line)];
     const head = ['', title, paragraph(printable(sentence), canvas.width, 2)];
-    if (!inFull.includes(bug)) return [...head, ...remarks.map(line)];
+    const commands = bugCommands(bug)
+      .filter(([label]) => inFull.includes(bug) || label === 'Narrow' || label === 'Accept')
+      .map(([label, command]) => labelledCommand(`  ${label}`, command, canvas));
+    if (!inFull.includes(bug)) return [...head, ...remarks.map(line), ...commands];
     return [
       ...head,
       ...causeLines(cause, canvas),
       ...bugFacts(bug).map(line),
       ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
       ...(regression === null || file !== null ? [] : [labelledPath('  Commit', regression, canvas)]),
-      ...bugCommands(bug).map(([label, command]) => labelledCommand(`  ${label}`, command, canvas)),
+      ...commands,
     ];
   });
 }

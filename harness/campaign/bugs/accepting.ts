@@ -1,0 +1,67 @@
+/** Decides into which file of the regressions an acceptance goes, and with which condition. It writes nothing. */
+import { stringifyJson } from '../../core/json.ts';
+import type { BugFile, ReadBugFile } from './bug-file.ts';
+import { type Condition, proposal, watchedBy, widened } from './condition.ts';
+import { isSameSymptom, nameOf, systemOf } from './identity.ts';
+import { isSameRace } from './known-bugs.ts';
+import { factsOf } from './sighting.ts';
+
+export interface Accepting extends Pick<Condition, 'reached' | 'log'> {
+  readonly reason: string;
+}
+
+export interface Acceptance {
+  readonly bug: BugFile & { readonly when: Condition };
+  /** The file of the regressions that it replaces. */
+  readonly earlier: ReadBugFile | undefined;
+}
+
+export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], accepting: Accepting): Acceptance {
+  const { reason, reached, log } = accepting;
+  const narrowed = (when: Condition): Condition => ({
+    ...when,
+    reached: [...new Set([...when.reached, ...reached])],
+    log: [...new Set([...when.log, ...log])],
+  });
+  const inPlace = files.find(({ file }) => file === read.file);
+  const name = inPlace ? read.name : nameFor(read, files);
+  const same = inPlace ?? files.find((bug) => bug.name === name);
+  // With a situation of its own, the user says that this is another mistake.
+  const mayJoin = same === undefined && reached.length + log.length === 0;
+  const beside = files.find((bug) => mayJoin && bug.name === read.beside && isSameSymptom(bug.identity, read.identity));
+  if (beside?.accepted && hasMarksOf(beside, read)) {
+    const accepted =
+      beside.accepted.split('; ').includes(reason) || beside.accepted === reason
+        ? beside.accepted
+        : `${beside.accepted}; ${reason}`;
+    return { bug: { ...beside, accepted, when: widened(statedBy(beside), statedBy(read)) }, earlier: beside };
+  }
+  if (!same?.accepted)
+    return { bug: { ...read, name, accepted: reason, when: narrowed(statedBy(read)) }, earlier: same };
+  // Only an edit of the file removes what its owner has stated.
+  const before = statedBy(same);
+  const own = { ...statedBy(read), reached: before.reached, log: before.log };
+  // A campaign writes another run under an accepted name if the earlier one was repaired. Its needs are outdated then.
+  const isSuccessor = read.accepted === null && read.plan.seed !== same.plan.seed && read.seed !== same.seed;
+  if (isSuccessor) return { bug: { ...read, name, accepted: reason, when: narrowed(own) }, earlier: same };
+  return {
+    bug: { ...read, name, seed: same.seed, accepted: reason, when: narrowed(widened(own, before)) },
+    earlier: same,
+  };
+}
+
+const hasMarksOf = (earlier: BugFile, read: BugFile): boolean =>
+  watchedBy([earlier]).situations.every((one) => watchedBy([read]).situations.includes(one));
+
+/** A file without a condition gets one that its own run meets. */
+export const statedBy = ({ when, identity, plan }: BugFile): Condition =>
+  when ?? proposal(identity, plan.reproduction ? [factsOf(plan, [])] : []);
+
+/** Only campaigns give names that no other bug has. Each run that has a race writes another reproduction of it. */
+function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
+  const { target, plan, identity, firstNight, name } = read;
+  const entries = [{ target, settings: plan.settings }];
+  const system = identity.race === undefined ? stringifyJson(plan) : systemOf(plan, entries);
+  const twin = files.find((bug) => isSameRace(bug, read, entries));
+  return twin?.name ?? (firstNight === null ? nameOf(plan.target, system, identity) : name);
+}

@@ -1,0 +1,144 @@
+/**
+ * The field `when` in the file of a bug: what a failing run must have, so that the acceptance covers it. This file compares,
+ * proposes and widens conditions, and runs nothing.
+ */
+import { POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
+import type { Settings } from '../../../targets/settings.ts';
+import { joinNames } from '../../core/wording.ts';
+import { situationOfLog } from '../../runner/node-logs.ts';
+import { faultsAmong, type Identity, racesAmong, type Symptom, symptomKey } from './identity.ts';
+
+/** A run must meet all parts. */
+export interface Condition {
+  /** The checker and the kind of the first violation: `invariants: leader-completeness`. */
+  readonly rule: string;
+  /** The error of a node with its frames, or the identity of a race. Left out: any place. */
+  readonly place?: string;
+  /** If the run has failed after episodes, one of them had these requests. */
+  readonly requests?: readonly string[];
+  /** For each setting, the values that are covered. */
+  readonly settings: { readonly [name: string]: readonly (string | number)[] };
+  /** Classes of faults. */
+  readonly faults: readonly string[];
+  readonly reached: readonly string[];
+  /** Each text is part of a line that a node has logged. */
+  readonly log: readonly string[];
+}
+
+/** What a failing run had, beside its rule and place. */
+export interface Facts {
+  readonly settings: Settings;
+  readonly faults: readonly string[];
+  readonly requests: readonly string[];
+  readonly situations: readonly string[];
+}
+
+export const ruleOf = ({ checker, kind }: Symptom): string => `${checker}: ${kind}`;
+export const placeOf = ({ site, race }: Symptom): string | undefined => race ?? site;
+
+export function hasRule({ rule }: Condition, { checker, kind }: Symptom): boolean {
+  const named = rule.slice(`${checker}: `.length);
+  return rule.startsWith(`${checker}: `) && symptomKey({ checker, kind: named }) === symptomKey({ checker, kind });
+}
+
+/** A run under random load does not say which requests have raced. */
+export const mayBeSameRequests = (some: readonly string[], others: readonly string[]): boolean =>
+  some.length === 0 || others.length === 0 || some.some((one) => others.includes(one));
+
+interface Part {
+  readonly text: string;
+  isMet(run: Facts): boolean;
+}
+
+function partsOf({ requests = [], settings, faults, reached, log }: Condition): readonly Part[] {
+  const part = (text: string, isMet: Part['isMet']): Part => ({ text, isMet });
+  const ofRequests = part(`the requests ${requests.join(', or ')}`, (run) => mayBeSameRequests(requests, run.requests));
+  return [
+    ...(requests.length === 0 ? [] : [ofRequests]),
+    ...faults.map((fault) => part(fault, (run) => run.faults.includes(fault))),
+    ...Object.entries(settings).map(([name, values]) =>
+      part(`${name} ${values.join(' or ')}`, (run) => values.map(String).includes(String(run.settings[name]))),
+    ),
+    ...marksOf({ reached, log }).map(({ text, situation }) => part(text, (run) => run.situations.includes(situation))),
+  ];
+}
+
+type Marks = Pick<Condition, 'reached' | 'log'>;
+
+/** The parts that only the owner of the system can state. */
+export const marksOf = ({ reached, log }: Marks): readonly { readonly text: string; readonly situation: string }[] => [
+  ...reached.map((situation) => ({ text: `the situation "${situation}"`, situation })),
+  ...log.map((line) => ({ text: `the log line "${line}"`, situation: situationOfLog(line) })),
+];
+
+/** The parts that the run does not meet, in words. */
+export const lacksOf = (condition: Condition, run: Facts): readonly string[] =>
+  partsOf(condition).flatMap(({ text, isMet }) => (isMet(run) ? [] : text));
+
+export const partTexts = (condition: Condition): readonly string[] => partsOf(condition).map(({ text }) => text);
+
+/** `each run that first breaks "invariants: log-matching", and has a restart` */
+export function conditionText(condition: Condition): string {
+  const [{ rule, place }, parts] = [condition, partTexts(condition)];
+  const has = parts.length === 0 ? '' : `, and has ${joinNames(parts)}`;
+  return `each run that first breaks "${rule}"${place === undefined ? '' : ` at "${place}"`}${has}`;
+}
+
+export function commonFaults(all: readonly Pick<Facts, 'faults'>[]): readonly string[] {
+  const [first = [], ...others] = all.map(({ faults }) => withRestart(faults));
+  const common = first.filter((fault) => others.every((faults) => faults.includes(fault)));
+  return common.filter((fault) => fault !== RESTART || !common.includes(POWER)).sort();
+}
+
+/** What the finding needs, as far as all these runs had it, so that each of them is covered. `stated` are earlier conditions. */
+export function proposal(identity: Identity, runs: readonly Facts[], stated: readonly Marks[] = []): Condition {
+  const { needs = [], settings = {}, race } = identity;
+  const [place, requests] = [placeOf(identity), race === undefined ? racesAmong(needs) : []];
+  const isEverywhere = (situation: string): boolean => runs.every(({ situations }) => situations.includes(situation));
+  const shared = Object.entries(settings).filter(([name, value]) => runs.every((run) => run.settings[name] === value));
+  return {
+    rule: ruleOf(identity),
+    ...(place !== undefined && { place }),
+    ...(requests.length > 0 && runs.every((run) => mayBeSameRequests(requests, run.requests)) && { requests }),
+    settings: Object.fromEntries(shared.map(([name, value]) => [name, [value]])),
+    faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs]),
+    reached: [...new Set(stated.flatMap(({ reached }) => reached))].filter(isEverywhere),
+    log: [...new Set(stated.flatMap(({ log }) => log))].filter((line) => isEverywhere(situationOfLog(line))),
+  };
+}
+
+/** The narrowest condition that covers the runs of both. It has the rule and place of the first. */
+export function widened({ rule, place, requests, ...one }: Condition, other: Condition): Condition {
+  const settings = Object.entries(one.settings).flatMap(([name, values]) => {
+    const more = other.settings[name];
+    return more === undefined ? [] : [[name, [...new Set([...values, ...more])]]];
+  });
+  return {
+    rule,
+    ...(place !== undefined && other.place !== undefined && { place }),
+    ...(requests && other.requests && { requests: [...new Set([...requests, ...other.requests])] }),
+    settings: Object.fromEntries(settings),
+    faults: commonFaults([one, other]),
+    reached: one.reached.filter((name) => other.reached.includes(name)),
+    log: one.log.filter((line) => other.log.includes(line)),
+  };
+}
+
+interface WithCondition {
+  readonly identity: Identity;
+  readonly when?: Condition | undefined;
+}
+
+/** Files up to 0.4.0 have only their needs. */
+export const conditionOf = ({ when, identity }: WithCondition): Condition => when ?? proposal(identity, []);
+
+/** What the runs must record for these bugs. */
+export interface Watched {
+  readonly logs: readonly string[];
+  readonly situations: readonly string[];
+}
+
+export function watchedBy(bugs: readonly WithCondition[]): Watched {
+  const all = bugs.map(conditionOf);
+  return { logs: all.flatMap(({ log }) => log), situations: all.flatMap(marksOf).map(({ situation }) => situation) };
+}

@@ -1,0 +1,43 @@
+import { classesOfFamilies } from '../../../nemesis/fault-class.ts';
+import type { Target } from '../../../targets/target.ts';
+import { isObject, type Json } from '../../core/json.ts';
+import { nemesesOf } from '../../definitions/names.ts';
+import { settingsOf } from '../../definitions/settings.ts';
+import { JsonReader } from '../../plan/reproduction/read.ts';
+import { type Condition, ruleOf } from './condition.ts';
+import { faultsAmong, type Identity } from './identity.ts';
+
+/** Throws UserError. */
+export function readCondition(json: Json, identity: Identity, target: Target): Condition {
+  const fields = new JsonReader(json, 'when');
+  if (!isObject(json)) throw fields.error(`a condition such as ${JSON.stringify({ rule: ruleOf(identity) })}`);
+  fields.allowOnly('rule', 'place', 'requests', 'settings', 'faults', 'reached', 'log');
+  const some = (name: string): readonly JsonReader[] => (fields.has(name) ? fields.field(name).asSome() : []);
+  const rule = fields.text('rule');
+  if (!rule.includes(': ')) throw fields.field('rule').error(`a checker and a kind, such as "${ruleOf(identity)}"`);
+  const classes = new Set([...classesOfFamilies(Object.keys(nemesesOf(target))), ...faultsAmong(identity.needs ?? [])]);
+  const faults = some('faults').map((fault) => {
+    if (classes.has(fault.asText())) return fault.asText();
+    throw fault.error(`one of ${[...classes].map((name) => `"${name}"`).join(', ')}`);
+  });
+  const valuesOf = (values: JsonReader, name: string): readonly (string | number)[] => {
+    if (values.asSome().length === 0) throw values.error('at least one value');
+    return values.asSome().flatMap((value) => settingsOf(target, { [name]: value.asScalar() })[name] ?? []);
+  };
+  return {
+    rule,
+    ...(fields.has('place') && { place: fields.text('place') }),
+    ...(some('requests').length > 0 && { requests: some('requests').map(lineIn) }),
+    settings: fields.has('settings') ? fields.field('settings').mapValues(valuesOf) : {},
+    faults,
+    reached: some('reached').map(lineIn),
+    log: some('log').map(lineIn),
+  };
+}
+
+export const isOneLine = (text: string): boolean => text.trim() !== '' && !/[\r\n]/.test(text);
+
+function lineIn(field: JsonReader): string {
+  if (isOneLine(field.asText())) return field.asText();
+  throw field.error('a text of one line that is not empty');
+}

@@ -1,0 +1,103 @@
+/**
+ * When a campaign will have ended, with its replays and its shrinking. `--minutes` is the time of the search alone. Time that
+ * one phase does not use goes to the next one.
+ */
+
+import { withTimeLimit } from '../core/time-limit.ts';
+import { duration } from '../core/wording.ts';
+import { targetNamed } from '../definitions/names.ts';
+import { hasEpisodes } from '../plan/plan.ts';
+import { canShowRepair, passesForRepair } from '../search/hit-rate.ts';
+import type { KnownBug } from './bugs/known-bugs.ts';
+import { REPLAY_RULES } from './bugs/replay-verdict.ts';
+import { isSimulated } from './bugs/sighting.ts';
+import type { Campaign } from './campaign.ts';
+import { isRealTime } from './entry.ts';
+
+export interface Allowance {
+  /** What is left of the minutes. Undefined if the campaign has only a number of runs. */
+  readonly searchMs: number | undefined;
+  /** For all beside the search, if the user has set it. */
+  readonly extraMs: number | undefined;
+}
+
+const MINUTE = 60_000;
+const RUN_MS = 100;
+/** The first run of a real cluster may outlast the search, and so may episodes. */
+const SLOW_RUNS_MS = 10 * MINUTE;
+const SHRINKING = { leastMs: 3 * MINUTE, share: 1 / 6 };
+/** The end of the extra time is for stopping clusters and writing reports. */
+const RESERVE = { share: 1 / 4, mostMs: MINUTE };
+
+export class Deadline {
+  readonly #startedAt = performance.now();
+  readonly #searchMs: number;
+  readonly #replaysMs: number;
+  readonly #afterMs: number;
+
+  constructor({ searchMs, extraMs }: Allowance, { entries, minutes }: Campaign, replayed: readonly KnownBug[]) {
+    const wantedMs = replayed.reduce((sum, bug) => sum + replayMsOf(bug), 0);
+    const hasSlowRuns = entries.some((entry) => isRealTime(entry) || targetNamed(entry.target).services !== undefined);
+    this.#searchMs = searchMs ?? Infinity;
+    this.#replaysMs = searchMs === undefined ? Infinity : Math.min(wantedMs, (extraMs ?? Infinity) / 2);
+    const usualMs =
+      Math.max(SHRINKING.leastMs, SHRINKING.share * (minutes ?? 0) * MINUTE) + (hasSlowRuns ? SLOW_RUNS_MS : 0);
+    this.#afterMs = extraMs === undefined || searchMs === undefined ? usualMs : extraMs - this.#replaysMs;
+  }
+
+  /** Infinite without `--minutes`. */
+  get totalMs(): number {
+    return this.#replaysMs + this.#searchMs + this.#afterMs;
+  }
+
+  /** Until all runs must have ended. */
+  get leftMs(): number {
+    return this.#leftOf(this.totalMs - this.#reserveMs);
+  }
+
+  /** The part of one bug in the time that is left for it and the later ones. */
+  replayMs(bug: KnownBug, later: readonly KnownBug[]): number {
+    return (
+      (this.#leftOf(this.#replaysMs) * replayMsOf(bug)) /
+      later.reduce((sum, one) => sum + replayMsOf(one), replayMsOf(bug))
+    );
+  }
+
+  /** Half of the reserve is for the pages of single runs, and the rest for the summary. */
+  get hasTimeForPages(): boolean {
+    return this.#leftOf(this.totalMs - this.#reserveMs / 2) > 0;
+  }
+
+  get #reserveMs(): number {
+    return Math.min(RESERVE.mostMs, RESERVE.share * this.#afterMs);
+  }
+
+  #leftOf(ms: number): number {
+    return Math.max(0, this.#startedAt + ms - performance.now());
+  }
+
+  /** Undefined if it has no time limit. */
+  announcement(nowMs: number): string | undefined {
+    if (this.totalMs === Infinity) return undefined;
+    const end = new Date(nowMs + this.totalMs + 1_000).toISOString().slice(0, 19).replace('T', ' ');
+    const phases = [
+      this.#replaysMs > 0 && `up to ${duration(this.#replaysMs)} for replays`,
+      this.#searchMs > 0 && `${duration(this.#searchMs)} of search`,
+      `up to ${duration(this.#afterMs)} for shrinking and reports`,
+    ];
+    return `ends within ${duration(this.totalMs)}, by ${end} UTC: ${phases.filter(Boolean).join(', ')}`;
+  }
+}
+
+function replayMsOf({ plan, hitRate = plan?.reproduction?.hitRate }: KnownBug): number {
+  if (plan === undefined) return RUN_MS;
+  if (hasEpisodes(plan)) return 3 * MINUTE;
+  if (isSimulated(plan)) return MINUTE + (hitRate && canShowRepair(hitRate) ? RUN_MS * passesForRepair(hitRate) : 0);
+  return REPLAY_RULES.folder.realRuns.timed * (1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2);
+}
+
+/** A timer of Node.js holds 24 days at most. */
+export function within(ms: number, signal: AbortSignal): AbortSignal {
+  if (ms <= 0) return AbortSignal.abort();
+  return ms >= 2 ** 31 ? signal : withTimeLimit(ms, signal);
+}

@@ -1,0 +1,149 @@
+/** Acceptances from end to end. Each test says in one line when the node of a tiny target fails. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import type { Bug } from '../../campaign/bugs/bug.ts';
+import { Sandbox } from '../../testing/cli.ts';
+
+const sandbox = new Sandbox();
+
+const TARGET = `
+    import { readFileSync } from 'node:fs';
+    import { defineTarget, generators as g } from 'consistency-harness';
+    const pings = g.repeat({ f: 'ping', value: null });
+    const fail = (why = 'lost') => { throw new Error(why); };
+    export default defineTarget({
+      name: 'tiny',
+      nodes: [1, 1],
+      settings: { cache: ['off', 'on'], colour: ['red', 'blue'] },
+      variants: [{ workloads: ['pings'], settings: { cache: ['off', 'on'], colour: ['red', 'blue', 'blue'] } }],
+      workloads: [{
+        name: 'pings',
+        summary: 'Pings.',
+        generator: () => pings,
+        finalGenerator: () => g.clients(g.eachThread(g.untilOk(pings))),
+        checkers: () => [{ name: 'any', summary: 'Any.', check: async () => ({ valid: true }) }],
+      }],
+      start(runtime, { settings }) {
+        const isRestart = Boolean(runtime.disk.read('started'));
+        runtime.disk.append('started', Buffer.from('yes'));
+        runtime.disk.sync('started', () => {});
+        const mistake = new Function('runtime', 'settings', 'isRestart', readFileSync(new URL('mistake.txt', import.meta.url), 'utf8'));
+        runtime.timers.after(isRestart ? 1 : 900, () => {
+          const why = mistake(runtime, settings, isRestart);
+          if (why) fail(why);
+        });
+      },
+      open: ({ runtime }) => ({ invoke: () => new Promise((resolve) => runtime.timers.after(1, () => resolve(null))) }),
+    });`;
+
+/** The node throws the text that this returns. */
+function plant(code: string): void {
+  sandbox.write('target.mjs', TARGET);
+  sandbox.write('mistake.txt', code);
+}
+
+const CAMPAIGN = 'campaign --target target.mjs --jobs 1 --time-limit 1 --rate 5 --concurrency 1 --nemesis-interval 0.2';
+
+const stored = (line: string) => sandbox.run(`${line} --store ${sandbox.path('store')}`);
+
+async function night(flags = '', { runs = 12, nemesis = 'none' } = {}) {
+  const { code, out, err } = await stored(
+    `${CAMPAIGN} --runs ${runs} --nemesis ${nemesis} ${flags || '--seed 1'} --json`,
+  );
+  expect(code, err).toBeLessThan(3);
+  const { bugs, totals }: { bugs: Bug[]; totals: { runsWithout: object } } = JSON.parse(out);
+  return { code, bugs, totals, file: `${bugs[0]?.regression}`, notes: bugs.flatMap(({ notes }) => notes).join() };
+}
+
+const files = () => readdirSync(sandbox.path('regressions')).map((name) => `regressions/${name}`);
+const read = (file: string) => readFileSync(sandbox.path(file), 'utf8');
+
+test('an acceptance has the needed setting, says what a run lacks, and is widened', async () => {
+  plant(`return settings.cache === 'on' && 'lost'`);
+  const first = await night();
+  expect(first.bugs.map(({ when }) => when?.settings)).toEqual([{ cache: ['on'] }]);
+  expect(JSON.parse(read(first.file)).settings).toEqual({ cache: 'on', colour: 'red' });
+  await sandbox.run(`accept ${first.file} --reason one`);
+  expect(await night()).toMatchObject({ code: 0, bugs: [{ covers: expect.stringContaining('cache on') }] });
+
+  plant(`return 'lost'`);
+  const second = await night('--seed 2');
+  expect(second).toMatchObject({ code: 1, notes: expect.stringMatching(/runs lack cache on/) });
+  expect((await sandbox.run(`accept ${second.file} --reason two`)).out).toContain('no longer needs cache on');
+  expect(files()).toHaveLength(1);
+  expect(await night('--seed 2')).toMatchObject({
+    code: 0,
+    bugs: [{ name: first.bugs[0]?.name, accepted: 'one; two' }],
+  });
+});
+
+test.each([
+  ['--reached', `runtime.reached('T-412')`],
+  ['--log', `runtime.log('this is T-412, again')`],
+])('%s keeps a second mistake with the same rule red, and warns if passing runs have it', async (flag, report) => {
+  const known = `if (runtime.random.chance(0.4)) { ${report}; return 'lost'; }`;
+  plant(known);
+  await sandbox.run(`accept ${(await night()).file} --reason one`);
+  await sandbox.run(`accept ${files()[0]} ${flag} T-412`);
+  expect(await night()).toMatchObject({ code: 0, notes: '' });
+  plant(`${report}; ${known}`);
+  expect(await night()).toMatchObject({ code: 0, notes: expect.stringContaining('hardly narrows') });
+  plant(`${known} return 'lost'`);
+  const red = await night();
+  expect(red).toMatchObject({ code: 1, notes: expect.stringMatching(/lack the .*T-412/) });
+  await sandbox.run(`accept ${red.file} --reason two`);
+  expect(files()).toHaveLength(2);
+});
+
+test('a crash at each restart does not hide one that needs a long life', async () => {
+  plant(`return isRestart ? 'frequent' : settings.cache === 'on' && 'rare'`);
+  const kills = { nemesis: 'kill', runs: 24 };
+  const frequent = (await night('--seed 1', kills)).bugs.find(({ identity }) => identity.site?.includes('frequent'));
+  const around = { runsWithout: { 'a restart': expect.any(Number) } };
+  expect((await night('--seed 1 --most-kept 0', { ...kills, runs: 48 })).totals).toMatchObject(around);
+  await sandbox.run(`accept ${frequent?.regression} --reason later`);
+  expect((await night('--seed 1 --most-kept 0', kills)).totals.runsWithout).toEqual({});
+  const { totals, bugs } = await night('--seed 2 --most-kept 0', kills);
+  expect(totals).toMatchObject(around);
+  expect(bugs[0]).toMatchObject({ accepted: null, identity: { site: expect.stringContaining('rare') } });
+});
+
+test('passing runs show a repair only if they would have hit the bug', async () => {
+  plant(`return runtime.random.chance(0.3) && 'lost'`);
+  const { file } = await night();
+  const bug = JSON.parse(read(file));
+  expect(bug.reproduction.hitRate).toMatchObject({ of: 'schedule', hits: 6 });
+  plant('');
+  const bisect = (hits: number) => {
+    bug.reproduction.hitRate = { of: 'schedule', hits, runs: 70 };
+    return stored(`replay ${sandbox.write('bug.json', JSON.stringify(bug))} --bisect`);
+  };
+  expect(await bisect(2)).toMatchObject({ code: 125, out: expect.stringContaining('only 2 of 70 runs') });
+  const { code, out } = await bisect(3);
+  expect(code).toBe(0);
+  expect(Number(/in (\d+) runs/.exec(out)?.[1])).toBeGreaterThan(510);
+});
+
+test('a wrong condition is refused with its line', async () => {
+  plant(`return 'lost'`);
+  const text = read((await night('--seed 1', { runs: 1 })).file);
+  for (const [right, wrong, said] of [
+    ['"faults":[]', '"fault":[]', 'fault'],
+    ['"faults":[]', '"faults":["kill"]', '"a restart"'],
+    ['"settings":{}', '"settings":{"cache":"yes"}', 'cache'],
+    ['"log":[]', '"log":[""]', 'not empty'],
+  ] as const) {
+    const { code, err } = await sandbox.run(
+      `accept ${sandbox.write('bug.json', text.replace(right, wrong))} --reason a`,
+    );
+    expect([code, err]).toEqual([254, expect.stringMatching(new RegExp(`bug.json:3: .*${said}`, 's'))]);
+  }
+});
+
+test('a campaign says when it ends, and prints a bug when it finds it', async () => {
+  plant(`return 'lost'`);
+  const { err } = await stored(`${CAMPAIGN} --nemesis none --runs 2 --minutes 10 --extra-minutes 5`);
+  expect(err).toMatch(
+    /^campaign \S+ ends within 15 min.*\nfound a new bug of tiny: .*lost\n {2}npx harness test .*\nshrinking/,
+  );
+});

@@ -1,0 +1,61 @@
+/**
+ * Says how many passing runs show that a failure is gone. If one of 200 runs near it had the failure, 400 passes prove little.
+ * So the rate is measured while the bug is still there.
+ */
+import { count } from '../core/wording.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import type { Failure, HitRate } from '../plan/reproduction/reproduction.ts';
+import { failsAs } from '../runner/failure.ts';
+import type { Trying } from '../runner/run-options.ts';
+import { checkingOnly, costOf, isOtherCrash, tryCandidate } from './search.ts';
+
+export interface Measuring extends Trying {
+  /** In events of the simulation. */
+  readonly budget: number;
+  /** What each run costs beside its events. */
+  readonly runCost: number;
+}
+
+/** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
+const HITS = { fewest: 3, enough: 6 };
+const RUNS = { fewest: 12, most: 600 };
+/** The chance to miss a bug that is still there, although an edit has made it twice as rare. */
+const [MISS, RARER] = [0.01, 2];
+
+export const NEVER_HIT: HitRate = { of: 'seed', hits: 0, runs: 0 };
+
+/** Takes the first source of runs that hits often enough, or else the best one. */
+export async function measureHitRate(
+  sources: readonly { readonly of: HitRate['of']; planAt(index: number): TestPlan }[],
+  failure: Failure,
+  options: Measuring,
+): Promise<HitRate> {
+  let best = NEVER_HIT;
+  for (const { of, planAt } of sources) {
+    let [hits, passes, runs, events] = [0, 0, 0, 0];
+    while (hits < HITS.enough && runs < RUNS.most && (events < options.budget || runs < RUNS.fewest)) {
+      const result = await tryCandidate(planAt(runs), options, { isTrial: true, judging: checkingOnly(failure) });
+      if (result === undefined) break;
+      runs++;
+      events += costOf(options.target, result) + options.runCost;
+      if (failsAs(result.checkers, failure) && !isOtherCrash(result, failure)) hits++;
+      if (result.valid === true) passes++;
+    }
+    if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
+    if (canShowRepair(best)) break;
+  }
+  return best;
+}
+
+export const canShowRepair = ({ hits }: HitRate): boolean => hits >= HITS.fewest;
+
+/** After h hits in n runs, m further runs have none with a chance of about (n / (n + m)) ^ h. */
+export const passesForRepair = ({ hits, runs }: HitRate): number => Math.ceil(RARER * runs * (MISS ** (-1 / hits) - 1));
+
+export function tooRareText({ hits, runs }: HitRate): string {
+  const why =
+    runs === 0
+      ? 'It is not known how often runs near it had the failure'
+      : `When it was found, ${hits === 0 ? 'none' : `only ${hits}`} of ${count(runs, 'runs')} near it had the failure`;
+  return `${why}, so runs that pass do not show a repair: run a campaign, too.`;
+}
