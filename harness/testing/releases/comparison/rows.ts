@@ -105,8 +105,16 @@ async function systems(tree: string, path: string): Promise<Rows> {
 }
 
 /** Nights, episodes and real runs with a fault have defaults and probes that a plain test lacks. */
-function commandsFor({ seconds, data, postgres, hasMessages, isUnknown }: System): Record<string, readonly string[]> {
+function commandsFor({
+  seconds,
+  data,
+  postgres,
+  hasMessages,
+  isUnknown,
+  flags,
+}: System): Record<string, readonly string[]> {
   const [file, time] = ['target.mjs', `--time-limit ${seconds}`];
+  if (flags !== undefined) return { test: [...test(file, time), ...flags] };
   const pauses = `${time} --nemesis pause --nemesis-interval 0.5 --rate 50`;
   return {
     test: test(file, time),
@@ -125,7 +133,7 @@ async function backends(tree: string, folder: string): Promise<Rows> {
       const text = JSON.stringify({ ...target, ...(one.needs && { ignore: one.needs }) });
       return {
         name: one.safeAt ? `${name}, ${level}` : name,
-        words: test('target.json', '--episodes 30'),
+        words: test('target.json', `--episodes ${'rules' in target ? 80 : 30}`),
         definition: [text, one.schema, ...Object.values(one.routes)].join(),
         files: { 'target.json': text, 'schema.sql': tables + (one.schema ?? '') },
         copies: [folder],
