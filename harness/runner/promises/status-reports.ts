@@ -32,7 +32,7 @@ export interface Report {
 export class StatusReports {
   readonly latest = new Map<NodeId, Report>();
   /** The reports of leaders, by term. */
-  readonly claims = new Map<number, Report[]>();
+  readonly claims = new Map<number | bigint, Report[]>();
   /** The longest time for which a field has turned out to be old, although its leader served. */
   #lagNs = 0;
   #isComplete = false;
