@@ -26,8 +26,10 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
   const [file] = entries.flatMap(({ target }) => targetNamed(target).location ?? []);
   const folder = file === undefined ? cwd : dirname(file);
   const { execa } = await import('execa');
-  const git = async (...words: string[]): Promise<string> =>
-    (await execa('git', words, { cwd: folder, reject: false, timeout: GIT_TIMEOUT_MS })).stdout ?? '';
+  const git = async (...words: string[]): Promise<string | undefined> => {
+    const { failed, stdout } = await execa('git', words, { cwd: folder, reject: false, timeout: GIT_TIMEOUT_MS });
+    return failed ? undefined : stdout;
+  };
   const head = await git('rev-parse', 'HEAD');
   const commit = [env.HARNESS_COMMIT, head, env.GITHUB_SHA, env.CI_COMMIT_SHA].find(isCommit);
   const status = (...words: string[]) => git('--no-optional-locks', 'status', '--short', ...words);
