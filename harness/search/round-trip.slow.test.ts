@@ -105,6 +105,15 @@ test.each<[string, Partial<PlanOptions>]>([
   await expectRepeated({ plan: planWith({ ...SHORT, ...options }), target: targetNamed('raft') });
 });
 
+test('a reproduction repeats the slow messages that nodes send at their start', async () => {
+  const nemesis = 'pause@1.4,clock:strobe@0.98,slow:network,late:twice';
+  for (const seed of [1, 2, 3])
+    await expectRepeated({
+      plan: planWith({ ...SHORT, target: 'elections', workload: 'register', nemesis, seed }),
+      target: targetNamed('elections'),
+    });
+});
+
 test('a stored history tells which clients were closed', async () => {
   const [plan, store] = [planWith({ ...SHORT, ...VISITED }), sandbox.path('store')];
   const { history } = openRun((await runTest(plan, { store })).run ?? '', store).history();

@@ -87,7 +87,9 @@ export class Scheduler {
 
   /** Moves every event for which `instantOf` returns a new time. Simultaneous events keep their order of insertion. */
   reschedule(instantOf: (event: SimEvent) => number | undefined): void {
-    for (let i = 0; i < this.#size; i++) {
+    // The order of the heap depends on the timers of the harness, which differ between a run and its reproduction.
+    const places = Array.from({ length: this.#size }, (_, i) => i);
+    for (const i of places.sort((a, b) => Number(this.#sequences[a]) - Number(this.#sequences[b]))) {
       const event = this.#events[i] as SimEvent;
       const timeNs = event.scheduled ? instantOf(event) : undefined;
       if (timeNs !== undefined) this.#times[i] = Math.max(timeNs, this.now);
