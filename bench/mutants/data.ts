@@ -12,12 +12,13 @@ export const LABELS = join(ROOT, 'bench/mutants/labels.json');
 const FAILING_RUNS = join(ROOT, 'bench/mutants/failing-runs.json');
 
 const text = z.string().min(1);
+/** Occurs once in the file. The part between « and » is replaced. */
+export const searchText = z.string().regex(/^[^«»]*«[^«»]*»[^«»]*$/, 'expected one part between « and »');
 const mistake = z.strictObject({
   name: z.string().regex(/^[a-z0-9-]+$/),
   target: text,
   file: z.string().regex(/^targets\/[\w/-]+\.ts$/),
-  /** Occurs once in the file. The part between « and » is replaced. */
-  search: z.string().regex(/^[^«»]*«[^«»]*»[^«»]*$/, 'expected one part between « and »'),
+  search: searchText,
   replace: z.string(),
   /** What goes wrong, the published bug that it is modelled on, and a run that shows it. The search gets none of them. */
   unsafe: text,
@@ -32,17 +33,26 @@ export function writtenMistakes(path: string): readonly Mutant[] {
     const refusal = (why: string): UserError => new UserError(`${path}: mistake ${name} ${why}`);
     if (mistakes.findIndex((other) => other.name === name) !== i) throw refusal('is there twice: rename one');
     if (!existsSync(join(ROOT, file))) throw refusal(`is in ${file}, which does not exist: correct its file`);
-    const [before = '', original = '', after = ''] = search.split(/[«»]/);
     const source = sourceOf(file);
-    const [head = '', ...rest] = source.split(before + original + after);
-    if (rest.length !== 1) throw refusal(`matches ${rest.length} places in ${file}: make its search match one`);
+    const { start, original } = locate({ file, search }, source, refusal);
     if (original === replace) throw refusal('changes nothing: correct its replace');
-    const start = head.length + before.length;
     const line = source.slice(0, start).split('\n').length;
     const mutant = { id: name, target: targetNamed(target).name, file, line, start, original, replacement: replace };
     compiled(file, mutated(mutant, source));
     return mutant;
   });
+}
+
+/** Finds the part between « and ». */
+export function locate(
+  { file, search }: { readonly file: string; readonly search: string },
+  source: string,
+  refusal: (why: string) => UserError,
+): Pick<Mutant, 'start' | 'original'> {
+  const [before = '', original = '', after = ''] = search.split(/[«»]/);
+  const [head = '', ...rest] = source.split(before + original + after);
+  if (rest.length !== 1) throw refusal(`matches ${rest.length} places in ${file}: make its search match one`);
+  return { start: head.length + before.length, original };
 }
 
 const label = z.strictObject({
@@ -84,7 +94,7 @@ export type FailingRuns = ReadonlyMap<string, FailingRun>;
 
 export const failingRuns = (): FailingRuns => new Map(Object.entries(read(FAILING_RUNS, z.record(text, failingRun))));
 
-function read<T>(path: string, schema: z.ZodType<T>): T {
+export function read<T>(path: string, schema: z.ZodType<T>): T {
   try {
     return schema.parse(JSON.parse(readFileSync(path, 'utf8').replace(/^\uFEFF/, '')));
   } catch (error) {

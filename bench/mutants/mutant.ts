@@ -23,7 +23,10 @@ export const ROOT = join(BUILT, '..');
 
 export const sourceOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
-export function mutated({ start, original, replacement }: Mutant, source: string): string {
+export function mutated(
+  { start, original, replacement }: Pick<Mutant, 'start' | 'original' | 'replacement'>,
+  source: string,
+): string {
   return source.slice(0, start) + replacement + source.slice(start + original.length);
 }
 
