@@ -1,5 +1,7 @@
 /** Decides into which file of the regressions an acceptance goes, and with which condition. It writes nothing. */
+
 import { stringifyJson } from '../../core/json.ts';
+import { targetIn } from '../../plan/test.ts';
 import type { BugFile, ReadBugFile } from './bug-file.ts';
 import { type Condition, proposal, watchedBy, widened } from './condition.ts';
 import { isSameSymptom, nameOf, systemOf } from './identity.ts';
@@ -55,7 +57,7 @@ const hasMarksOf = (earlier: BugFile, read: BugFile): boolean =>
 
 /** A file without a condition gets one that its own run meets. */
 export const statedBy = ({ when, identity, plan }: BugFile): Condition =>
-  when ?? proposal(identity, plan.reproduction ? [factsOf(plan, [])] : []);
+  when ?? proposal(identity, plan.reproduction ? [factsOf(plan, [])] : [], targetIn(plan).settings);
 
 /** Only campaigns give names that no other bug has. Each run that has a race writes another reproduction of it. */
 function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {

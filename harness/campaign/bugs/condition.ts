@@ -2,8 +2,10 @@
  * The field `when` in the file of a bug: what a failing run must have, so that the acceptance covers it. This file compares,
  * proposes and widens conditions, and runs nothing.
  */
+
 import { POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
+import type { Target } from '../../../targets/target.ts';
 import { joinNames } from '../../core/wording.ts';
 import { situationOfLog } from '../../runner/node-logs.ts';
 import { faultsAmong, type Identity, racesAmong, type Symptom, symptomKey } from './identity.ts';
@@ -17,12 +19,27 @@ export interface Condition {
   /** If the run has failed after episodes, one of them had these requests. */
   readonly requests?: readonly string[];
   /** For each setting, the values that are covered. */
-  readonly settings: { readonly [name: string]: readonly (string | number)[] };
+  readonly settings: { readonly [name: string]: Covered };
   /** Classes of faults. */
   readonly faults: readonly string[];
   readonly reached: readonly string[];
   /** Each text is part of a line that a node has logged. */
   readonly log: readonly string[];
+}
+
+type Value = Settings[string];
+export type Covered = readonly Value[] | { readonly not: Value };
+
+const isCovered = (covered: Covered, value: Value | undefined): boolean =>
+  'not' in covered ? covered.not !== value : covered.some((one) => one === value);
+
+const coveredText = (covered: Covered): string =>
+  'not' in covered ? `other than ${covered.not}` : covered.join(' or ');
+
+/** Undefined if that is every value. */
+function eitherOf(one: Covered, other: Covered): Covered | undefined {
+  if ('not' in one) return isCovered(other, one.not) ? undefined : one;
+  return 'not' in other ? eitherOf(other, one) : [...new Set([...one, ...other])];
 }
 
 /** What a failing run had, beside its rule and place. */
@@ -57,7 +74,7 @@ function partsOf({ requests = [], settings, faults, reached, log }: Condition): 
     ...(requests.length === 0 ? [] : [ofRequests]),
     ...faults.map((fault) => part(fault, (run) => run.faults.includes(fault))),
     ...Object.entries(settings).map(([name, values]) =>
-      part(`${name} ${values.join(' or ')}`, (run) => values.map(String).includes(String(run.settings[name]))),
+      part(`${name} ${coveredText(values)}`, (run) => isCovered(values, run.settings[name])),
     ),
     ...marksOf({ reached, log }).map(({ text, situation }) => part(text, (run) => run.situations.includes(situation))),
   ];
@@ -91,16 +108,26 @@ export function commonFaults(all: readonly Pick<Facts, 'faults'>[]): readonly st
 }
 
 /** What the finding needs, as far as all these runs had it, so that each of them is covered. `stated` are earlier conditions. */
-export function proposal(identity: Identity, runs: readonly Facts[], stated: readonly Marks[] = []): Condition {
+export function proposal(
+  identity: Identity,
+  runs: readonly Facts[],
+  declared: Target['settings'] = {},
+  stated: readonly Marks[] = [],
+): Condition {
   const { needs = [], settings = {}, race } = identity;
   const [place, requests] = [placeOf(identity), race === undefined ? racesAmong(needs) : []];
   const isEverywhere = (situation: string): boolean => runs.every(({ situations }) => situations.includes(situation));
-  const shared = Object.entries(settings).filter(([name, value]) => runs.every((run) => run.settings[name] === value));
+  // Shrinking has only shown that the default passes. A bug at a snapshot every 20 entries also shows with every 5.
+  const shared = Object.entries(settings).flatMap(([name, value]) => {
+    const fallback = declared[name]?.fallback;
+    const covered: Covered = typeof fallback === 'number' ? { not: fallback } : [value];
+    return runs.every((run) => isCovered(covered, run.settings[name])) ? [[name, covered] as const] : [];
+  });
   return {
     rule: ruleOf(identity),
     ...(place !== undefined && { place }),
     ...(requests.length > 0 && runs.every((run) => mayBeSameRequests(requests, run.requests)) && { requests }),
-    settings: Object.fromEntries(shared.map(([name, value]) => [name, [value]])),
+    settings: Object.fromEntries(shared),
     faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs]),
     reached: [...new Set(stated.flatMap(({ reached }) => reached))].filter(isEverywhere),
     log: [...new Set(stated.flatMap(({ log }) => log))].filter((line) => isEverywhere(situationOfLog(line))),
@@ -111,7 +138,8 @@ export function proposal(identity: Identity, runs: readonly Facts[], stated: rea
 export function widened({ rule, place, requests, ...one }: Condition, other: Condition): Condition {
   const settings = Object.entries(one.settings).flatMap(([name, values]) => {
     const more = other.settings[name];
-    return more === undefined ? [] : [[name, [...new Set([...values, ...more])]]];
+    const either = more && eitherOf(values, more);
+    return either === undefined ? [] : [[name, either]];
   });
   return {
     rule,

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
+import { targetNamed } from '../../definitions/names.ts';
 import { type Condition, type Facts, lacksOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
 import { symptomOf } from './identity.ts';
@@ -65,6 +66,11 @@ test.each<[Partial<Condition>, Sighting, Sighting]>([
     seen([], { settings: { pipeline: 8 } }),
     seen([], { settings: { pipeline: 1 } }),
   ],
+  [
+    { settings: { pipeline: { not: 1 } } },
+    seen([], { settings: { pipeline: 3 } }),
+    seen([], { settings: { pipeline: 1 } }),
+  ],
   [{ reached: ['a', 'b'] }, seen([], { situations: ['b', 'a'] }), seen([], { situations: ['a'] })],
   [{}, seen([], { later: [crashAt(1)] }), seen([], { failure: crashAt(1), later: [failureOf('stale-read')] })],
 ])('the condition %j covers one run, and not the other', (when, covered, other) => {
@@ -111,10 +117,13 @@ test('a proposal covers all its runs, and a widened condition those of both', ()
   const finding = fc
     .tuple(run, fc.array(run, { minLength: 1, maxLength: 3 }))
     .map(([{ faults, settings, requests }, runs]) => {
+      const declared = runs.length > 1 ? targetNamed('raft').settings : {};
       const needs = [...faults, ...requests.map((one) => `an episode of ${one}`)];
       return {
         runs,
-        when: proposal({ ...seen([]).symptom, needs, settings, isShrunk: true }, runs, [{ reached: ['a'], log: [] }]),
+        when: proposal({ ...seen([]).symptom, needs, settings, isShrunk: true }, runs, declared, [
+          { reached: ['a'], log: [] },
+        ]),
       };
     });
   const lacks = (when: Condition, runs: Facts[]) => runs.flatMap((one) => lacksOf(when, one));

@@ -1,10 +1,10 @@
 import { classesOfFamilies } from '../../../nemesis/fault-class.ts';
 import type { Target } from '../../../targets/target.ts';
-import { isObject, type Json } from '../../core/json.ts';
+import { isObject, type Json, objectOf } from '../../core/json.ts';
 import { nemesesOf } from '../../definitions/names.ts';
 import { settingsOf } from '../../definitions/settings.ts';
 import { JsonReader } from '../../plan/reproduction/read.ts';
-import { type Condition, ruleOf } from './condition.ts';
+import { type Condition, type Covered, ruleOf } from './condition.ts';
 import { faultsAmong, type Identity } from './identity.ts';
 
 /** Throws UserError. */
@@ -20,9 +20,15 @@ export function readCondition(json: Json, identity: Identity, target: Target): C
     if (classes.has(fault.asText())) return fault.asText();
     throw fault.error(`one of ${[...classes].map((name) => `"${name}"`).join(', ')}`);
   });
-  const valuesOf = (values: JsonReader, name: string): readonly (string | number)[] => {
+  const valuesOf = (values: JsonReader, name: string): Covered => {
+    const checked = (value: JsonReader): string | number =>
+      settingsOf(target, { [name]: value.asScalar() })[name] ?? value.asScalar();
+    if (isObject(objectOf(json.settings)[name])) {
+      values.allowOnly('not');
+      return { not: checked(values.field('not')) };
+    }
     if (values.asSome().length === 0) throw values.error('at least one value');
-    return values.asSome().flatMap((value) => settingsOf(target, { [name]: value.asScalar() })[name] ?? []);
+    return values.asSome().map(checked);
   };
   return {
     rule,

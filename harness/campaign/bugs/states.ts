@@ -2,7 +2,7 @@
 
 import { kindNamed } from '../../../histories/finding.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
-import { targetNameIn } from '../../plan/test.ts';
+import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { NEVER_HIT } from '../../search/hit-rate.ts';
 import type { RunRecord } from '../record.ts';
 import { acceptanceNotes } from './acceptance-notes.ts';
@@ -76,7 +76,9 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     firstNight,
     nightBefore,
     accepted: known && isAccepted ? known.accepted : null,
-    when: isAccepted ? known?.when && group.present?.condition : proposal(identity, runs, stated),
+    when: isAccepted
+      ? known?.when && group.present?.condition
+      : proposal(identity, runs, targetIn(plan).settings, stated),
     seed: isAccepted ? known?.seed : (evidence.tonight?.seed ?? undefined),
     beside: beside.find((bug) =>
       marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
