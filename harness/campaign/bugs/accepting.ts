@@ -22,8 +22,8 @@ export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], a
   const { reason, reached, log } = accepting;
   const narrowed = (when: Condition): Condition => ({
     ...when,
-    reached: [...new Set([...when.reached, ...reached])],
-    log: [...new Set([...when.log, ...log])],
+    reached: reached.length > 0 ? reached : when.reached,
+    log: log.length > 0 ? log : when.log,
   });
   const inPlace = files.find(({ file }) => file === read.file);
   const name = inPlace ? read.name : nameFor(read, files);
@@ -40,7 +40,7 @@ export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], a
   }
   if (!same?.accepted)
     return { bug: { ...read, name, accepted: reason, when: narrowed(statedBy(read)) }, earlier: same };
-  // Only an edit of the file removes what its owner has stated.
+  // Widening never removes what the owner has stated.
   const before = statedBy(same);
   const own = { ...statedBy(read), reached: before.reached, log: before.log };
   // A campaign writes another run under an accepted name if the earlier one was repaired. Its needs are outdated then.

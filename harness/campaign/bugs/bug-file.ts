@@ -9,7 +9,7 @@ import { type JsonObject, planFile } from '../../../histories/index.ts';
 import { readJsonIfExists, withStoreError } from '../../../histories/runs/json-file.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
-import type { Json } from '../../core/json.ts';
+import { type Json, objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
@@ -54,7 +54,12 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
   const bug = { ...findingIn(stored, plan, file), ...rest };
-  return stored.when === undefined ? bug : { ...bug, when: conditionIn(stored.when, bug) };
+  if (stored.when !== undefined) return { ...bug, when: conditionIn(stored.when, bug) };
+  // It must not pass for a file of 0.4.0, which may accept more.
+  const misnamed = Object.keys(stored).find((field) => field !== 'settings' && 'rule' in objectOf(stored[field]));
+  if (misnamed !== undefined)
+    throw new UserError(`${file}: unknown field ${excerptOf(misnamed)}: name the condition "when"`);
+  return bug;
 }
 
 function conditionIn(when: Json, { file, identity, plan }: ReadBugFile): Condition {

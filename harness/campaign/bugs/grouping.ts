@@ -8,7 +8,7 @@
  */
 import { joinNames } from '../../core/wording.ts';
 import { targetNameIn } from '../../plan/test.ts';
-import { type Condition, conditionOf, hasRule, lacksOf, mayBeSameRequests, placeOf } from './condition.ts';
+import { type Condition, conditionOf, hasRule, lacksOf, mayBeSameRequests, placeOf, ruleOf } from './condition.ts';
 import {
   type ChosenSettings,
   hasItsPlace,
@@ -147,7 +147,11 @@ class Candidate {
     if (accepted === latest?.outdatedReason)
       return 'The reason in its file is from before its repair. To accept it again, give another reason.';
     if (proof !== undefined) {
-      const lacks = hasRuleAndPlace(condition, this.symptom) ? lacksFor(bug, proof) : ['the rule or the place'];
+      const lacks = hasRuleAndPlace(condition, this.symptom)
+        ? lacksFor(bug, proof)
+        : [
+            `its rule or place, and has ${JSON.stringify({ rule: ruleOf(this.symptom), place: placeOf(this.symptom) })}`,
+          ];
       return lacks.length === 0
         ? undefined
         : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;

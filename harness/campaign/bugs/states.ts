@@ -1,7 +1,9 @@
 /** Gives each finding of a night, and each known bug without one, its name, its state and its condition. */
 
 import { kindNamed } from '../../../histories/finding.ts';
-import { hasEpisodes } from '../../plan/plan.ts';
+import type { Settings } from '../../../targets/settings.ts';
+import { changedSettings } from '../../definitions/settings.ts';
+import { hasEpisodes, type TestPlan } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { NEVER_HIT } from '../../search/hit-rate.ts';
 import type { RunRecord } from '../record.ts';
@@ -78,7 +80,7 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     accepted: known && isAccepted ? known.accepted : null,
     when: isAccepted
       ? known?.when && group.present?.condition
-      : proposal(identity, runs, targetIn(plan).settings, stated),
+      : proposal({ settings: untriedSettings(plan), ...identity }, runs, targetIn(plan).settings, stated),
     seed: isAccepted ? known?.seed : (evidence.tonight?.seed ?? undefined),
     beside: beside.find((bug) =>
       marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
@@ -90,6 +92,10 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     known,
   };
 }
+
+/** Until shrinking has tried their defaults, the failure may need them all. It never tries them for episodes or real processes. */
+const untriedSettings = (plan: TestPlan): Settings =>
+  isSimulated(plan) && !hasEpisodes(plan) ? Object.fromEntries(changedSettings(targetIn(plan), plan.settings)) : {};
 
 function identityOf(group: Group): Identity {
   const { known, present, members } = group;

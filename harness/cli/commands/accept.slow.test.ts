@@ -127,6 +127,11 @@ test('passing runs show a repair only if they would have hit the bug', async () 
 test('a wrong condition is refused with its line', async () => {
   plant(`return 'lost'`);
   const text = read((await night('--seed 1', { runs: 1 })).file);
+  const misnamed = sandbox.write('bug.json', text.replace('"when"', '"wehn"'));
+  expect(await sandbox.run(`accept ${misnamed} --reason a`)).toMatchObject({
+    code: 254,
+    err: expect.stringContaining('wehn'),
+  });
   for (const [right, wrong, said] of [
     ['"faults":[]', '"fault":[]', 'fault'],
     ['"faults":[]', '"faults":["kill"]', '"a restart"'],
@@ -138,6 +143,11 @@ test('a wrong condition is refused with its line', async () => {
     );
     expect([code, err]).toEqual([254, expect.stringMatching(new RegExp(`bug.json:3: .*${said}`, 's'))]);
   }
+});
+
+test('a finding that had no time for shrinking proposes the settings that all its runs had', async () => {
+  plant(`return settings.cache === 'on' && 'lost'`);
+  expect((await night('--seed 1 --most-kept 0')).bugs).toMatchObject([{ when: { settings: { cache: ['on'] } } }]);
 });
 
 test('a campaign says when it ends, and prints a bug when it finds it', async () => {

@@ -35,7 +35,7 @@ export interface Reproduction {
   readonly untilMs: number;
   /** The test in which the failure was found. Older files do not have it. */
   readonly original?: Original | undefined;
-  /** The settings with whose default the failure did not show. Missing in files up to 0.4.0. */
+  /** The settings with whose default the failure did not show. Missing if none was tried. */
   readonly neededSettings?: readonly string[] | undefined;
   /** How often runs near this one had the failure when it was written. Missing in files up to 0.4.0. */
   readonly hitRate?: HitRate | undefined;

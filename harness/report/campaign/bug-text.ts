@@ -52,12 +52,7 @@ export function bugFacts(bug: Bug): readonly Row[] {
     ['File', bug.file],
     ['Place', site],
     ['Needs', needed.length > 0 && joinNames(needed)],
-    [
-      'Seen with',
-      !isShrunk &&
-        needs &&
-        (needs.length === 0 && bug.times > 1 ? 'no fault that all its runs had' : joinNames(faults)),
-    ],
+    ['Seen with', !isShrunk && needs && (needs.length === 0 && bug.times > 1 ? 'no common fault' : joinNames(faults))],
     ['Classic', bug.classic],
     ['Shrunk', shrunk],
     ['Since', firstNight && nightText(firstNight)],
@@ -72,6 +67,7 @@ export function bugCommands(bug: Bug): readonly Row[] {
   const mark = env === 'sim' ? "--reached 'SITUATION'" : "--log 'TEXT'";
   return present([
     ['Replay', replay],
+    ['See later', bug.later?.[0]?.replay],
     ['Bisect', accepted === null && bisect],
     ['Accept', mayAccept && `npx harness accept ${shellWord(regression)} --reason 'WHY'`],
     ['Narrow', covers && file && `npx harness accept ${shellWord(file)}${folder} ${mark}`],

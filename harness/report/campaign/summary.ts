@@ -278,7 +278,7 @@ export function bugsLines(bugs: readonly Bug[], canvas: Canvas, mostInFull = MAX
     if (!isFailing(bug)) return [...(bugs[at - 1]?.state === bug.state ? [] : ['']), title, ...remarks.map(line)];
     const head = ['', title, paragraph(printable(sentence), canvas.width, 2)];
     const commands = bugCommands(bug)
-      .filter(([label]) => inFull.includes(bug) || label === 'Narrow' || label === 'Accept')
+      .filter(([label]) => inFull.includes(bug) || ['See later', 'Narrow', 'Accept'].includes(label))
       .map(([label, command]) => labelledCommand(`  ${label}`, command, canvas));
     if (!inFull.includes(bug)) return [...head, ...remarks.map(line), ...commands];
     return [

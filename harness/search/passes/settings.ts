@@ -1,5 +1,7 @@
 /** Finds the settings that a failure needs, by trying the default of each one. They often name the guilty feature. */
+
 import type { Settings } from '../../../targets/settings.ts';
+import { changedSettings } from '../../definitions/settings.ts';
 import { hasSettings, originalSettings } from '../../plan/drawn-settings.ts';
 import type { Search } from '../search.ts';
 
@@ -15,7 +17,7 @@ export async function resetSettings(search: Search): Promise<void> {
     if (!(await search.try(before ?? {}, { plan: { settings }, budgetFactor: 2 }))) neededSettings.push(name);
     else if (!mayStay) search.restore({ best, result });
   }
-  if (neededSettings.length > 0 && !search.isFinished)
+  if (changedSettings(search.target, originalSettings(search.best)).length > 0 && !search.isFinished)
     search.best = { ...search.best, reproduction: { ...search.reproduction, neededSettings } };
 }
 
