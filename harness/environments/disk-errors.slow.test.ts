@@ -1,13 +1,15 @@
 /** Whole runs of nodes that end under disk faults: the rule of `DiskErrors`. Lockstep and the FUSE disk have their own suites. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { isRestartEvent } from '../../histories/faults.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { Project } from '../testing/equal-verdicts/project.ts';
 import { SYSTEMS } from '../testing/equal-verdicts/systems.ts';
 import { inGate } from '../testing/rows.ts';
-import { DiskErrors } from './disk-faults.ts';
+import { tinyRun } from '../testing/search/event-faults.ts';
 
 const sandbox = new Sandbox();
+const correct = SYSTEMS.find(({ code, fails }) => !fails && code?.includes('disk.sync')) ?? expect.unreachable();
 const FAULTS = '--seed 1 --rate 50 --key-count 1 --nemesis disk:fail-sync@1';
 
 /** Each replaces `disk.sync` in a correct protocol. */
@@ -28,7 +30,6 @@ test.each([
   ['stops at an error', 'local', []],
   ['throws without an error', 'local', ['nodes']],
 ] as const)('a protocol that %s, in %s, breaks %j', inGate(/in sim/), async (habit, env, violated) => {
-  const correct = SYSTEMS.find(({ code, fails }) => !fails && code?.includes('disk.sync')) ?? expect.unreachable();
   const code = String(correct.code).replace('disk.sync', `(${SYNCS[habit]})`);
   const target = new Project(sandbox.path(), { ...correct, code }, { file: 'target.mjs' }).path('target.mjs');
   const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 4 --fabric proxy --recovery 10';
@@ -45,14 +46,27 @@ test('a simulated service may stop at an error', async () => {
   expect(result.counts.starts).toBeGreaterThan(1);
 });
 
-test('the excuse lasts until a sync succeeds 5 s after the error', () => {
-  let nowMs = 0;
-  const errors = new DiskErrors(() => nowMs);
-  errors.failed();
-  nowMs = 4_999;
-  errors.synced();
-  nowMs = 5_000;
-  expect(errors.excuseEnd).toBe(true);
-  errors.synced();
-  expect(errors.excuseEnd).toBe(false);
-});
+/** After an error, it serves nobody, so the recovery waits for its restart. It syncs once more before it stops. */
+const slowStop = (ms: number) => `(file, done) => isStopping || disk.sync(file, (error) => {
+  if (!error) return done();
+  isStopping = true;
+  timers.after(${ms}, () => disk.sync(file, () => { throw error; }));
+})`;
+
+test.each([
+  ['sim', 10_000, { timeLimitSeconds: 20 }],
+  ['local', 5_000, { timeLimitSeconds: 4, rate: 100, fabric: 'proxy' }],
+] as const)(
+  'in %s, a stop %i ms after the errors is no crash, and the restart is recorded',
+  inGate(1),
+  async (env, ms, options) => {
+    const code = String(correct.code)
+      .replace('invariant }) {', 'invariant, timers }) { let isStopping = false;')
+      .replace('disk.sync', `(${slowStop(ms)})`);
+    const data = { ...correct.data, scenarios: { once: ['disk:fail-sync+all', 'wait 1', 'heal all', 'wait 30'] } };
+    const target = new Project(sandbox.path(), { ...correct, data, code }, { file: 'target.mjs' }).path('target.mjs');
+    const { result, history } = await tinyRun(target, { env, nemesis: 'once@1', recoverySeconds: 30, ...options });
+    expect(result.checkers.nodes).toMatchObject({ valid: true });
+    expect(history.filter(isRestartEvent).map(({ value }) => value)).toEqual([{ node: 'n1', cause: 'disk-errors' }]);
+  },
+);

@@ -33,41 +33,25 @@ class Fault {
   }
 }
 
-/** An orderly stop may take a while, and sync other files. */
-const STOPPING_MS = 5_000;
-
 /**
- * The one rule for a process that ends by itself under disk faults. From an error of its disk on, that is no crash. The
- * excuse ends with a sync that succeeds well after the last error, because the process has then chosen to go on.
+ * The one rule for a process that ends by itself under disk faults: once its disk has given it an error, that is no crash.
+ * Neither time nor a later sync ends the excuse, because an orderly stop may be slow, and sync other files.
  */
 export class DiskErrors {
-  readonly #nowMs: () => number;
-  #lastMs: number | undefined;
-
-  constructor(nowMs: () => number) {
-    this.#nowMs = nowMs;
-  }
-
-  get excuseEnd(): boolean {
-    return this.#lastMs !== undefined;
-  }
+  excuseEnd = false;
 
   failed(): void {
-    this.#lastMs = this.#nowMs();
-  }
-
-  synced(): void {
-    if (this.#lastMs !== undefined && this.#nowMs() - this.#lastMs >= STOPPING_MS) this.forget();
+    this.excuseEnd = true;
   }
 
   /** For a new process. */
   forget(): void {
-    this.#lastMs = undefined;
+    this.excuseEnd = false;
   }
 }
 
 export class DiskWithFaults {
-  readonly errors: DiskErrors;
+  readonly errors = new DiskErrors();
   /** Whether the host keeps un-synced writes when a process ends, as an operating system does. */
   hasPageCache = false;
   protected readonly random: Random;
@@ -79,9 +63,8 @@ export class DiskWithFaults {
   /** Each lets one sync go on. */
   readonly #held: (() => void)[] = [];
 
-  constructor(random: Random, nowMs: () => number) {
+  constructor(random: Random) {
     this.random = random;
-    this.errors = new DiskErrors(nowMs);
   }
 
   /** See `DiskErrors`. */

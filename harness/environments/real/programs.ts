@@ -34,6 +34,7 @@ export const programSoftware: NodeSoftware = {
     return new ProgramMachine({
       ...machineSetup,
       measured: request.measured,
+      onRestart: request.onRestart,
       seed: (incarnation) => random.fork(`node/${id}/${incarnation}`).int(SEED_LIMIT),
       setup: {
         self: id,
@@ -73,6 +74,7 @@ function throwIfCrashed([crash]: readonly Crash[]): void {
 
 interface ProgramOptions extends MachineOptions {
   readonly measured?: DeployRequest['measured'];
+  readonly onRestart?: DeployRequest['onRestart'];
   /** Setup that all incarnations share. */
   readonly setup: Omit<NodeSetup, 'seed' | 'disk' | 'driftPpm'>;
   /** A different seed for each incarnation, so that it does not repeat earlier random numbers. */
@@ -219,7 +221,8 @@ export class ProgramMachine extends Machine {
     const { isAfterDiskErrors, child } = incarnation;
     this.recordCrash(`it ended unexpectedly (${how}): ${child.tail.text}`, { isAfterDiskErrors });
     // Otherwise the end of the fault starts it.
-    if (isAfterDiskErrors && this.#diskSettings.failureRate === 0 && !this.#diskSettings.isFull) await this.start();
+    if (!isAfterDiskErrors || this.#diskSettings.failureRate > 0 || this.#diskSettings.isFull) return;
+    if (await this.start()) this.#options.onRestart?.({ node: this.id, cause: 'disk-errors' });
   }
 
   /** Changes the disk settings. Returns the increase of this counter since the last call. */
@@ -288,7 +291,7 @@ class Incarnation {
     if ('state' in message) this.state = message.state;
     if (message.type === 'up') this.#onUp();
     if (message.type === 'connected') this.#onConnected();
-    if (message.type === 'disk') this.isAfterDiskErrors = message.excusesEnd;
+    if (message.type === 'disk-error') this.isAfterDiskErrors = true;
     if (message.type !== 'answer') return;
     this.#answers.get(message.id)?.(message.lost);
     this.#answers.delete(message.id);
