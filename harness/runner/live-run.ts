@@ -81,6 +81,8 @@ export class LiveRun {
   readonly #isSilent: RunContext['isSilent'];
   readonly #majority: MajorityService | undefined;
   readonly #hasProbe: boolean;
+  /** What the final probe has left out, for "Not tried". */
+  #unprobed: readonly string[] = [];
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
@@ -151,6 +153,7 @@ export class LiveRun {
         terms?.served(
           server ?? recovery.movedTo(process % plan.concurrency) ?? contactOf(test, process),
           msToNs(invokedMs),
+          { isNamed: server !== undefined },
         ),
       isReadBack: () => !this.#readBack?.due.length,
       hasLeaders: () => leaders.count !== undefined,
@@ -327,7 +330,7 @@ export class LiveRun {
       const { verdicts, warnings, untried } = this.#findings;
       const unchecked = untried.map(({ promise, because }) => `the promise ${promise}, because ${because}`);
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
-      const notReached = [...(report.notReached ?? []), ...unchecked];
+      const notReached = [...(report.notReached ?? []), ...unchecked, ...this.#unprobed];
       return this.#parts.trusted({
         ...report,
         notReached,
@@ -439,7 +442,11 @@ export class LiveRun {
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
       isSilent: this.#isSilent,
-      probe: probing && (() => probeFormerVictims(context, probing)),
+      probe:
+        probing &&
+        (async () => {
+          this.#unprobed = await probeFormerVictims(context, probing);
+        }),
       endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),

@@ -34,6 +34,7 @@ test.each([
 ])('after %s of %i nodes, each one is needed during a recorded pause', async (nemesis, nodes) => {
   const { result, history } = await tinyRun(own, { ...PROBED, nemesis, nodes, timeLimitSeconds: 3 });
   expect(result).toMatchObject({ valid: true, checkers: { majority: { valid: true } } });
+  expect(String(result.tested?.notReached)).not.toContain('final probe');
   const probes = faultsIn(history).filter(({ event }) => event.nemesis === 'pause:bystanders');
   const paused: string[][] = probes.map(({ event }) => Object(event.decision).nodes);
   expect(paused[0]).toHaveLength((nodes - 1) / 2);
@@ -44,6 +45,16 @@ test.each([
     );
     expect(history.find((op) => isHealing(op, 'done'))?.time).toBeGreaterThan(toNs);
   }
+});
+
+test('a probe that a dead member prevents is listed as not tried', async () => {
+  let starts = 0;
+  const start = (runtime: Runtime, options: RunOptions) => {
+    if (++starts > PROBED.nodes) throw new Error('cannot start again');
+    return raft.start?.(runtime, options);
+  };
+  const { result } = await tinyRun({ ...own, start }, { ...PROBED, failFast: false });
+  expect(result.tested?.notReached).toContain('the final probe of a former victim, because a member was down');
 });
 
 test.each([false, true])('a victim that stays behind is named, and the pause ends (failFast: %s)', async (failFast) => {

@@ -9,7 +9,8 @@ const BOTH = { risingTerms: true, oneLeaderPerTerm: true };
 
 /**
  * `n1 leads 2 500`: n1 reports for 500 ms that it leads in term 2, and writes succeed at it. With `idle` after it, none
- * does. With `late`, only writes succeed that began before.
+ * does. With `late`, only writes succeed that began before. With `contacted`, the client does not say who has served.
+ * `n1+n2` report side by side.
  */
 function judged(script: string, promises: Promises = BOTH, source = {}) {
   const findings = new PromiseFindings(promises);
@@ -19,8 +20,11 @@ function judged(script: string, promises: Promises = BOTH, source = {}) {
     const [value, since] = [{ nemesis: node, decision: { task: role } }, time];
     if (node === 'operator') terms.record({ index: 0, time, process: 'nemesis', type: 'info', f: node, value } as Op);
     for (; time < since + Number(ms) * 1e6; time += 2e7) {
-      terms.see(node, { role: String(role), primary: role === 'leads', term: Number(term) }, time);
-      if (writes !== 'idle') terms.served(node, writes === 'late' ? since - 1 : time);
+      for (const one of node.split('+')) {
+        terms.see(one, { role: String(role), primary: role === 'leads', term: Number(term) }, time);
+        if (writes !== 'idle')
+          terms.served(one, writes === 'late' ? since - 1 : time, { isNamed: writes !== 'contacted' });
+      }
     }
   }
   terms.conclude();
@@ -57,8 +61,15 @@ test.each([
   ['a write that it had forwarded', 'n2 leads 6 3000 late', SUSPECTED],
   ['an answer that may be from before the write', 'n2 leads 6 500 idle, n2 leads 6 40', SUSPECTED],
   ['a term that lags behind writes', 'n2 leads 6 3000, n2 leads 8 500', SUSPECTED],
-  ['such a lag at the end', 'n3 follows 7 100, n3 leads 7 900, n3 leads 8 500, n2 leads 6 500', SUSPECTED],
-  ['a role that lags behind writes', 'n2 leads 8 500, n1 leads 8 900, n2 leads 8 500, n1 follows 8 100', SUSPECTED],
+  ['a term that lags while n1 is cut off', 'n1+n2 leads 6 3000 idle, n2 leads 8 500, n1 leads 6 500 idle', SUSPECTED],
+  ['writes through another node', 'n2 leads 6 400 contacted, n2 follows 8 1000', SUSPECTED],
+  ['such writes after a long lag', 'n2 leads 6 3000 idle, n2 leads 6 400 contacted', SUSPECTED],
+  [
+    'such writes while n1 is cut off',
+    'n1+n2 leads 6 400 contacted, n2 follows 8 20, n1 leads 6 3000 contacted',
+    SUSPECTED,
+  ],
+  ['a lasting successor behind ordinary clients', 'n2 leads 6 1500 contacted, n2 follows 8 100', CONVICTED],
   ['a former leader that forwards', 'n2 leads 6 500 idle, n3 leads 9 500, n1 leads 6 500, n2 follows 9 20', SUSPECTED],
   ['a second leader that serves', 'n2 leads 6 100, n2 follows 7 100', CONVICTED],
   ['a second leader that is cut off', 'n2 leads 6 500 idle, n1 leads 6 500, n2 follows 7 100', CONVICTED],
@@ -72,7 +83,22 @@ test('only a polled status needs writes, and is undecided without any', () => {
   const script = 'n1 leads 1 500 idle, n2 leads 1 500 idle';
   expect(judged(script)).toEqual(UNDECIDED);
   expect(judged(script, BOTH, { isPolled: false })).toEqual(CONVICTED);
-  expect(judged('n2 follows 1 100, n1 leads 1 500, n2 leads 1 500', BOTH, { knowsWrites: false })).toEqual(UNDECIDED);
+});
+
+test.each([
+  ['until the end', 'n1+n2 asks 5 200 idle', 'n3 follows 5 20'],
+  ['until one wins the next term', 'n1+n2 asks 5 200 idle', 'n1 follows 6 100, n2 leads 6 1000'],
+  ['before a re-election', 'n1+n2 asks 5 200 idle', 'n1+n2+n3 follows 6 100, n3 leads 6 10000, n3 leads 7 1000'],
+  ['until the older one steps down', 'n1 leads 4 1000', 'n1 follows 5 1000'],
+])('two leaders serve side by side %s', (_name, before, after) => {
+  for (const knowsWrites of [true, false])
+    for (const writes of ['named', 'contacted'])
+      expect(judged(`${before}, n1+n2 leads 5 3000 ${writes}, ${after}`, BOTH, { knowsWrites })).toEqual(CONVICTED);
+});
+
+test('one torn poll is a warning, also if the workload does not name its reads', () => {
+  const script = 'n1 leads 1 500, n2 leads 2 500, n1 leads 2 100, n1 follows 2 1000, n2 leads 2 3000';
+  expect(judged(script, BOTH, { knowsWrites: false })).toEqual(SUSPECTED);
 });
 
 test.each([

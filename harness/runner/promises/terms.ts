@@ -90,16 +90,16 @@ export class ReportedTerms {
     }
   }
 
-  /** Call this when a write has succeeded at this node. */
-  served(node: NodeId, invokedNs: number): void {
-    this.#seen.write = this.source.knowsWrites;
-    this.#reports.served(node, invokedNs);
+  /** Call this when a write has succeeded. Unless the client has named the node, it is only the one that was contacted. */
+  served(node: NodeId, invokedNs: number, { isNamed = false } = {}): void {
+    this.#seen.write = true;
+    this.#reports.served(node, invokedNs, { isCertain: isNamed && this.source.knowsWrites });
   }
 
   /** Call this after the last status. It judges the reports that a later one could have corrected. */
   conclude(): void {
     if (!this.source.isPolled) return;
-    if (this.source.knowsWrites) this.#reports.complete();
+    this.#reports.complete();
     for (const [report, fall] of this.#suspects)
       if (!this.#judgeFall(report, fall))
         this.#suspect('risingTerms', fallOf(report.node, fall.from, fall.to, ''), false);
