@@ -84,7 +84,7 @@ test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-co
       { env },
     );
     for (const text of [out, readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8')])
-      expect(text).toMatch(/started\s+five[^#]+writtenFor/);
+      expect(text).toMatch(/started\s+five[^#]+writtenFor:\s+'0\.4\.0'/);
   },
 );
 
