@@ -34,12 +34,11 @@ export async function probePages(context: RunContext, inspector: Inspector): Pro
     const { name: request } = shape;
     const page = pages.get(request);
     if (page === undefined || context.isInterrupted() || leadsToContent(shape, page)) continue;
-    if (checked.includes(request)) continue;
     // A login may write nothing but its cookie. If that is no good, the next step shows it.
     if (companion?.cookieSetters?.has(request) && shapes.some(({ uses }) => uses.includes(request))) continue;
     record(null);
     const hasEffect = await new Probe(context, inspector, shapes).hasEffect(shape);
-    if (hasEffect ?? isOfObject(page)) continue;
+    if (hasEffect ?? (isOfObject(page) || checked.includes(request))) continue;
     record({ request, page, wasWatched: hasEffect === false });
     return;
   }

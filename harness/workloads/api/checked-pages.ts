@@ -1,6 +1,6 @@
 /**
  * Finds the requests whose page after a redirect a rule checks. With such a rule the user has said what a success looks
- * like, so the request needs no effect that the harness can see.
+ * like, which counts where the harness cannot watch a database.
  */
 import type { Op } from '../../../histories/op.ts';
 import type { RuleContext } from '../../../targets/api-definition.ts';
@@ -10,8 +10,9 @@ import { FieldWatch } from './rule-fields.ts';
 import { patternsOf } from './rule-lookups.ts';
 
 /**
- * The function of the rule fetches the page, or reads the body of the request or of a GET of that page. It does not count
- * if it misses a field, as it would in a login page. A text has no fields, so there the rule must hold.
+ * The function of the rule reads the body of the request. Or it reads the request's successes and the page, which it fetches
+ * or takes from a GET. It does not count if it misses a field, as it would in a login page. A text has no fields, so there
+ * the rule must hold.
  */
 export async function pagesCheckedBy(
   rule: NamedRule,
@@ -31,5 +32,7 @@ export async function pagesCheckedBy(
   const isRead = (name: string): boolean =>
     fields.readBodies.has(name) &&
     (result.count === 0 || scene.requests.some((one) => one.name === name && typeof one.body === 'object'));
-  return pages.filter(([name, page]) => isRead(name) || paths.includes(pathIn(page))).map(([name]) => name);
+  return pages
+    .filter(([name, page]) => isRead(name) || (fields.readSuccesses.has(name) && paths.includes(pathIn(page))))
+    .map(([name]) => name);
 }

@@ -37,6 +37,8 @@ const rowClause = (path: readonly string[]): string =>
 export class FieldWatch {
   /** The names of the requests of which the function has read the body of an answer. */
   readonly readBodies = new Set<string>();
+  /** The names of the lists under `ok` that it has read. */
+  readonly readSuccesses = new Set<string>();
   readonly #patterns: Patterns;
   readonly #families = new Map<string, Family>();
   readonly #copies = new Map<SentRequest, SentRequest>();
@@ -57,10 +59,13 @@ export class FieldWatch {
       const entries = Object.entries(all).map(([name, list]) => [name, list.map(this.#request, this)]);
       return this.#noting(Object.fromEntries(entries), family, []);
     };
+    const ok = lists(context.ok);
+    for (const [name, list] of Object.entries(ok))
+      Object.defineProperty(ok, name, { get: () => this.readSuccesses.add(name) && list });
     const { of } = this.#patterns;
     return {
       ...context,
-      ok: lists(context.ok),
+      ok,
       sent: lists(context.sent),
       sql: async (query, values) => this.#member(await context.sql(query, values), `sql ${of(query)}`, rowClause),
       redis: async (...words) => {

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { build, buildWithDeclarations, root } from '../../built.ts';
 import { Sandbox } from '../../cli.ts';
-import { inGate } from '../../rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../rows.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -93,9 +93,19 @@ test.each([
   ['guest-login.mjs', UNKNOWN],
   ['guest-lost.mjs', INVALID],
   ['guest-fetched.mjs', VALID],
+  ['guest-bounded.mjs', UNKNOWN],
 ])('%s, whose rule reads the page after a form, exits with %i', inGate(2), async (file, code) => {
   expect((await resultOf(file))[0]).toBe(code);
 });
+
+test.skipIf(reasonWithout('redis-server'))(
+  'a rule about the page after a form does not excuse an idle database',
+  ONLY_IN_FULL_RUN,
+  async () => {
+    const { exitCode, stdout } = await harness(lineOf('guest-watched.mjs'));
+    expect([exitCode, stdout]).toEqual([UNKNOWN, expect.stringContaining('/entries')]);
+  },
+);
 
 test('a history in which nothing was observed keeps the fields of 0.3.0, and passes in none', async () => {
   const { code, out } = await sandbox.run(`check ${sandbox.path('only-appends.edn')} --json`);
