@@ -7,7 +7,7 @@ import { TRIED_EVENT, type TriedEpisodes, type TriedGroup } from '../../historie
 import { type RequestShape, usedBy } from '../workloads/api/shapes.ts';
 import { atTheLimit, atTheStart, isFirstSpecial, type Limit, onOneReplica } from './edges.ts';
 import type { Group, Relation } from './groups.ts';
-import { type Line, Lines } from './lines.ts';
+import { COST, type Line, Lines } from './lines.ts';
 import type { Outcome } from './serial/outcome.ts';
 import type { Stage } from './stage.ts';
 
@@ -29,8 +29,6 @@ const SHARE_OF_ORDERS = 2 / 3;
 const FIRST_TURN = { orders: 4, kills: 2 };
 /** The groups of round 0 share this part of the budget, whatever they cost. But each counts with at least `least` episodes. */
 const FIRST_ROUND = { share: 1 / 2, least: 2 };
-/** Groups with fresh starts have a budget of their own, of the same size. In it, a start counts as so many episodes. */
-const COST_OF_START = 20;
 
 type Scheduled = Line & { readonly round: number };
 
@@ -94,19 +92,25 @@ class Explorer {
   }
 
   async #playRound(round: number, lines: readonly Scheduled[]): Promise<void> {
-    const { budget, only, onProgress } = this.#exploration;
-    const firsts = lines.filter((line) => line.round === 0).length;
-    const allowance = Math.max(FIRST_ROUND.least, (FIRST_ROUND.share * budget) / firsts);
+    const { budget, onProgress } = this.#exploration;
+    const allowance = this.#allowanceFor(lines.filter((line) => line.round === 0).length);
     const isDue = (line: Scheduled): boolean => (this.#areKillsLate ? line.kind === 'kills' : line.round <= round);
     for (const line of lines) {
       const turn = FIRST_TURN[line.kind] * 2 ** Math.max(0, round - line.round);
       const before = this.#spent;
       for (let played = 0; played < turn && isDue(line) && line.isOpen() && !this.#isOver; played++) {
         await line.play();
-        if (round === 0 && line.round === 0 && !only) this.#waived += Math.max(0, this.#spent - before - allowance);
+        if (round === 0 && line.round === 0) this.#waived += Math.max(0, this.#spent - before - allowance);
         onProgress?.(Math.min(1, this.#spent / budget));
       }
     }
+  }
+
+  /** The most that the first turn of one of so many groups counts. */
+  #allowanceFor(groups: number): number {
+    const { budget, only } = this.#exploration;
+    if (only === undefined) return Math.max(FIRST_ROUND.least, (FIRST_ROUND.share * budget) / groups);
+    return only.groups.some(({ fromStart }) => fromStart) ? 0 : Number.POSITIVE_INFINITY;
   }
 
   async #playLimits(): Promise<void> {
@@ -131,39 +135,39 @@ class Explorer {
     }
   }
 
-  /** A turn that has begun is played to its end, so the first group has one however slowly the system starts. */
+  /**
+   * Each group gets its first turn, however slowly the system starts. Further turns have a budget of their own. It is checked
+   * between rounds, so that no group loses a turn to those before it.
+   */
   async #playFromStart(): Promise<void> {
     const [lines, { budget, endFirstSystem, onProgress }] = [this.#lines, this.#exploration];
     const isOver = (): boolean => lines.isOver({ fromStart: true });
     // Beside rules, episodes are one search of several. So each group gets one turn, and only if the budget pays for one.
     const isOnlySearch = this.#stage.serial?.decides === true;
-    const canPlay = this.#stage.serial?.hasInvariants && budget >= FIRST_TURN.orders * COST_OF_START;
+    const canPlay = this.#stage.serial?.hasInvariants && budget >= FIRST_TURN.orders * COST.start;
     if (!isOnlySearch && !canPlay) return;
     if (this.#fresh.length + this.#usedUp.length === 0 || isOver()) return;
     await endFirstSystem?.();
     if (await this.#stage.findsViolation({ isPatient: false })) return;
     onProgress?.(1);
-    const due: (Line | Limit)[] = [...this.#usedUp, ...this.#fresh];
-    for (const next of due) {
-      this.#isOutOfTime ||= this.#stage.isLate();
-      if (lines.isOver() || (lines.freshStarts.count - (lines.serial?.freeStarts ?? 0)) * COST_OF_START >= budget)
-        break;
-      for (const line of 'shape' in next ? await this.#linesAt(next) : [next]) {
-        for (let played = 0; played < FIRST_TURN.orders && line.isOpen() && !isOver(); played++) await line.play();
-        if (isOnlySearch && line.isOpen()) due.push(line);
-      }
-    }
+    const playTurn = async (line: Line): Promise<void> => {
+      for (let played = 0; played < FIRST_TURN.orders && line.isOpen() && !isOver(); played++) await line.play();
+    };
+    for (const limit of [...this.#usedUp]) if (!isOver()) await this.#addLinesAt(limit);
+    for (const line of this.#fresh) await playTurn(line);
+    const end = lines.spent + budget;
+    const isOpen = (): boolean => isOnlySearch && this.#fresh.some((line) => line.isOpen());
+    while (isOpen() && !lines.isOver() && lines.spent < end) for (const line of this.#fresh) await playTurn(line);
+    this.#isOutOfTime ||= isOpen() && this.#stage.isLate();
     await lines.referee.afterRound();
   }
 
-  async #linesAt(limit: Limit): Promise<readonly Line[]> {
-    if (this.#stage.obstacleToFreshStart !== undefined) return [];
+  async #addLinesAt(limit: Limit): Promise<void> {
+    if (this.#stage.obstacleToFreshStart !== undefined) return;
     const groups = await atTheLimit(limit, this.#lines);
     this.#usedUp.splice(this.#usedUp.indexOf(limit), 1);
     if (groups === 'never refused') this.#neverRefused.push(limit.shape.name);
-    const lines = typeof groups === 'string' ? [] : groups.map((group) => this.#lines.orders(group));
-    this.#fresh.push(...lines);
-    return lines;
+    if (typeof groups !== 'string') this.#fresh.push(...groups.map((group) => this.#lines.orders(group)));
   }
 
   #tried(): TriedEpisodes {

@@ -14,8 +14,8 @@ import type { Prepared } from './serial/player.ts';
 import { type Stage, sendInTurn } from './stage.ts';
 import { Survey, type Watched } from './survey.ts';
 
-/** An episode counts once for each so many statements, and a restart as so many episodes. */
-const COST = { statements: 10, kill: 10 };
+/** An episode counts once for each so many statements, and a restart or a fresh start as so many episodes. */
+export const COST = { statements: 10, kill: 10, start: 20 };
 
 /** One group in the rounds. */
 export interface Line {
@@ -56,7 +56,8 @@ export class Lines {
 
   /** In episodes. */
   get spent(): number {
-    return this.#spent + (this.serial?.spent ?? 0);
+    const starts = this.freshStarts.count - (this.serial?.freeStarts ?? 0);
+    return this.#spent + (this.serial?.spent ?? 0) + starts * COST.start;
   }
 
   /** One fresh start can take all of the time limit, so the explorer decides when such a group is late. */

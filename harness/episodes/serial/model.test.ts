@@ -191,3 +191,16 @@ test('the field status leaves out all answers to a request', () => {
   const ignore = { fields: ['write.status'] };
   expect(differences(answering([200], [409]), answering([200], [200]), { ignore })).toEqual([]);
 });
+
+test.each([
+  [['leader', 'guest'], true],
+  [['leader', 'guest', 'guest'], true],
+  [['leader', 'guest', 'host'], false],
+])('after requests in a row have written %j, the column is compared: %s', (roles, isCompared) => {
+  const [outcomes, model] = [new Outcomes(SHAPES, {}, new Set()), new SerialModel(new Set(), {})];
+  const runs = roles.map((role) =>
+    outcomes.of({ all: [], sent: new Map(), changes: [row('members', undefined, { role })] }),
+  );
+  model.addSuccessive(runs);
+  expect(runs.flatMap(({ facts }) => [...facts]).every(([id, fact]) => model.compares(id, fact))).toBe(isCompared);
+});

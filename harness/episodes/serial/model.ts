@@ -109,8 +109,11 @@ export class SerialModel {
     this.#noteVarying(outcome, twin);
   }
 
-  /** After each fresh start, ids begin anew, so two runs of an order do not show that they vary. Two requests in a row do. */
-  addSuccessive(outcomes: readonly Outcome[]): void {
+  /**
+   * After each fresh start, ids begin anew, so two runs of an order do not show that they vary. Two requests in a row do.
+   * The first request is left out, because the race is about what only that one does.
+   */
+  addSuccessive([, ...outcomes]: readonly Outcome[]): void {
     const statuses = outcomes.map(statusesOf);
     const at = statuses.findLastIndex((one, place) => one === statuses[place - 1]);
     const last = outcomes[at];

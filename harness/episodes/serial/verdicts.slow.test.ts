@@ -144,6 +144,16 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect([code, result.tested?.episodes?.failedStart]).toEqual([2, expect.stringContaining('api')]);
   });
 
+  test('the replay of a repaired race pays for its fresh starts after the first turn', ONLY_IN_FULL_RUN, async () => {
+    cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
+    sandbox.write(
+      'two-first.json',
+      JSON.stringify({ ...targetOf('one leader after many statements'), name: 'two-first' }),
+    );
+    const { out } = await sandbox.run(`replay ${sandbox.path('kept.json')} --episodes 20`);
+    expect(out).toMatch(/\b5\s+orders/);
+  });
+
   test('a race on the first data that 0.4.0 has stored comes again', ONLY_IN_FULL_RUN, async () => {
     cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
     sandbox.write('two-first.json', JSON.stringify({ ...targetOf('two first users'), name: 'two-first' }));

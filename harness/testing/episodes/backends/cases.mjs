@@ -636,6 +636,26 @@ const FIRST_DATA = {
     },
     { group: onFirstData },
   ),
+  'two first users behind a harmless first row': backend(
+    ['data'],
+    {
+      async draw({ sql }) {
+        await sql("insert into marks values (0, 'invoices', 0) on conflict do nothing");
+        await sql('update marks set amount = amount + 1 where wallet = 0');
+      },
+      enrol: firstUsers.enrol,
+    },
+    { group: onFirstData },
+  ),
+  'a stock of two whose loser uses up an id': correct({
+    async buy({ sql, id }) {
+      if ((await sql('select amount from stock')) < 1) return [409];
+      const payment = await sql('insert into payments (wallet) values ($1) returning id', id);
+      if (await sql('update stock set amount = amount - 3 where amount > 0 returning true')) return { payment };
+      await sql('delete from payments where id = $1', payment);
+      return [409];
+    },
+  }),
   'two founders in Redis': backend(
     ['data'],
     { enrol: async ({ redis }) => void ((await redis('get', 'founders')) ?? (await redis('incr', 'founders'))) },
@@ -645,6 +665,12 @@ const FIRST_DATA = {
     { enrol: async ({ redis }) => ({ leads: (await redis('setnx', 'founders', 1)) === 1 }) },
     { hasRedis },
   ),
+  'one leader after many statements': correct({
+    async enrol(tools) {
+      for (let times = 0; times < 3; times++) await tools.sql('update stock set amount = amount + 1');
+      return enrolInTurn(tools);
+    },
+  }),
   'two leaders against a rule': backend([], firstUsers, { fields: oneLeader }),
   'one leader, with a rule about all requests and a wallet from the set-up': correct(
     { enrol: async (tools) => ((await balanceOf(tools.sql, tools.id)) ? enrolInTurn(tools) : [500]) },
