@@ -44,8 +44,6 @@ export interface Stage {
   send(request: Request): Sending;
   /** Resolves when the node serves again. */
   killAndRestart(node: NodeId): Promise<void>;
-  /** Why `startAfresh` must not be called, as a clause. */
-  readonly obstacleToFreshStart?: string | undefined;
   /** Replaces the system by a new one, records that, and sends the requests with `once`. Resolves with the error if it fails. */
   startAfresh(): Promise<string | undefined>;
   /** Checks the rules. With `isPatient`, it waits for work in the background as the end of a run does. */

@@ -92,7 +92,6 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
       return { index, outcome };
     },
     killAndRestart: (node) => killAndRestart(context, node),
-    obstacleToFreshStart: workload.serial?.obstacleToFreshStart,
     startAfresh: () => startAfresh(context, inspector),
     findsViolation: companion.findsViolation.bind(companion),
     record: (f, value) => recorder.record({ process: 'nemesis', type: 'info', f, value }),

@@ -248,6 +248,6 @@ export interface SerialCheck {
   readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
   /** The target has a rule that must always hold. */
   readonly hasInvariants?: boolean;
-  /** Why a fresh start would not give a new system, as a clause. */
-  readonly obstacleToFreshStart?: string | undefined;
+  /** The names of the databases that are no service, so that a fresh start leaves their data. */
+  readonly outsideDatabases?: readonly string[];
 }

@@ -18,7 +18,8 @@ function judged(script: string, promises: Promises = BOTH, source = {}) {
   let time = 0;
   for (const [node = '', role, term, ms = 0, writes] of script.split(', ').map((step) => step.split(' '))) {
     const [value, since] = [{ nemesis: node, decision: { task: role } }, time];
-    if (node === 'operator') terms.record({ index: 0, time, process: 'nemesis', type: 'info', f: node, value } as Op);
+    if (node === 'operator' || node === 'fresh-start')
+      terms.record({ index: 0, time, process: 'nemesis', type: 'info', f: node, value } as Op);
     for (; time < since + Number(ms) * 1e6; time += 2e7) {
       for (const one of node.split('+')) {
         terms.see(one, { role: String(role), primary: role === 'leads', term: Number(term) }, time);
@@ -44,6 +45,8 @@ test.each([
   ],
   ['a member that joins anew', 'n1 leads 5 500, operator remove, n1 follows 1 2000', [], []],
   ['a new leader of an old term', 'n1 leads 2 500, n1 follows 0 100, n3 leads 1 300, n1 follows 1 100', ['terms'], []],
+  ['a fresh start', 'n1 leads 5 2000, fresh-start, n1 leads 1 2000, n2 leads 5 500', [], []],
+  ['two leaders before a fresh start', 'n1 leads 1 500, n2 leads 1 500, fresh-start', ['term-leaders'], []],
   ['two leaders', 'n1 leads 1 500, n2 leads 1 500', ['term-leaders'], []],
   ['a second election in one term', 'n1 leads 1 500, n1 follows 0 100, n1 leads 1 500', ['terms'], []],
   ['a node that stays in an old term', 'n1 follows 5 2000, n1 follows 2 2000', ['terms'], []],

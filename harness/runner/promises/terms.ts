@@ -4,6 +4,7 @@
  * (`step`). Both may show a term before its sync.
  */
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
+import { isFreshStart } from '../../../histories/episodes.ts';
 import { FaultTimeline, faultEventOf, fieldsIn, isRestartEvent } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
@@ -61,6 +62,8 @@ export class ReportedTerms {
   readonly #leaders = new Map<number | bigint, Claim>();
   #newestLeader: Report | undefined;
   #faultNs = 0;
+  /** After a fresh start terms begin anew, and a late answer may be of either system. So only the first one is judged. */
+  #isReplaced = false;
   /** A removed member comes back without its data, and a damaged disk may lose a term. That excuses one fall. */
   readonly #emptied = new Set<NodeId>();
   readonly #tenures = new Map<NodeId, Tenure>();
@@ -76,6 +79,7 @@ export class ReportedTerms {
   /** Call this for each event of the history. */
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
+    this.#isReplaced ||= isFreshStart(op);
     this.#timeline.record(op);
     if (isRestartEvent(op)) this.#faultNs = op.time;
     const { f, decision } = faultEventOf(op) ?? {};
@@ -159,6 +163,7 @@ export class ReportedTerms {
   }
 
   see(node: NodeId, status: NodeStatus, nowNs: number): void {
+    if (this.#isReplaced) return;
     const [{ primary }, term] = [status, this.#termIn(status)];
     if (term === undefined) return;
     const report = this.#reports.see(node, { term, primary }, nowNs);

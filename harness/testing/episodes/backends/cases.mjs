@@ -656,6 +656,14 @@ const FIRST_DATA = {
       return [409];
     },
   }),
+  'two first users of a target with promises': backend(['data'], firstUsers, {
+    group: onFirstData,
+    fields: { promises: { majorityServes: false } },
+  }),
+  'first users who are counted in Redis': correct(
+    { enrol: (tools) => tools.redis('incr', 'members').then(() => enrolInTurn(tools)) },
+    { hasRedis },
+  ),
   'two founders in Redis': backend(
     ['data'],
     { enrol: async ({ redis }) => void ((await redis('get', 'founders')) ?? (await redis('incr', 'founders'))) },
