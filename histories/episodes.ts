@@ -185,3 +185,15 @@ export const comparedIn = (history: readonly Op[]) => lastValue(history, SERIAL_
 /** Several, if the rules were not checked after each. */
 export const failedIn = (history: readonly Op[]) =>
   lastValue(history, FAILED_EVENT) as readonly RecordedEpisode[] | undefined;
+
+/** The events before this time. Races are recorded at the end of a run, so those that were played by then are added. */
+export function historyBefore(history: readonly Op[], timeNs: number): readonly Op[] {
+  const earlier = history.filter(({ time }) => time < timeNs);
+  const [index, compared] = [earlier.length, comparedIn(history.slice(earlier.length))];
+  const races = compared?.races.filter(({ requests }) => requests.every((request) => request < index)) ?? [];
+  if (races.length === 0) return earlier;
+  return [
+    ...earlier,
+    { index, time: timeNs, process: 'nemesis', type: 'info', f: SERIAL_EVENT, value: { ...compared, races } },
+  ];
+}

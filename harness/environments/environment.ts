@@ -217,7 +217,7 @@ export interface Cluster {
   isReady?(): Promise<boolean>;
   /**
    * @internal Kills all nodes at once, deletes their data, and starts them as in a new run. Present with `gate`. Throws
-   * StartFailure; what has ended meanwhile is then no crash.
+   * StartFailure.
    */
   startAfresh?(): Promise<void>;
   /** Carries out the target's own faults in the simulation. */

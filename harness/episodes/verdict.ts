@@ -19,6 +19,7 @@ export const episodesChecker: AnyChecker = {
         nothingToJudge: false,
       };
     const evidence = { tried };
+    // A run that is read back from disk has no report that names the failed part.
     if (tried.failedStart !== undefined) {
       const because = `The fresh start that the harness made for a race on the first data failed: ${tried.failedStart}. Keep the state of each service in its databases or in {{directory}}.`;
       return { valid: 'unknown', because: printable(because), nothingToJudge: false, evidence };

@@ -16,10 +16,12 @@ import { type Stage, Waiter } from '../episodes/stage.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import { drawnOf, shapesOf } from '../workloads/api/shapes.ts';
+import type { PartWatch } from './failed-part.ts';
 import { healAndRecover, type RunContext } from './phases.ts';
 
 export interface EpisodeContext extends RunContext {
   readonly cluster: Cluster;
+  readonly parts: PartWatch;
   readonly inspector: Inspector | undefined;
   /** Gets what a reproduction could not follow. */
   readonly misfits: Mismatch[];
@@ -115,6 +117,13 @@ async function killAndRestart(context: EpisodeContext, node: NodeId): Promise<vo
 }
 
 async function startAfresh(context: EpisodeContext, inspector: Inspector): Promise<string | undefined> {
+  const beganNs = context.clock.now();
+  const why = await replaceSystem(context, inspector);
+  if (why !== undefined) context.parts.note({ part: 'the fresh start for a race on the first data', why }, beganNs);
+  return why;
+}
+
+async function replaceSystem(context: EpisodeContext, inspector: Inspector): Promise<string | undefined> {
   const { cluster, companion, recorder, interpreter, workload, load } = context;
   if (cluster.startAfresh === undefined) throw new Error('the cluster has a gate, but no fresh start');
   recorder.record({ process: 'nemesis', type: 'info', f: FRESH_START_EVENT, value: { nodes: cluster.nodes } });

@@ -21,6 +21,7 @@ import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoa
 import { type Outcomes, withOutcomes } from '../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import { nothingToJudge } from '../../checkers/unknown.ts';
+import { historyBefore } from '../../histories/episodes.ts';
 import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
 import { assertUnderstood } from '../../histories/misfit.ts';
@@ -76,7 +77,7 @@ export async function judgeRun(
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
   const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
-  const trusted = breakdown ? asStopped(history.filter(({ time }) => time < breakdown.timeNs)) : history;
+  const trusted = breakdown ? asStopped(historyBefore(history, breakdown.timeNs)) : history;
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
   for (const { checker, ...item } of checkersOf(test, bounds)) {

@@ -473,6 +473,7 @@ export class LiveRun {
         ...context,
         cluster: this.#cluster,
         inspector: this.#inspector,
+        parts: this.#parts,
         misfits: this.#misfits,
         onProgress: (spent) => {
           this.#spent = spent;

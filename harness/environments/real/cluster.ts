@@ -60,8 +60,6 @@ export class RealCluster implements Cluster {
   readonly #events: DiskEvents | undefined;
   readonly #unwatch: () => void;
   #freshStarts = 0;
-  /** Set during a fresh start, and after one that has failed: the number of crashes before it. */
-  #earlierCrashes: number | undefined;
   #stopped: Promise<void> | undefined;
   /** The members that the last leader reported. Missing until there was one that reports them. */
   #members: Pick<ClusterView, 'members'>;
@@ -169,12 +167,10 @@ export class RealCluster implements Cluster {
     const { deployment, software, keepLogs } = this.#parts;
     if (software.eraseAll === undefined) throw new Error('only services have a fresh start');
     const machines = [...this.#parts.machines.values()];
-    this.#earlierCrashes = deployment.crashes.length;
     await software.eraseAll(machines, keepLogs);
     setLogsAside(deployment.request, ++this.#freshStarts);
     deployment.outsidePorts?.standIns.forgetKeys();
     await software.startAll(machines, deployment);
-    this.#earlierCrashes = undefined;
   }
 
   takeIneffectiveFaults(): readonly string[] {
@@ -207,7 +203,7 @@ export class RealCluster implements Cluster {
     const changedMeanings = deployment.changedMeanings?.() ?? [];
     const found = {
       violations: [],
-      crashes: deployment.crashes.slice(0, this.#earlierCrashes),
+      crashes: [...deployment.crashes],
       ...(changedMeanings.length > 0 && { changedMeanings }),
     };
     // The messages of a service cannot be counted.

@@ -150,13 +150,17 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     },
   );
 
-  test('a fresh start that fails is unknown, and no crash', ONLY_IN_FULL_RUN, async () => {
-    const target = targetOf('two first users');
+  test.each([
+    ['two first users', 2, []],
+    ['two first users beside a duplicate mark', 1, ['serial']],
+  ])('after a fresh start that fails, %s exits with %i', ONLY_IN_FULL_RUN, async (name, expected, broken) => {
+    const target = { ...targetOf(name), forbiddenLogs: ['mkdir'] };
     const command = ['sh', '-c', 'mkdir "$0" && exec node "$1"', sandbox.path('lock'), join(FOLDER, 'server.mjs')];
     const services = { ...target.services, api: { command, port: 8080 } };
     const file = sandbox.write('locked.json', JSON.stringify({ ...target, services }));
     const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env local`);
-    expect([code, result.tested?.episodes?.failedStart]).toEqual([2, expect.stringContaining('api')]);
+    expect([code, result.tested?.episodes?.failedStart]).toEqual([expected, expect.stringContaining('api')]);
+    expect(Object.keys(result.checkers).filter((one) => result.checkers[one]?.valid === false)).toEqual(broken);
   });
 
   test('the replay of a repaired race pays for its fresh starts after the first turn', ONLY_IN_FULL_RUN, async () => {

@@ -93,8 +93,6 @@ export class ServiceCluster extends SimCluster {
   #serverDisks: ServerDisks | undefined;
   #isStopped = false;
   #freshStarts = 0;
-  /** Set during a fresh start, and after one that has failed: the number of crashes before it. */
-  #earlierCrashes: number | undefined;
 
   /** Resolves when the service is ready for clients. */
   static async deploy(request: DeployRequest): Promise<ServiceCluster> {
@@ -280,7 +278,6 @@ export class ServiceCluster extends SimCluster {
   }
 
   async startAfresh(): Promise<void> {
-    this.#earlierCrashes = super.report().crashes.length;
     this.#supervisor.reset();
     for (const host of this.hosts.values()) host.kill('kill');
     this.#keepLogs();
@@ -289,10 +286,9 @@ export class ServiceCluster extends SimCluster {
     this.#servers.deleteData();
     this.#service.forgetStarts();
     this.#standIns?.forgetKeys();
-    await this.#supervisor.start(this.#startControl()).catch((error: unknown) => {
+    await this.#supervisor.start(this.#startControl(super.report().crashes.length)).catch((error: unknown) => {
       throw errorOfStart(error);
     });
-    this.#earlierCrashes = undefined;
   }
 
   watchErrors(listener: (error: ClientError) => void): () => void {
@@ -331,7 +327,6 @@ export class ServiceCluster extends SimCluster {
     const report = super.report();
     return {
       ...report,
-      crashes: report.crashes.slice(0, this.#earlierCrashes),
       counts: { ...report.counts, ...this.#supervisor.counts },
       undecided: [...this.#undecided],
       ...(this.#unknownHosts.size > 0 && { unknownHosts: [...this.#unknownHosts] }),
@@ -364,7 +359,7 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  #startControl(): StartControl {
+  #startControl(earlierCrashes = 0): StartControl {
     const { clock, hosts } = this;
     const [clients, systems] = [this.#clientThread, this.#systems];
     let lastComplaint: string | undefined;
@@ -395,7 +390,7 @@ export class ServiceCluster extends SimCluster {
       },
       isStopped: () => this.#isStopped,
       start: (node) => hosts.get(node)?.start(),
-      crash: () => super.report().crashes[this.#earlierCrashes ?? 0],
+      crash: () => super.report().crashes[earlierCrashes],
       loopback(node, port) {
         const addresses = (systems.tcpOf(node)?.listeners.on(port) ?? []).map(({ address }) => address);
         return addresses.every(isLoopback) ? addresses[0] && loopbackComplaint(node, addresses[0], port) : undefined;

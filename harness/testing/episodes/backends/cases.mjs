@@ -664,6 +664,7 @@ const FIRST_DATA = {
     { enrol: (tools) => tools.redis('incr', 'members').then(() => enrolInTurn(tools)) },
     { hasRedis },
   ),
+  'two first users beside a duplicate mark': backend(['data', 'error'], { mark, enrol: firstUsers.enrol }),
   'two founders in Redis': backend(
     ['data'],
     { enrol: async ({ redis }) => void ((await redis('get', 'founders')) ?? (await redis('incr', 'founders'))) },
