@@ -18,6 +18,8 @@ const FOLDER = fileURLToPath(new URL('../../testing/episodes/backends', import.m
 const { CASES }: { CASES: Record<string, Case> } = await import(join(FOLDER, 'cases.mjs'));
 const { renamed, SPELLINGS } = await import(join(FOLDER, 'variants.mjs'));
 const LEVELS = ['read committed', 'repeatable read', 'serializable'];
+/** For namespaces, the command would start its own process again, which here is a worker of Vitest. */
+const LOCAL = 'local --fabric proxy';
 const sandbox = new Sandbox();
 
 /** Each makes a target file from a target and the lines that a user pastes into it. */
@@ -138,7 +140,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
   });
 
-  test.each(['sim', 'local'])(
+  test.each(['sim', LOCAL])(
     'in %s, a fresh start repeats the set-up, and rules forget the old requests',
     ONLY_IN_FULL_RUN,
     async (env) => {
@@ -158,19 +160,20 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     const command = ['sh', '-c', 'mkdir "$0" && exec node "$1"', sandbox.path('lock'), join(FOLDER, 'server.mjs')];
     const services = { ...target.services, api: { command, port: 8080 } };
     const file = sandbox.write('locked.json', JSON.stringify({ ...target, services }));
-    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env local`);
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env ${LOCAL}`);
     expect([code, result.tested?.episodes?.failedStart]).toEqual([expected, expect.stringContaining('api')]);
     expect(Object.keys(result.checkers).filter((one) => result.checkers[one]?.valid === false)).toEqual(broken);
   });
 
   test('the replay of a repaired race pays for its fresh starts after the first turn', ONLY_IN_FULL_RUN, async () => {
-    cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
+    const kept = JSON.parse(readFileSync(join(FOLDER, 'first-users-0.4.0.json'), 'utf8'));
+    sandbox.write('kept.json', JSON.stringify({ ...kept, episodes: 20 }));
     sandbox.write(
       'two-first.json',
       JSON.stringify({ ...targetOf('one leader after many statements'), name: 'two-first' }),
     );
-    const { out } = await sandbox.run(`replay ${sandbox.path('kept.json')} --episodes 20`);
-    expect(out).toMatch(/\b5\s+orders/);
+    const { result } = await sandbox.json(`replay ${sandbox.path('kept.json')} --exact`);
+    expect(result.tested?.episodes?.episodes).toBe(5);
   });
 
   test.each([
@@ -180,7 +183,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     const [target, far] = [targetOf(name), await outsideRedis()];
     const environment = { ...target.environment, ...(obstacle && { REDIS_URL: far }) };
     const file = sandbox.write('far.json', JSON.stringify({ ...target, environment, databases: { far } }));
-    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env local`);
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env ${LOCAL}`);
     const { impossibleStart, freshStarts = 0 } = result.tested?.episodes ?? {};
     expect([code, impossibleStart, freshStarts > 0]).toEqual([expected, obstacle, !obstacle]);
   });
