@@ -67,8 +67,6 @@ export type TriedEpisodes = {
   readonly freshStarts?: number;
   /** Why the last of these failed. Then the run is undecided. */
   readonly failedStart?: string;
-  /** Why a group did not get the fresh start that it needs. Then a run without rules is undecided. */
-  readonly impossibleStart?: string;
   /** In a result: a broken rule has ended the episodes. */
   readonly hasBrokenRule?: boolean;
   /** Sentences without a full stop about statements that have passed unseen. Then no group is complete. */

@@ -163,7 +163,6 @@ class Explorer {
   }
 
   async #addLinesAt(limit: Limit): Promise<void> {
-    if (this.#lines.freshStarts.refuses()) return;
     const groups = await atTheLimit(limit, this.#lines);
     this.#usedUp.splice(this.#usedUp.indexOf(limit), 1);
     if (groups === 'never refused') this.#neverRefused.push(limit.shape.name);

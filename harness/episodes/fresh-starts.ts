@@ -12,8 +12,6 @@ export class FreshStarts {
   readonly #referee: Referee;
   readonly #aftermathMs: () => number;
   #failure: string | undefined;
-  #obstacle: string | undefined;
-  #hasRefused = false;
 
   constructor(stage: Stage, referee: Referee, aftermathMs: () => number) {
     this.#aftermathMs = aftermathMs;
@@ -21,30 +19,15 @@ export class FreshStarts {
     this.#referee = referee;
   }
 
-  get tried(): Pick<TriedEpisodes, 'freshStarts' | 'failedStart' | 'impossibleStart'> {
+  get tried(): Pick<TriedEpisodes, 'freshStarts' | 'failedStart'> {
     return {
       ...(this.count > 0 && { freshStarts: this.count }),
       ...(this.#failure !== undefined && { failedStart: this.#failure }),
-      ...(this.#hasRefused && this.#obstacle !== undefined && { impossibleStart: this.#obstacle }),
     };
-  }
-
-  /** A database outside of the services still has its first data until it changes. */
-  noteWritten(databases: ReadonlySet<string>): void {
-    const name = this.#stage.serial?.outsideDatabases?.find((one) => databases.has(one));
-    if (name !== undefined)
-      this.#obstacle ??= `a fresh start would not undo the changes in the database ${name}, which is no service`;
-  }
-
-  /** Call this only for a group that needs a start, because a refusal is reported. */
-  refuses(): boolean {
-    this.#hasRefused = this.#obstacle !== undefined;
-    return this.#hasRefused;
   }
 
   /** Resolves with a clause if there is no new system. */
   async next(): Promise<string | undefined> {
-    if (this.refuses()) return this.#obstacle;
     if (this.#failure === undefined) {
       // The rules must see the data before it is deleted.
       await this.#referee.afterRound();

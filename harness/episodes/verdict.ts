@@ -24,10 +24,6 @@ export const episodesChecker: AnyChecker = {
       const because = `The fresh start that the harness made for a race on the first data failed: ${tried.failedStart}. Keep the state of each service in its databases or in {{directory}}.`;
       return { valid: 'unknown', because: printable(because), nothingToJudge: false, evidence };
     }
-    if (tried.impossibleStart !== undefined && tried.serial?.decides) {
-      const because = `A race on the first data was not tried, because ${tried.impossibleStart}. Make it a service, or remove it from databases.`;
-      return { valid: 'unknown', because: printable(because), nothingToJudge: false, evidence };
-    }
     if (tried.groups.some((group) => group.tried > 0)) return { valid: true, evidence };
     const why = tried.obstacles[0] ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
     return {
@@ -66,7 +62,6 @@ export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: 
     ...(tried.freshStarts === undefined
       ? []
       : [`${count(tried.freshStarts, 'fresh starts')} of all services with their first data`]),
-    ...(tried.impossibleStart === undefined ? [] : [`not raced on the first data, because ${tried.impossibleStart}`]),
     ...obstacles.map((obstacle) => `${obstacle}, so its statements were not ordered`),
     ...(tried.serial === undefined ? [] : serialLines(tried.serial)),
     ...(tried.hasBrokenRule ? ['the broken rule has ended the episodes'] : []),

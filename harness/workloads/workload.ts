@@ -248,6 +248,4 @@ export interface SerialCheck {
   readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
   /** The target has a rule that must always hold. */
   readonly hasInvariants?: boolean;
-  /** The names of the databases that are no service, so that a fresh start leaves their data. */
-  readonly outsideDatabases?: readonly string[];
 }

@@ -35,8 +35,6 @@ interface Copy {
   changes(): Promise<readonly Change[]>;
 }
 
-type Watched = { readonly name: string; readonly copy: Copy; isFilled?: true };
-
 export class Changes {
   /** The tables that are too large to be read. */
   readonly tooLarge = new Set<string>();
@@ -44,17 +42,14 @@ export class Changes {
   readonly tables = new Set<string>();
   /** The columns that a sequence fills, such as `orders.id`. */
   readonly sequenced = new Set<string>();
-  /** The databases that have changed between two looks. */
-  readonly written = new Set<string>();
-  readonly #emptyCopies: () => readonly Watched[];
-  #copies: readonly Watched[];
+  readonly #emptyCopies: () => readonly Copy[];
+  #copies: readonly Copy[];
 
   constructor(inspector: Inspector, databases: SerialCheck['databases']) {
     this.#emptyCopies = () =>
-      databases.map(({ name, kind }) => ({
-        name,
-        copy: kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
-      }));
+      databases.map(({ name, kind }) =>
+        kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
+      );
     this.#copies = this.#emptyCopies();
   }
 
@@ -64,18 +59,13 @@ export class Changes {
   }
 
   get cost(): number {
-    return this.#copies.reduce((sum, { copy }) => sum + copy.cost, 0);
+    return this.#copies.reduce((sum, { cost }) => sum + cost, 0);
   }
 
   /** Throws `Unreadable`. */
   async look(): Promise<readonly Change[]> {
     const all: (readonly Change[])[] = [];
-    for (const watched of this.#copies) {
-      const changes = await watched.copy.changes();
-      if (watched.isFilled && changes.length > 0) this.written.add(watched.name);
-      watched.isFilled = true;
-      all.push(changes);
-    }
+    for (const copy of this.#copies) all.push(await copy.changes());
     return all.flat();
   }
 }

@@ -200,7 +200,6 @@ export class Player {
     if (this.#stage.history.slice(this.#seen).some(isFreshStart)) this.changes.forget();
     this.spent += this.changes.cost;
     const stored = await this.changes.look();
-    this.#host.freshStarts.noteWritten(this.changes.written);
     const calls = callsIn(this.#stage.history.slice(this.#seen)).filter(({ outcome }) => outcome === 'ok');
     this.#seen = this.#stage.history.length;
     const made = calls.map(({ name, host, path, query, body, recipients, subject, text }): Change => {

@@ -1,12 +1,9 @@
 /** Tests the verdicts without rules on small backends with known races, also with other names and spellings. */
-import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import fc from 'fast-check';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { Sandbox } from '../../testing/cli.ts';
@@ -56,18 +53,6 @@ async function run(
     tried.groups.filter(({ doubt }) => doubt),
   ]);
   return { code, folder: result.run, tried, races, why, kinds: races.map(({ kind }) => kind) };
-}
-
-/** The URL of a server that is no service. It ends with the test. */
-async function outsideRedis(): Promise<string> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  await once(probe.close(), 'close');
-  const server = execa('redis-server', ['--bind', '127.0.0.1', '--port', `${port}`, '--save', ''], { reject: false });
-  onTestFinished(() => void server.kill());
-  await new Promise((resolve) => server.stdout.on('data', (text) => `${text}`.includes('Ready') && resolve(port)));
-  return `redis://127.0.0.1:${port}`;
 }
 
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
@@ -176,16 +161,13 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect(result.tested?.episodes?.episodes).toBe(5);
   });
 
-  test.each([
-    ['one founder in Redis', 0, undefined],
-    ['first users who are counted in Redis', 2, expect.stringContaining('database far')],
-  ])('with an outside database, %s exits with %i', ONLY_IN_FULL_RUN, async (name, expected, obstacle) => {
-    const [target, far] = [targetOf(name), await outsideRedis()];
-    const environment = { ...target.environment, ...(obstacle && { REDIS_URL: far }) };
-    const file = sandbox.write('far.json', JSON.stringify({ ...target, environment, databases: { far } }));
-    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5 --env ${LOCAL}`);
-    const { impossibleStart, freshStarts = 0 } = result.tested?.episodes ?? {};
-    expect([code, impossibleStart, freshStarts > 0]).toEqual([expected, obstacle, !obstacle]);
+  test('promises and a database at {{first}} do not prevent a fresh start', ONLY_IN_FULL_RUN, async () => {
+    const target = targetOf('one founder in Redis');
+    const services = { kv: 'redis', db: target.services.db, api: { ...target.services.api, port: 6379 } };
+    const fields = { services, promises: { majorityServes: false }, databases: { kv: 'redis://{{first}}' } };
+    const file = sandbox.write('promises.json', JSON.stringify({ ...target, ...fields }));
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 5`);
+    expect([code, result.tested?.episodes?.freshStarts]).toEqual([0, expect.any(Number)]);
   });
 
   test('a race on the first data that 0.4.0 has stored comes again', ONLY_IN_FULL_RUN, async () => {

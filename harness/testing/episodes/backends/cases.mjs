@@ -656,14 +656,6 @@ const FIRST_DATA = {
       return [409];
     },
   }),
-  'two first users of a target with promises': backend(['data'], firstUsers, {
-    group: onFirstData,
-    fields: { promises: { majorityServes: false } },
-  }),
-  'first users who are counted in Redis': correct(
-    { enrol: (tools) => tools.redis('incr', 'members').then(() => enrolInTurn(tools)) },
-    { hasRedis },
-  ),
   'two first users beside a duplicate mark': backend(['data', 'error'], { mark, enrol: firstUsers.enrol }),
   'two founders in Redis': backend(
     ['data'],
