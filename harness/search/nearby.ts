@@ -96,16 +96,17 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     const doubt = interruption(options) ?? episodeDoubt(plan, exact, orders);
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
-  const { pace, broken } = await tryCalmly(plan, exact, options);
+  const { pace, broken: ending } = await tryCalmly(plan, exact, options);
+  const broken = ending && (interruption(options) ?? brokenText(ending));
   const original = originalPlan(plan, target);
   const found =
     (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan.seed)) ??
     (original && (await search.amongSeeds(original)));
   if (found !== undefined) return { nearby: search.nearby, found };
   const doubt =
-    interruption(options) ??
-    (broken && brokenText(broken)) ??
+    broken ??
     (search.passing === undefined ? misfitDoubt(exact.result) : undefined) ??
+    interruption(options) ??
     bugDoubt(plan);
   if (doubt !== undefined) return { nearby: search.nearby, doubt };
   const passing = lacksOccasion(exact.result, failure) ? search.passing : undefined;
@@ -282,6 +283,7 @@ class NearbySearch {
   /** The runs with a new seed that the rate of hits still asks for. */
   #passesLeft: number;
   #hasSameRule = false;
+  #hasOnlyInvalidRuns: boolean | undefined;
   #foundBy: Part | undefined;
   #other: Nearby['other'];
 
@@ -293,9 +295,9 @@ class NearbySearch {
 
   get weakness(): string | undefined {
     const { hitRate } = this.#options;
-    if (hitRate === undefined) return undefined;
-    if (!canShowRepair(hitRate)) return tooRareText(hitRate);
-    return this.#passesLeft > 0
+    if (hitRate && !canShowRepair(hitRate)) return tooRareText(hitRate);
+    const isHidden = hitRate ? this.#passesLeft > 0 : this.#hasOnlyInvalidRuns;
+    return isHidden
       ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
       : undefined;
   }
@@ -347,6 +349,7 @@ class NearbySearch {
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
       if (part === 'schedule' && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
+      this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
       if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
         if (await this.#failsWithoutBug(plan, part)) continue;

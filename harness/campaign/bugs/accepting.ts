@@ -38,14 +38,14 @@ export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], a
         : `${beside.accepted}; ${reason}`;
     return { bug: { ...beside, accepted, when: widened(statedBy(beside), statedBy(read)) }, earlier: beside };
   }
-  if (!same?.accepted)
-    return { bug: { ...read, name, accepted: reason, when: narrowed(statedBy(read)) }, earlier: same };
+  if (!same?.accepted || read.isSuccessor)
+    return {
+      bug: { ...read, name, isSuccessor: false, accepted: reason, when: narrowed(statedBy(read)) },
+      earlier: same,
+    };
   // Widening never removes what the owner has stated.
   const before = statedBy(same);
   const own = { ...statedBy(read), reached: before.reached, log: before.log };
-  // A campaign writes another run under an accepted name if the earlier one was repaired. Its needs are outdated then.
-  const isSuccessor = read.accepted === null && read.plan.seed !== same.plan.seed && read.seed !== same.seed;
-  if (isSuccessor) return { bug: { ...read, name, accepted: reason, when: narrowed(own) }, earlier: same };
   return {
     bug: { ...read, name, seed: same.seed, accepted: reason, when: narrowed(widened(own, before)) },
     earlier: same,

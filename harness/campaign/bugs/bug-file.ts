@@ -20,6 +20,7 @@ import { SUMMARY } from '../journal.ts';
 import type { Condition } from './condition.ts';
 import { needsIn, symptomOf } from './identity.ts';
 import { readCondition } from './read-condition.ts';
+import { untriedSettings } from './sighting.ts';
 import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
 
 export const REGRESSIONS = 'regressions';
@@ -77,11 +78,13 @@ function conditionIn(when: Json, { file, identity, plan }: ReadBugFile): Conditi
 export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string): StoredFinding {
   const { reproduction } = plan;
   if (finding === undefined && reproduction !== undefined) {
-    const { failure } = reproduction;
+    const { failure, hitRate } = reproduction;
+    // Up to 0.4.0 no setting was tried, and an acceptance covered all of them.
+    const settings = hitRate && !reproduction.neededSettings ? untriedSettings(plan) : neededSettings(plan);
     const identity = {
       ...symptomOf(failure),
       needs: needsIn(reproduction),
-      settings: neededSettings(plan),
+      settings,
       isShrunk: false,
     };
     return { name: basename(file, '.json'), identity, failure, firstNight: null, nightBefore: null };

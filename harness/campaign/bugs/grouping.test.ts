@@ -87,6 +87,7 @@ test('the place stays if shrinking has turned the crash into another one', () =>
   const proves = { ...fileOf(seen([], { failure: crashAt(10) }), [], {}), failure: crashAt(12) };
   const drawn = [12, 12, 10].map((line) => seen([], { failure: crashAt(line) }));
   expect(groups([seen([], { failure: crashAt(12), proves }), ...drawn], proves)).toBe('2 accepted, 2 red');
+  expect(groups([seen([], { failure: crashAt(12), proves }), ...drawn.slice(0, 2)], proves)).toBe('1 accepted, 2 red');
 });
 
 test('an acceptance does not cover the replay of a committed file with its rule', () => {

@@ -16,6 +16,7 @@ import {
   needsOf,
   type Symptom,
   symptomKey,
+  symptomOf,
   systemOf,
 } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -117,7 +118,7 @@ class Candidate {
     this.proof = sightings.find(({ proves }) => proves === bug);
     const [own, stated] = [conditionOf({ identity: bug.identity }), conditionOf(bug)];
     const drawn = sightings.filter(({ proves }) => proves !== bug);
-    this.symptom = this.proof && hasItsPlace(bug) ? this.proof.symptom : presentSymptom(bug, drawn);
+    this.symptom = presentSymptom(bug, this.proof, drawn);
     const place = placeOf(this.symptom);
     const moved = (one: Condition): Condition =>
       one.place === own.place && place !== undefined ? { ...one, place } : one;
@@ -169,8 +170,11 @@ class Candidate {
 const hasRuleAndPlace = (condition: Condition, symptom: Symptom): boolean =>
   hasRule(condition, symptom) && (condition.place === undefined || condition.place === placeOf(symptom));
 
-/** Each edit moves the lines of a crash. If no run has the recorded ones, the first run with its error and files has the new ones. */
-function presentSymptom({ identity }: KnownBug, sightings: readonly Sighting[]): Symptom {
+/** Each edit moves the lines of a crash. The replay tells the new ones, or else the first run with its error and files. */
+function presentSymptom(bug: KnownBug, proof: Sighting | undefined, sightings: readonly Sighting[]): Symptom {
+  const { identity, failure } = bug;
+  if (proof && hasItsPlace(bug)) return proof.symptom;
+  if (proof && symptomOf(proof.failure).site === symptomOf(failure).site) return identity;
   const { site } = identity;
   if (site === undefined || sightings.some(({ symptom }) => symptom.site === site)) return identity;
   return sightings.find(({ symptom }) => isSameSymptom(identity, symptom))?.symptom ?? identity;

@@ -76,9 +76,10 @@ export async function replayBug(
     replay = { doubt: `It could not be replayed: ${error.message}` };
   }
   if (replay.doubt === INTERRUPTED && !options.signal.aborted)
-    replay = replay.hasPassed
-      ? { ...replay, doubt: undefined, weakness: OUT_OF_TIME }
-      : { ...replay, doubt: OUT_OF_TIME };
+    replay =
+      replay.hasPassed && (bug.accepted !== null || (replay.nearby?.schedules ?? 0) > 0)
+        ? { ...replay, doubt: undefined, weakness: OUT_OF_TIME }
+        : { ...replay, doubt: OUT_OF_TIME };
   const sightings: Sighting[] = [];
   for (const result of invalid) {
     const isFirst = invalid.find((other) => keyOf(other) === keyOf(result)) === result;

@@ -1,9 +1,7 @@
 /** Gives each finding of a night, and each known bug without one, its name, its state and its condition. */
 
 import { kindNamed } from '../../../histories/finding.ts';
-import type { Settings } from '../../../targets/settings.ts';
-import { changedSettings } from '../../definitions/settings.ts';
-import { hasEpisodes, type TestPlan } from '../../plan/plan.ts';
+import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { NEVER_HIT } from '../../search/hit-rate.ts';
 import type { RunRecord } from '../record.ts';
@@ -15,7 +13,7 @@ import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
-import { factsOf, isSimulated } from './sighting.ts';
+import { factsOf, isSimulated, untriedSettings } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
 
@@ -85,6 +83,7 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     beside: beside.find((bug) =>
       marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
     )?.name,
+    isSuccessor: group.lapse !== undefined,
     hitRate: hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
     notes: acceptanceNotes(group, evidence.records),
     tries: (known && evidence.replays.get(known)?.tries) ?? 0,
@@ -92,10 +91,6 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     known,
   };
 }
-
-/** Until shrinking has tried their defaults, the failure may need them all. It never tries them for episodes or real processes. */
-const untriedSettings = (plan: TestPlan): Settings =>
-  isSimulated(plan) && !hasEpisodes(plan) ? Object.fromEntries(changedSettings(targetIn(plan), plan.settings)) : {};
 
 function identityOf(group: Group): Identity {
   const { known, present, members } = group;

@@ -1,6 +1,16 @@
 /** What a file and the history of campaigns both keep of a bug. */
 
-import { listOf, number, object, optional, orNull, type Shape, text, whole } from '../../../histories/shape.ts';
+import {
+  boolean,
+  listOf,
+  number,
+  object,
+  optional,
+  orNull,
+  type Shape,
+  text,
+  whole,
+} from '../../../histories/shape.ts';
 import { isObject } from '../../core/json.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { CAUSE_FIELDS } from '../journal.ts';
@@ -13,6 +23,8 @@ export interface StoredFinding extends Pick<Bug, 'name' | 'identity' | 'firstNig
   readonly seed?: number | undefined;
   /** The accepted bug with the same rule and place, whose condition its runs did not meet. */
   readonly beside?: string | undefined;
+  /** The acceptance under its name had lapsed, so accepting this file replaces that condition. */
+  readonly isSuccessor?: boolean | undefined;
   /** For a simulated run that has no reproduction. */
   readonly hitRate?: HitRate | undefined;
 }
@@ -36,6 +48,7 @@ const isFinding = object({
   nightBefore: night,
   seed: optional(number),
   beside: optional(text),
+  isSuccessor: optional(boolean),
   hitRate: optional(object({ of: (value) => value === 'seed', hits: whole, runs: whole })),
 });
 
@@ -47,6 +60,7 @@ export const findingFields = ({
   nightBefore,
   seed,
   beside,
+  isSuccessor,
   hitRate,
 }: StoredFinding): StoredFinding => ({
   name,
@@ -56,6 +70,7 @@ export const findingFields = ({
   nightBefore,
   ...(seed !== undefined && { seed }),
   ...(beside !== undefined && { beside }),
+  ...(isSuccessor && { isSuccessor }),
   ...(hitRate !== undefined && { hitRate }),
 });
 
