@@ -36,12 +36,6 @@ export interface NodeStatus {
   readonly detail?: { readonly [name: string]: Json | undefined };
 }
 
-/** @internal */
-export const termFields = (term: number | bigint): Pick<NodeStatus, 'term' | 'exactTerm'> => ({
-  term: Number(term),
-  ...(typeof term === 'bigint' && !Number.isSafeInteger(Number(term)) && { exactTerm: String(term) }),
-});
-
 /** What a cluster promises beside the answers to its clients. If one of the first three is left out, its violation is a warning. */
 export interface Promises {
   /** The term that a node reports never falls, also over a restart. */

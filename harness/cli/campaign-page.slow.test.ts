@@ -1,5 +1,6 @@
 /** `inspect`, `report` and `serve` on a campaign that another machine made, and its page in Chromium. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
@@ -8,6 +9,7 @@ import type { RunPage } from '../serve/api.ts';
 import { serve } from '../serve/server.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
+import { releasesWith } from '../testing/releases/releases.ts';
 import { fromPage, ORIGIN, serverOf } from '../testing/serve/serve.ts';
 import { createStarter, thisProgram } from './starting.ts';
 
@@ -59,7 +61,7 @@ async function storeBug(): Promise<string> {
   return run;
 }
 
-test.each(readdirSync(FIXTURES))('a campaign of the release %s opens with its findings', async (release) => {
+test.each(releasesWith('project'))('a campaign of the release %s opens with its findings', async (release) => {
   const best = { number: 1, operations: 9 };
   const failing = {
     target: 'raft',

@@ -28,13 +28,13 @@ import type {
   ServiceContext,
   ServiceProcess,
 } from '../../targets/target.ts';
-import { termFields } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { canExecute } from '../environments/executables.ts';
 import { asUser } from '../environments/launch/as-user.ts';
 import { clusterContext, nodeContext } from '../environments/launch/contexts.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
 import { inProject, type Launch, PACKAGE_MANAGERS } from '../environments/launch/project.ts';
+import { termFields } from '../environments/term-fields.ts';
 import {
   FOLDER,
   fill,

@@ -1,4 +1,5 @@
 /** Whole runs of nodes that end under disk faults: the rule of `DiskErrors`. Lockstep and the FUSE disk have their own suites. */
+
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isRestartEvent } from '../../histories/faults.ts';
@@ -7,6 +8,7 @@ import { Project } from '../testing/equal-verdicts/project.ts';
 import { SYSTEMS } from '../testing/equal-verdicts/systems.ts';
 import { inGate } from '../testing/rows.ts';
 import { tinyRun } from '../testing/search/event-faults.ts';
+import { DiskErrors } from './disk-faults.ts';
 
 const sandbox = new Sandbox();
 const correct = SYSTEMS.find(({ code, fails }) => !fails && code?.includes('disk.sync')) ?? expect.unreachable();
@@ -70,3 +72,15 @@ test.each([
     expect(history.filter(isRestartEvent).map(({ value }) => value)).toEqual([{ node: 'n1', cause: 'disk-errors' }]);
   },
 );
+
+test('a process that works on after an error loses its excuse', () => {
+  let nowMs = 0;
+  const errors = new DiskErrors(() => nowMs);
+  errors.failed();
+  const excuses = [4_999, 5_000].map((atMs) => {
+    nowMs = atMs;
+    for (let sync = 0; sync < 20; sync++) errors.synced();
+    return errors.excuseEnd;
+  });
+  expect(excuses).toEqual([true, false]);
+});

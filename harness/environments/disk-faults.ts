@@ -33,25 +33,44 @@ class Fault {
   }
 }
 
+/** An orderly stop may take a while, and sync other files. */
+const STOPPING = { ms: 5_000, syncs: 20 };
+
 /**
- * The one rule for a process that ends by itself under disk faults: once its disk has given it an error, that is no crash.
- * Neither time nor a later sync ends the excuse, because an orderly stop may be slow, and sync other files.
+ * The one rule for a process that ends by itself under disk faults. From an error of its disk on, that is no crash. The
+ * excuse ends with many syncs that succeed well after the last error, because the process has then chosen to go on.
  */
 export class DiskErrors {
-  excuseEnd = false;
+  readonly #nowMs: () => number;
+  #lastMs: number | undefined;
+  #lateSyncs = 0;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  get excuseEnd(): boolean {
+    return this.#lastMs !== undefined;
+  }
 
   failed(): void {
-    this.excuseEnd = true;
+    this.#lastMs = this.#nowMs();
+    this.#lateSyncs = 0;
+  }
+
+  synced(): void {
+    const isLate = this.#lastMs !== undefined && this.#nowMs() - this.#lastMs >= STOPPING.ms;
+    if (isLate && ++this.#lateSyncs >= STOPPING.syncs) this.forget();
   }
 
   /** For a new process. */
   forget(): void {
-    this.excuseEnd = false;
+    this.#lastMs = undefined;
   }
 }
 
 export class DiskWithFaults {
-  readonly errors = new DiskErrors();
+  readonly errors: DiskErrors;
   /** Whether the host keeps un-synced writes when a process ends, as an operating system does. */
   hasPageCache = false;
   protected readonly random: Random;
@@ -63,8 +82,9 @@ export class DiskWithFaults {
   /** Each lets one sync go on. */
   readonly #held: (() => void)[] = [];
 
-  constructor(random: Random) {
+  constructor(random: Random, nowMs: () => number) {
     this.random = random;
+    this.errors = new DiskErrors(nowMs);
   }
 
   /** See `DiskErrors`. */

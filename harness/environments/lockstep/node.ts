@@ -1,10 +1,12 @@
 /** `Runtime` over a pipe: turns the callbacks of one start of a node into events, and the program's effects into calls. */
+
 import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
-import { type NodeStatus, type RunOptions, termFields } from '../../../targets/target.ts';
+import type { NodeStatus, RunOptions } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { OutputTail } from '../real/output-tail.ts';
 import type { HostedNode } from '../sim/host.ts';
+import { termFields } from '../term-fields.ts';
 import { type Answer, bodiesIn, type Effect, effectsIn } from './effects.ts';
 import { decode, encode, type Request, textOf } from './messages.ts';
 import type { ProcessPool } from './pool.ts';

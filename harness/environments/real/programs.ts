@@ -291,7 +291,7 @@ class Incarnation {
     if ('state' in message) this.state = message.state;
     if (message.type === 'up') this.#onUp();
     if (message.type === 'connected') this.#onConnected();
-    if (message.type === 'disk-error') this.isAfterDiskErrors = true;
+    if (message.type === 'disk') this.isAfterDiskErrors = message.excusesEnd;
     if (message.type !== 'answer') return;
     this.#answers.get(message.id)?.(message.lost);
     this.#answers.delete(message.id);

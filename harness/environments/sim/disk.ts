@@ -26,8 +26,8 @@ export class HostDisk extends DiskWithFaults {
   fileSystem: Pick<DiskFile, 'crash'> | undefined;
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
-  constructor(random: Random, fixedSyncNs?: number) {
-    super(random);
+  constructor(random: Random, nowMs: () => number, fixedSyncNs?: number) {
+    super(random, nowMs);
     this.#fixedSyncNs = fixedSyncNs;
   }
 

@@ -46,7 +46,11 @@ export abstract class Host implements NetworkHost {
     this.index = index;
     const originS = context.random.fork(`clock/${id}`).int(MONOTONIC_ORIGIN_MAX_S);
     this.clock = new HostClock(context.scheduler, originS * 1_000_000_000);
-    this.disk = new HostDisk(context.random.fork(`disk/${id}`), context.fixedSyncNs);
+    this.disk = new HostDisk(
+      context.random.fork(`disk/${id}`),
+      () => nsToMs(context.scheduler.now),
+      context.fixedSyncNs,
+    );
     this.networkRandom = context.random.fork(`network/${id}`);
   }
 
@@ -517,7 +521,7 @@ class SyncCompletion extends HostEvent {
   }
 
   run(): void {
-    if (this.#error !== undefined) this.host.disk.errors.failed();
+    this.host.disk.errors[this.#error === undefined ? 'synced' : 'failed']();
     if (this.#error === undefined) this.#done();
     else this.#done(this.#error);
   }

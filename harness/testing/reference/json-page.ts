@@ -58,7 +58,7 @@ const REPLAY: Fields = {
 const BUGS: Fields = {
   passed: 'True if nothing is unknown, and nothing but accepted bugs has failed',
   validWithoutAccepted: 'The verdict that gives the exit code',
-  bugs: 'Each bug with its `name`, `state`, `identity`, `accepted`, `firstNight`, `nightBefore`, `regression`, `run` and `otherRuns`',
+  bugs: 'Each bug with its `name`, `state`, `identity`, `accepted`, `when`, `later`, `firstNight`, `nightBefore`, `regression`, `run` and `otherRuns`',
   unreadable: 'A sentence for each file among the regressions that cannot be read',
 };
 
@@ -93,7 +93,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   },
   replay: REPLAY,
   'replay FOLDER': { valid: VALID, ...BUGS },
-  accept: { name: 'The name of the bug', accepted: 'The reason', file: 'The file to commit' },
+  accept: { name: 'The name of the bug', accepted: 'The reason', when: 'The condition', file: 'The file to commit' },
   compare: { targets: 'The results of each target', testCount: 'The number of runs of each target' },
   init: {
     files: 'The files that were written',

@@ -21,7 +21,7 @@ export class FaultyDisk extends DiskWithFaults {
   readonly #waiting = new Set<() => void>();
 
   constructor(random: Random) {
-    super(random);
+    super(random, () => performance.now());
     this.hasPageCache = true;
   }
 
@@ -33,6 +33,7 @@ export class FaultyDisk extends DiskWithFaults {
     while (this.#holdsSyncs) await this.#held();
     if (this.#isOff || this.drawFailure(file, file.lastWrite)) return this.#fail();
     file.makeDurable(file.lastWrite);
+    this.errors.synced();
     this.#saw('sync', file.name);
     await this.watch.hold?.ended;
   }

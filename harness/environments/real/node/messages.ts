@@ -74,7 +74,7 @@ export type FromNode =
   /** The node is connected with all its peers. */
   | { readonly type: 'connected' }
   /** See `DiskErrors`. It is sent before the program sees the error. */
-  | { readonly type: 'disk-error'; readonly state: NodeState }
+  | { readonly type: 'disk'; readonly excusesEnd: boolean; readonly state: NodeState }
   | { readonly type: 'state'; readonly state: NodeState }
   | { readonly type: 'answer'; readonly id: number; readonly lost: LostWrites | undefined; readonly state: NodeState };
 

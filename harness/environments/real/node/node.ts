@@ -8,6 +8,7 @@ import type { LostWrites } from '../../../../nemesis/faults.ts';
 import type { Disk, Network, NodeId, Runtime } from '../../../../targets/runtime.ts';
 import type { Program, RunningNode } from '../../../../targets/target.ts';
 import { randomOf } from '../../../core/random.ts';
+import { DiskErrors } from '../../disk-faults.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import { stackOf } from '../../stack.ts';
 import { MessageServer, PeerConnection } from '../wire.ts';
@@ -44,9 +45,12 @@ export async function runNode(setup: NodeSetup, channel: Channel, find: FindProg
   const disk = new ProcessDisk({ directory, counters, settings, random: random.fork('disk') });
   const network = new ProcessNetwork(setup, counters, () => send({ type: 'connected' }));
   const measured: [name: string, ms: number][] = [];
+  const errors = new DiskErrors(() => machineNs() / 1e6);
   const onSync = (ms: number, error?: Error): void => {
     measured.push(['sync', ms]);
-    if (error !== undefined) send({ type: 'disk-error', state: state() });
+    const before = errors.excuseEnd;
+    errors[error === undefined ? 'synced' : 'failed']();
+    if (errors.excuseEnd !== before) send({ type: 'disk', excusesEnd: errors.excuseEnd, state: state() });
   };
   const runtime: Runtime = {
     self: setup.self,
