@@ -85,8 +85,9 @@ describe.skipIf(reason !== undefined)(`disks of services${reason === undefined ?
       await failSync('n1', 1);
       await vi.waitFor(() => expect(cluster.view().up).toEqual([]), 10_000);
       expect(await failSync('n1', 0)).toBe(1);
-      expect(await faultsOf(cluster, 'process').start('n1')).toBe(true);
-      expect(cluster.view().up).toEqual(['n1']);
+      // If its end is noticed only now, it starts by itself.
+      await faultsOf(cluster, 'process').start('n1');
+      await vi.waitFor(() => expect(cluster.view().up).toEqual(['n1']), 10_000);
       expect(cluster.report().crashes).toEqual([]);
     });
   });

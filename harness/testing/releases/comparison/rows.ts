@@ -119,7 +119,9 @@ function commandsFor({
   return {
     test: test(file, time),
     ...((hasMessages ?? isUnknown) && { campaign: campaign(file, `${pauses} --runs 6`) }),
-    ...(data.local !== undefined && { real: test(file, `${time} --env local --rate 100 --nemesis pause:n1@0.2`) }),
+    ...(data.local !== undefined && {
+      real: test(file, `--time-limit ${Math.max(seconds, 3)} --env local --rate 100 --nemesis pause:n1@0.2`),
+    }),
     ...(postgres && data.requests !== undefined && { episodes: test(file, '--episodes 20') }),
   };
 }
