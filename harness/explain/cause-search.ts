@@ -24,8 +24,7 @@ import { PROMISE_CHECKERS } from '../runner/promises/verdict.ts';
 import { START } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import type { Measuring } from '../search/hit-rate.ts';
-import { hitRateNear } from '../search/nearby.ts';
+import { withHitRate } from '../search/measured.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
@@ -309,16 +308,6 @@ async function shrinkStored(
   });
   storeReproduction(join(run.path, reproductionFile), { plan: measured, target }, shrunk.answers);
   return { ...shrunk, plan: measured };
-}
-
-/** A planted bug is never repaired, and all orders of episodes can be tried. */
-export async function withHitRate(plan: ReproductionPlan, measuring: Measuring): Promise<ReproductionPlan> {
-  const { reproduction } = plan;
-  if (plan.bug !== null || reproduction.episodes !== undefined) return plan;
-  return {
-    ...plan,
-    reproduction: { ...reproduction, hitRate: await hitRateNear(plan, reproduction.failure, measuring) },
-  };
 }
 
 /** The reproduction in the folder of a run. `own` is the target of the run, if it is from a file. */

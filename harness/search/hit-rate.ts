@@ -14,6 +14,8 @@ export interface Measuring extends Trying {
   readonly budget: number;
   /** What each run costs beside its events. */
   readonly runCost: number;
+  /** Asks only whether one of so many runs of the first source is a hit. */
+  readonly anyOf?: number;
 }
 
 /** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
@@ -30,10 +32,12 @@ export async function measureHitRate(
   failure: Failure,
   options: Measuring,
 ): Promise<HitRate> {
+  const { anyOf } = options;
+  const limit = anyOf === undefined ? { hits: HITS.enough, runs: RUNS.most } : { hits: 1, runs: anyOf };
   let best = NEVER_HIT;
   for (const { of, planAt } of sources) {
     let [hits, passes, runs, events] = [0, 0, 0, 0];
-    while (hits < HITS.enough && runs < RUNS.most && (events < options.budget || runs < RUNS.fewest)) {
+    while (hits < limit.hits && runs < limit.runs && (events < options.budget || runs < RUNS.fewest)) {
       const result = await tryCandidate(planAt(runs), options, { isTrial: true, judging: checkingOnly(failure) });
       if (result === undefined) break;
       runs++;
@@ -42,7 +46,7 @@ export async function measureHitRate(
       if (result.valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
-    if (canShowRepair(best)) break;
+    if (anyOf !== undefined || canShowRepair(best)) break;
   }
   return best;
 }

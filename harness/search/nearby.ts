@@ -136,7 +136,7 @@ export async function hitRateNear(plan: TestPlan, failure: Failure, options: Mea
     history = recorded;
   };
   await tryCandidate(plan, options, { isTrial: true, judging: checkingOnly(failure), onHistory });
-  const { pace } = await tryCalmly(own.plan, { history }, options);
+  const { pace } = await tryCalmly(own.plan, { history }, options, tryCandidate);
   const variations = { of: 'schedule', planAt: variationsOf(own, pace, 'hit rate') } as const;
   return measureHitRate([variations, ...ofTest(originalPlan(own.plan, own.target))], failure, options);
 }
@@ -210,6 +210,7 @@ async function tryCalmly(
   plan: ReproductionPlan,
   { history }: Pick<ExactRun, 'history'>,
   options: NearbyOptions,
+  runOnce = tryRun,
 ): Promise<{ readonly pace: Pace; readonly broken: Ending | undefined }> {
   const { operations, faults, failure, healAtMs } = plan.reproduction;
   // A calm run has no healing and no wait before its last reads. A correct system may need both.
@@ -227,7 +228,7 @@ async function tryCalmly(
       endings = endingsIn(recorded, one.reproduction);
     };
     const isTrial = !canJudge || some !== operations || options.onInvalid === undefined;
-    const result = await tryRun(one, options, { isTrial, judging: checkingOptions(plan), onHistory });
+    const result = await runOnce(one, options, { isTrial, judging: checkingOptions(plan), onHistory });
     if (!isTrial && result?.valid === false) options.onInvalid?.(result);
     return endings;
   };

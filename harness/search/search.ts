@@ -151,7 +151,7 @@ export class Search {
 }
 
 /** Whether a replay would refuse the file of this plan, for example because its quorum needs more nodes. */
-function isRefused(plan: ReproductionPlan, target: Target): boolean {
+export function isRefused(plan: ReproductionPlan, target: Target): boolean {
   try {
     planOf({ ...plan, target, bug: [], concurrency: String(plan.concurrency) });
     return false;
