@@ -72,4 +72,48 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 2 -> 1'],
     rows: ['new system: checker-named-invariants, campaign'],
   },
+  {
+    because: 'The release took an old term in a polled status for true.',
+    differences: ['exit 1 -> 0', 'lost checkers.term-leaders.because', 'lost checkers.term-leaders.finding'],
+    rows: ['new system: leader-whose-term-lags, test'],
+  },
+  {
+    because: 'The release paused a node that nobody had asked it to pause.',
+    differences: [
+      'exit 1 -> 0',
+      'lost checkers.nodes.because',
+      'lost checkers.nodes.finding',
+      'lost checkers.nodes.witness',
+      'lost cause',
+      'lost steps',
+    ],
+    rows: ['new system: replicas-that-promise-no-majority, test'],
+  },
+  {
+    because: 'The release deleted a row under the running service, and blamed it for the errors.',
+    differences: [
+      'exit 1 -> 0',
+      'lost checkers.logs',
+      'lost checkers.requests.evidence.answers.draw.500 {} (info)',
+      'lost checkers.episodes.evidence.tried.groups[].doubt',
+      'lost tested.answers.draw.500 {} (info)',
+      'lost tested.episodes.groups[].doubt',
+    ],
+    rows: ['new backend: a first row that the service remembers'],
+  },
+  {
+    because: 'Only a fresh start shows this race on the first data.',
+    differences: ['exit 0 -> 1', 'lost checkers.serial.evidence'],
+    rows: ['new backend: a first row that is made twice', 'new backend: two founders in Redis'],
+  },
+  {
+    because: 'Only a fresh start shows this race on the first data.',
+    differences: ['exit 0 -> 1', 'lost checkers.rule:one-leader.evidence.waitedMs'],
+    rows: ['new backend: two leaders against a rule'],
+  },
+  {
+    because: 'The release left a group of requests untried. Now there is none to name.',
+    differences: ['lost checkers.episodes.evidence.tried.namesLeft', 'lost tested.episodes.namesLeft'],
+    rows: ['new backend: a stock of two whose loser uses up an id', 'new backend: one founder in Redis'],
+  },
 ];
