@@ -346,7 +346,8 @@ export const bad: { readonly [file: string]: string } = {
   'escape-unknown.edn':
     ':1: expected a map in EDN, got "{:process 0, :type :invoke, :f :write, :value \\"\\\\q\\"}" (Unexpected escape character: \\q)',
   'f-missing.jsonl': ':1: expected f to be the name of a function, got nothing',
-  'field-unknown.jsonl': ':1: unknown field "host"; expected only index, time, process, type, f, value, error, node, closes',
+  'field-unknown.jsonl':
+    ':1: unknown field "host"; expected only index, time, process, type, f, value, error, node, closes',
   'function-unknown.edn':
     ':1: expected :f to be one of read, write, cas, get, put, append, delete, txn, enqueue, dequeue, push, pop, insert, poll, generate, acquire, release, echo, got frobnicate',
   'gap-in-index.jsonl': ':2: expected index 1, got 2: indices must be consecutive',
