@@ -11,7 +11,7 @@ import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
-import { neededSettings } from '../../plan/drawn-settings.ts';
+import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
@@ -20,7 +20,6 @@ import { SUMMARY } from '../journal.ts';
 import type { Condition } from './condition.ts';
 import { needsIn, symptomOf } from './identity.ts';
 import { readCondition } from './read-condition.ts';
-import { untriedSettings } from './sighting.ts';
 import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
 
 export const REGRESSIONS = 'regressions';

@@ -1,13 +1,10 @@
 /** A sighting is the first violation of one run of a night: a drawn run, or the replay of a known bug. */
 
 import { withRestart } from '../../../nemesis/fault-class.ts';
-import type { Settings } from '../../../targets/settings.ts';
 import type { Versions } from '../../core/versions.ts';
-import { changedSettings } from '../../definitions/settings.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
-import { DEFAULTS, hasEpisodes, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
+import { DEFAULTS, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
-import { targetIn } from '../../plan/test.ts';
 import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
@@ -90,10 +87,6 @@ export function besides(sighting: Sighting, failure: Failure): Sighting {
     run: sharesRun ? same.run : null,
   };
 }
-
-/** Until shrinking has tried their defaults, the failure may need them all. It never tries them for episodes or real processes. */
-export const untriedSettings = (plan: TestPlan): Settings =>
-  isSimulated(plan) && !hasEpisodes(plan) ? Object.fromEntries(changedSettings(targetIn(plan), plan.settings)) : {};
 
 export const isRace = ({ failure }: Sighting): boolean => failure.race !== undefined;
 

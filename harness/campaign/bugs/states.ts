@@ -1,6 +1,7 @@
 /** Gives each finding of a night, and each known bug without one, its name, its state and its condition. */
 
 import { kindNamed } from '../../../histories/finding.ts';
+import { untriedSettings } from '../../plan/drawn-settings.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { NEVER_HIT } from '../../search/hit-rate.ts';
@@ -13,7 +14,7 @@ import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
-import { factsOf, isSimulated, untriedSettings } from './sighting.ts';
+import { factsOf, isSimulated } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
 
