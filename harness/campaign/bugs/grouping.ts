@@ -148,11 +148,10 @@ class Candidate {
     if (accepted === latest?.outdatedReason)
       return 'The reason in its file is from before its repair. To accept it again, give another reason.';
     if (proof !== undefined) {
-      const lacks = hasRuleAndPlace(condition, this.symptom)
-        ? lacksFor(bug, proof)
-        : [
-            `its rule or place, and has ${JSON.stringify({ rule: ruleOf(this.symptom), place: placeOf(this.symptom) })}`,
-          ];
+      const shown = JSON.stringify({ rule: ruleOf(this.symptom), place: placeOf(this.symptom) });
+      if (!hasRuleAndPlace(condition, this.symptom))
+        return `Its file is accepted for another rule or place than its run has: write ${shown} into the field when.`;
+      const lacks = lacksFor(bug, proof);
       return lacks.length === 0
         ? undefined
         : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;

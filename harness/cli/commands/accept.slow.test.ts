@@ -1,7 +1,11 @@
 /** Acceptances from end to end. Each test says in one line when the node of a tiny target fails. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Bug } from '../../campaign/bugs/bug.ts';
+import { readBugFile } from '../../campaign/bugs/bug-file.ts';
+import { targetIn } from '../../plan/test.ts';
+import { withHitRate } from '../../search/measured.ts';
 import { Sandbox } from '../../testing/cli.ts';
 
 const sandbox = new Sandbox();
@@ -148,6 +152,25 @@ test('a wrong condition is refused with its line', async () => {
 test('a finding that had no time for shrinking proposes the settings that all its runs had', async () => {
   plant(`return settings.cache === 'on' && 'lost'`);
   expect((await night('--seed 1 --most-kept 0')).bugs).toMatchObject([{ when: { settings: { cache: ['on'] } } }]);
+});
+
+test('a mistake with the rule of a repaired bug is red, and accepting it replaces the condition', async () => {
+  plant(`if (settings.cache === 'on') { runtime.reached('T-412'); return 'lost'; }`);
+  await sandbox.run(`accept ${(await night()).file} --reason one --reached T-412`);
+  plant(`return settings.cache === 'off' && 'lost'`);
+  const red = await night('--seed 2');
+  expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('no longer shows it') });
+  await sandbox.run(`accept ${red.file} --reason two`);
+  expect(await night('--seed 2')).toMatchObject({ code: 0, bugs: [{ when: { reached: [] } }] });
+});
+
+test('a setting that only shifts the timing is not needed', async () => {
+  plant(`return settings.cache === 'on' && runtime.random.chance(0.5) && 'lost'`);
+  const { plan } = await readBugFile(sandbox.path((await night()).file), sandbox.path());
+  const reproduction = { ...(plan.reproduction ?? expect.unreachable()), neededSettings: ['cache', 'colour'] };
+  const blue = { ...plan, settings: { cache: 'on', colour: 'blue' }, reproduction };
+  const measured = await withHitRate(blue, { target: targetIn(plan), budget: 1e6, runCost: 0 });
+  expect(measured.reproduction.neededSettings).toEqual(['cache']);
 });
 
 test('a campaign says when it ends, and prints a bug when it finds it', async () => {
