@@ -21,6 +21,7 @@ export const CORRECTED: readonly Correction[] = [
       'new backend: a refund for a loser that has paid nothing',
       'new backend: a loser that leaves another value each time',
       'new backend: a bonus of 1 in each attempt',
+      'new backend: a bonus in each attempt in a file of 0.3.0',
       'new backend: a transfer without a transaction',
       'new backend: a message that is sent twice with GET',
     ],
@@ -115,5 +116,24 @@ export const CORRECTED: readonly Correction[] = [
     because: 'The release left a group of requests untried. Now there is none to name.',
     differences: ['lost checkers.episodes.evidence.tried.namesLeft', 'lost tested.episodes.namesLeft'],
     rows: ['new backend: a stock of two whose loser uses up an id', 'new backend: one founder in Redis'],
+  },
+  {
+    because: 'The file is written for 0.3.0, which allowed this 503.',
+    differences: [
+      'exit 1 -> 0',
+      'lost checkers.serial.because',
+      'lost checkers.serial.witness',
+      'lost checkers.serial.finding',
+    ],
+    rows: ['new backend: a 503 in a file of 0.3.0'],
+  },
+  {
+    because: 'The 503 is allowed, so only the data differs, and no answer of a request.',
+    differences: [
+      'lost checkers.serial.finding.facts.differences[].request',
+      'lost checkers.episodes.evidence.tried.serial.races[].differences[].request',
+      'lost tested.episodes.serial.races[].differences[].request',
+    ],
+    rows: ['new backend: a payout before a 503 in a file of 0.3.0'],
   },
 ];
