@@ -124,6 +124,8 @@ const KINDS = Object.keys(FAULTS) as readonly (keyof typeof FAULTS)[];
 const PLAIN_DISK_KINDS: typeof KINDS = ['lose-unsynced', 'torn-write', 'slow-sync'];
 const SHAPES_OF_SERVICES: typeof KINDS = ['reorder', 'lose-names', 'lost-fsync'];
 
+export const FAILED_SYNC = 'disk:fail-sync';
+
 /** For lists of shapes. */
 const EXAMPLES = {
   'lose-unsynced+n1+n3': 'after any shape, or alone: the nodes that it hits, as for `kill`',

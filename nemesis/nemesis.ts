@@ -104,14 +104,17 @@ export interface ReactionContext {
   after(ms: number, act: () => void): void;
   /** A decision with a cue needs the event that has just happened. Others are injected at once. */
   inject(op: FaultOp, event?: NodeEvent): void;
-  /** Lets the operator of the run, if there is one, make a request now. It asks this node if it can. */
-  readonly operate: ((node: NodeId) => void) | undefined;
+  /** Lets the operator of the run, if there is one, make a request now. It asks this node if it can. With a task, it makes only that request. */
+  readonly operate: ((node: NodeId, task?: NodeTask) => void) | undefined;
   /**
    * A new client sends one operation to this node. Resolves with whether it has succeeded. Undefined if the operations of
    * a client depend on each other, as those of a lock do.
    */
   readonly visit: ((node: NodeId, access: 'read' | 'write') => Promise<boolean>) | undefined;
 }
+
+/** @internal What an operator can ask of one node: to take a snapshot, or to become the leader. */
+export type NodeTask = 'snapshot' | 'transfer';
 
 /** Injects one kind of fault, and heals it. */
 export interface Nemesis<C extends FaultKind = FaultKind> {
@@ -127,6 +130,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly scenario?: Scenario;
   /** @internal Each decision sends a request to its first node, and does not wait for the answer. */
   readonly isRequest?: boolean;
+  /** @internal The decision that asks for this task. Undefined if the nemesis would never draw it. */
+  readonly request?: (task: NodeTask, node: NodeId, view: ClusterView) => FaultOp | undefined;
   /** @internal */
   readonly reactions?: Reactions;
   /** Alternative sets of link effects. The environment must support all effects of at least one set. */

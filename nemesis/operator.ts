@@ -95,6 +95,8 @@ const TASKS = {
 } as const satisfies Record<string, Task>;
 type TaskName = keyof typeof TASKS;
 
+export const OPERATOR = 'operator';
+
 const summary = 'adds, removes and replaces members, hands leadership over, and takes snapshots';
 
 export const operatorTraits: Traits = {
@@ -135,6 +137,12 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate, sp
     needs: ['access'],
     bites: 'requests accepted',
     isRequest: true,
+    request(task, node, view) {
+      const { members, primaries } = membershipIn(view);
+      const isPossible = members.includes(node) && !(task === 'transfer' && primaries.includes(node));
+      if (spec !== undefined || !tasks.includes(task) || !isPossible) return undefined;
+      return { f: OPERATOR, value: { nemesis: name, task, nodes: [node] } };
+    },
     next(view, _previous, random): FaultOp {
       const membership = membershipIn(view);
       const [aim] = spec === undefined ? [] : drawVictims(spec, view, membership.members, random);

@@ -48,6 +48,8 @@ export interface Promises {
   readonly survivesRestart?: boolean | undefined;
   /** The data survives if all nodes lose power. With false, campaigns have no faults of disks. */
   readonly survivesPowerFailure?: boolean | undefined;
+  /** A node whose sync fails tries again or stops, and loses nothing. With true, campaigns also draw `disk:fail-sync`. */
+  readonly survivesFailedSync?: boolean | undefined;
 }
 
 /** Returns the members of the cluster according to its latest leader, if the nodes report them. */

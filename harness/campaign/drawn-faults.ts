@@ -6,7 +6,9 @@
 import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
+import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
+import { OPERATOR } from '../../nemesis/operator.ts';
 import { TRIALS, trialsWith } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -18,6 +20,7 @@ import {
   DRAWS_WITHOUT_ADVERSARY,
   drawAmount,
   drawableShapes,
+  drawsFeatures,
   type Entry,
   isFixed,
   isRealTime,
@@ -66,28 +69,78 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
 }
 
-/** The adversary, and at times a nemesis of the target, such as changes of members. Empty if it may use nothing. */
+/** The adversary, and at times nemeses that it lacks, such as changes of members. Empty if it may use nothing. */
 function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const { entry, target, variant } = draw;
   const means = meansOf(entry, variant, target);
   if (means.length === 0) return [];
-  const own = faultsOf(entry, variant).filter((name, _index, all) => {
-    // One shape alone soon has nothing left to do, such as adding members.
-    if (name !== familyOf(name) && all.includes(familyOf(name))) return false;
-    // The user wants each named fault, also those that the adversary lacks.
-    if (
-      isFixed(entry, 'nemeses') &&
-      (PARTLY_AIMED.includes(name) || (meansFor(name).length === 0 && Object.hasOwn(builtIn, familyOf(name))))
-    )
-      return true;
-    return !Object.hasOwn(builtIn, familyOf(name));
-  });
-  const hasOwn =
-    own.length > 0 && random.chance(variant.faults === undefined && !isFixed(entry, 'nemeses') ? 0.15 : 0.9);
+  const isFree = drawsFeatures(entry) && !isFixed(entry, 'nemeses');
   return [
     isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, draw.way, entry.nemeses),
-    ...(hasOwn ? [withInterval(random.pick(own), draw, random)] : []),
+    ...(isFree ? offeredFaults(draw, random) : oneOtherFault(draw, random)).map((name) =>
+      withInterval(name, draw, random),
+    ),
   ];
+}
+
+const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name));
+
+/** One shape alone soon has nothing left to do, such as adding members. */
+const withoutCoveredShapes = (names: readonly string[]): readonly string[] =>
+  names.filter((name) => name === familyOf(name) || !names.includes(familyOf(name)));
+
+/** The user wants each named fault, also those that the adversary lacks. Draws of 0.4.0 have no other rule. */
+function oneOtherFault({ entry, variant }: FaultDraw, random: Random): readonly string[] {
+  const isNamed = isFixed(entry, 'nemeses');
+  const others = withoutCoveredShapes(faultsOf(entry, variant)).filter(
+    (name) => isOwn(name) || (isNamed && (PARTLY_AIMED.includes(name) || meansFor(name).length === 0)),
+  );
+  const hasOne = others.length > 0 && random.chance(variant.faults === undefined && !isNamed ? 0.15 : 0.9);
+  return hasOne ? [random.pick(others)] : [];
+}
+
+/** The shares of adversarial runs with each kind of further nemesis. A variant that lists one is there to be tested with it. */
+const SHARES = {
+  own: 0.4,
+  listedOwn: 0.9,
+  listedShape: 0.5,
+  failedSync: 0.15,
+  // Three nodes without one member stand still in each partition, so changes of members mostly get more nodes.
+  operator: { ofFewNodes: 0.25, ofMoreNodes: 0.8, snapshot: 0.5, transfer: 0.25 },
+};
+
+/** What the target offers beside the means of the adversary. */
+function offeredFaults(draw: FaultDraw, random: Random): readonly string[] {
+  const { entry, variant } = draw;
+  const faults = faultsOf(entry, variant);
+  const oneOf = (names: readonly string[], share: number): readonly string[] =>
+    names.length > 0 && random.chance(share) ? [random.pick(names)] : [];
+  const own = withoutCoveredShapes(faults).filter((name) => isOwn(name) && name !== OPERATOR);
+  const listedShapes = (variant.faults ?? []).filter(
+    (name) => name !== familyOf(name) && PARTLY_AIMED.includes(familyOf(name)) && meansFor(name).length === 0,
+  );
+  return [
+    ...(faults.includes(OPERATOR) ? operatorFaults(draw, random) : []),
+    ...oneOf(own, variant.faults === undefined ? SHARES.own : SHARES.listedOwn),
+    ...oneOf(listedShapes, SHARES.listedShape),
+    ...oneOf(failsSyncs(draw) ? [FAILED_SYNC] : [], SHARES.failedSync),
+  ];
+}
+
+/** Plain `disk` among the faults of a variant does not ask for failed syncs, unless the target promises to survive them. */
+const failsSyncs = ({ entry, target, variant }: FaultDraw): boolean =>
+  target.promises?.survivesFailedSync
+    ? mayDraw(entry, variant, FAILED_SYNC)
+    : faultsOf(entry, variant).includes(FAILED_SYNC);
+
+/** All requests of the operator, or else some of those that leave the members alone. */
+function operatorFaults({ target, nodes }: FaultDraw, random: Random): readonly string[] {
+  const shares = SHARES.operator;
+  if (random.chance(nodes > 3 ? shares.ofMoreNodes : shares.ofFewNodes)) return [OPERATOR];
+  const offered = shapesOf(OPERATOR, target.nemeses);
+  return (['snapshot', 'transfer'] as const)
+    .filter((task) => offered.includes(task) && random.chance(shares[task]))
+    .map((task) => `${OPERATOR}:${task}`);
 }
 
 /** Each strategy lasts long enough for several elections with timeouts of seconds. */
@@ -198,7 +251,7 @@ const shapeOf = (family: string, words: readonly string[]): string =>
 
 /** A variant that lists a nemesis of its target, such as changes of members, is there to be tested with it. */
 function ownFaults({ variant }: FaultDraw, possible: readonly string[], random: Random): readonly string[] {
-  const own = variant.faults === undefined ? [] : possible.filter((name) => !Object.hasOwn(builtIn, familyOf(name)));
+  const own = variant.faults === undefined ? [] : possible.filter(isOwn);
   return own.filter(() => random.chance(own.length === 1 ? 0.8 : 0.6));
 }
 

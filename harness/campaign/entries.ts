@@ -4,6 +4,7 @@
  */
 
 import { isAdversary } from '../../nemesis/adversary/index.ts';
+import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -193,7 +194,9 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
     const faults = ordinary.map(
       (variant) => variant.faults ?? drawableNemeses(environment, families).filter((name) => survives(variant, name)),
     );
-    return [...new Set(faults.flat())];
+    const all = faults.flat();
+    const failsSyncs = target.promises?.survivesFailedSync && survives({ faults: all }, FAILED_SYNC);
+    return [...new Set([...all, ...(failsSyncs ? [FAILED_SYNC] : [])])];
   }
   if (names.length === 0) throw new UserError('nothing is selected: name a nemesis, or none for runs without faults');
   const parsed = parseNemeses(names.join(','), families);

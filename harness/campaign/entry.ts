@@ -16,7 +16,9 @@ import type { EnvironmentOptions } from '../environments/options.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 
 /** Increase it if the same seed and number give another plan than in the last release. */
-export const DRAWS_VERSION = 4;
+export const DRAWS_VERSION = 5;
+/** That of 0.4.0. */
+const DRAWS_WITHOUT_FEATURES = 4;
 /** That of 0.3.0. */
 export const DRAWS_WITHOUT_ADVERSARY = 3;
 /** It has the mix of 0.3.0, but begins with it. */
@@ -48,7 +50,11 @@ export interface Entry extends Amounts {
   readonly usesAllMinutes?: true;
   /** Left out in campaigns of 0.2.0 and earlier, whose runs are all drawn in one way. */
   readonly draws?: {
-    readonly version: typeof DRAWS_VERSION | typeof DRAWS_WITHOUT_ADVERSARY | typeof DRAWS_WITHOUT_CLASSICS;
+    readonly version:
+      | typeof DRAWS_VERSION
+      | typeof DRAWS_WITHOUT_FEATURES
+      | typeof DRAWS_WITHOUT_ADVERSARY
+      | typeof DRAWS_WITHOUT_CLASSICS;
     /** The fields that the user has set. A way to draw replaces only the others. */
     readonly fixed: readonly string[];
   };
@@ -56,6 +62,10 @@ export interface Entry extends Amounts {
 
 export const isFixed = ({ draws }: Pick<Entry, 'draws'>, field: string): boolean =>
   draws?.fixed.includes(field) === true;
+
+/** Whether each feature of its target gets a share of the runs, and the records say which ones a run had. */
+export const drawsFeatures = ({ draws }: Pick<Entry, 'draws'>): boolean =>
+  (draws?.version ?? 0) > DRAWS_WITHOUT_FEATURES;
 
 /** An entry with planted bugs says nothing about the bugs of its target. */
 export const testsCorrectSystem = ({ bugs }: Entry): boolean => bugs.length === 0;

@@ -341,6 +341,7 @@ const isRecordShape = object({
   circumstances: optional(circumstances),
   reached: listOf(from0),
   alsoReached: optional(texts),
+  features: optional(texts),
   leftOut: optional(anyOf(object({ fault: text }), object({ setting: text, value: anyOf(text, number) }))),
   under: listOf(text),
   without: optional(listOf(text)),

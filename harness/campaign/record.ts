@@ -17,6 +17,7 @@ import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts
 import { firstWith } from '../runner/verdict/decide.ts';
 import { itemsIn, type RunOutcome } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
+import { featuresIn } from './features.ts';
 
 /**
  * `idle`: no violation, but some checkers had nothing to judge, for example because no fault had an effect. This is
@@ -45,6 +46,8 @@ export interface RunRecord extends RunNumber {
   readonly bit: readonly string[];
   /** This and the checklist are left out in campaigns of 0.4.0 and earlier. */
   readonly workload?: string;
+  /** Its settings that differ from the defaults, such as `reads lease`. */
+  readonly features?: readonly string[];
   /** The items of its checklist that held, each as its kind and its name: `checker linearizable`. */
   readonly held?: readonly string[];
   readonly notHeld?: readonly Item[];
@@ -101,11 +104,12 @@ function sharedName(name: string): string {
 
 /** Replaces the names that most records repeat by one copy of each. It changes the record, because a spread would need more memory. */
 export function shareNames(record: RunRecord): RunRecord {
-  const { target, way, under, notReached, held } = record;
+  const { target, way, under, notReached, held, features } = record;
   return Object.assign(
     record,
     { target: sharedName(target), under: under.map(sharedName) },
     way && { way: sharedName(way) },
+    features && { features: features.map(sharedName) },
     held && { held: held.map(sharedName) },
     notReached && { notReached: notReached.map(sharedName) },
   );
@@ -141,6 +145,7 @@ export function recordOf(
     ...(done.lane === 'simulated' && outcome.cpuMs !== undefined && { cpuMs: Math.round(outcome.cpuMs) }),
     faults: outcome.faults,
     workload: plan.workload,
+    features: featuresIn(targetIn(plan), plan.settings),
     ...checklistFields(itemsIn(outcome)),
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),

@@ -18,9 +18,19 @@ import { DEFAULTS, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
-import { drawNemeses, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
+import { drawNemeses, type FaultDraw, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
-import { type Amount, type Amounts, capAmount, drawAmount, type Entry, isFixed, variantsOf } from './entry.ts';
+import {
+  type Amount,
+  type Amounts,
+  capAmount,
+  drawAmount,
+  drawsFeatures,
+  type Entry,
+  isFixed,
+  variantsOf,
+} from './entry.ts';
+import { drawFairVariant } from './features.ts';
 import type { Way } from './ways.ts';
 
 /** A target may refuse some combinations. After this many in a row, assume that it refuses all of them. */
@@ -69,12 +79,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   // A stream of its own, so that runs without zones stay as they are.
   const ofZones = random.fork('zones');
   const wantsZones = entry.nemeses.some(needsZones) || ofZones.chance(zonesShare(target, way));
-  const { workloads, settings } = entry;
-  const fatal = target.variants[0]?.fatal;
-  const variant: Variant =
-    settings === null
-      ? random.pick(weightedVariants(entry, target, way, wantsZones))
-      : { workloads, settings, ...(fatal && { fatal }) };
+  const variant = drawVariant({ entry, target, way, hasZones: wantsZones }, random);
   const workload = random.pick(way.trials === 'in order' ? variant.workloads.slice(0, 1) : variant.workloads);
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
@@ -141,6 +146,17 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     return planOf({ ...drawn, ...unused, nemesis: faults, episodes: way.episodes });
   }
   return planOf(withRoomForScenario(drawn, { entry, target, variant }));
+}
+
+function drawVariant(
+  { entry, target, way, hasZones }: Pick<FaultDraw, 'entry' | 'target' | 'way' | 'hasZones'>,
+  random: Random,
+): Variant {
+  const { workloads, settings } = entry;
+  const fatal = target.variants[0]?.fatal;
+  if (settings !== null) return { workloads, settings, ...(fatal && { fatal }) };
+  const weighted = weightedVariants(entry, target, way, hasZones);
+  return drawsFeatures(entry) ? drawFairVariant(target, weighted, random) : random.pick(weighted);
 }
 
 const zonesShare = ({ variants }: Target, way: Way): number =>

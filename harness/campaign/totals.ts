@@ -16,8 +16,9 @@ import { symptomKey, symptomOf } from './bugs/identity.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
-import { isRealTime } from './entry.ts';
+import { drawsFeatures, isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
+import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
 
@@ -45,6 +46,8 @@ export interface Totals {
   readonly idleEnvironments: readonly string[];
   /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
   readonly notTried: readonly string[];
+  /** The settings and own nemeses of targets that were in hardly any run. Left out by 0.4.0 and earlier. */
+  readonly hardlyRun?: readonly FeatureRuns[];
   /** What most runs of a target could not test, in short clauses such as `power failures and disk errors on db`. */
   readonly notReached: readonly string[];
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
@@ -137,6 +140,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried: untriedFamilies(campaign, records, toothless),
+    hardlyRun: hardlyRunIn(campaign, records),
     notReached: notReachedIn(records),
     ...changedMeaningsIn(records),
     ...trialsAndWarningsIn(records),
@@ -149,6 +153,12 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     missing: [...new Set([...missing, ...records.flatMap(({ otherCode }) => otherCode ?? [])])],
   };
 }
+
+const hardlyRunIn = ({ entries }: Campaign, records: readonly RunRecord[]): readonly FeatureRuns[] =>
+  entries.flatMap((entry, index) => {
+    const runs = records.filter((record) => record.entry === index);
+    return drawsFeatures(entry) && runs.length > 0 ? hardlyRun(entry, targetNamed(entry.target), runs) : [];
+  });
 
 /** A single run may lack what the others have, such as a leader or several nodes. */
 function notReachedIn(records: readonly RunRecord[]): readonly string[] {

@@ -91,6 +91,15 @@ export const raft = defineTarget({
       ],
       nodes: [5, 6],
     },
+    // Leases rest on clocks, and must end with a transfer.
+    {
+      isExtreme: true,
+      sinceDraws: 5,
+      workloads: ['register'],
+      settings: { reads: ['lease'], 'election-timeout': [150, 300] },
+      faults: ['clock:drift', 'operator:transfer', 'partition', 'kill', 'pause', 'packet'],
+      nodes: [3],
+    },
     withSmallSizes({
       weight: 2,
       workloads: ['register'],
