@@ -8,7 +8,7 @@ import { HEAL_ALL, LOAD_OVER } from '../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../nemesis/cue.ts';
 import { textOf } from '../../nemesis/decision.ts';
 import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
-import type { ClusterView, FaultOp, FaultOutcome, Nemesis, RoundCounter } from '../../nemesis/nemesis.ts';
+import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../nemesis/nemesis.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import {
   type FaultSchedule,
@@ -219,14 +219,17 @@ export class NemesisLoop {
     const { clock } = cluster;
     const own = random.fork(`reactions/${name}`);
     const operators = this.#options.nemeses.filter(({ isRequest }) => isRequest);
-    const operate = (node: NodeId): void => {
-      const nemesis = own.pick(operators);
+    const operate = (node: NodeId, task?: NodeTask): void => {
+      const nemesis = task ? operators.find((one) => one.request?.(task, node, cluster.view())) : own.pick(operators);
+      if (nemesis === undefined) return;
       const decide = ({ members = cluster.nodes, ...view }: ClusterView) =>
-        nemesis.next(
-          { ...view, members: members.toSorted((a, b) => Number(b === node) - Number(a === node)) },
-          undefined,
-          own,
-        );
+        task
+          ? nemesis.request?.(task, node, { ...view, members })
+          : nemesis.next(
+              { ...view, members: members.toSorted((a, b) => Number(b === node) - Number(a === node)) },
+              undefined,
+              own,
+            );
       this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide }));
     };
     const reactor = reactions.begin({

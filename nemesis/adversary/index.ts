@@ -65,10 +65,10 @@ export const adversary: BuiltInFamily<Needs> = {
     'partition+twice': 'several of these; without a shape, all that the target promises to survive',
   },
   describe(op) {
-    const { answers, requests, floods, holds, deadlines, lags } = fieldsOf(op);
+    const { answers, requests, floods, holds, deadlines, lags, rareHolds, rareCopies } = fieldsOf(op);
     const fates = [
-      ...(answers || requests || floods ? ['repeats old messages'] : []),
-      ...(holds || deadlines || lags ? ['holds messages'] : []),
+      ...(answers || requests || floods || rareCopies ? ['repeats old messages'] : []),
+      ...(holds || deadlines || lags || rareHolds ? ['holds messages'] : []),
     ];
     return {
       text: `the adversary ${joinNames(fates.length > 0 ? fates : ['watches the nodes'])}`,

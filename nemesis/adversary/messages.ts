@@ -3,23 +3,45 @@
  * gets the old request, and answers that one. A node that changes its role or restarts gets old messages of many kinds.
  * Other messages are held, often until a timer of their receiver.
  */
+
 import { type Random, randomOf } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { numberOf } from '../decision.ts';
+import { fieldsOf, numberOf } from '../decision.ts';
 import type { FaultOp } from '../nemesis.ts';
 import type { MessageAim, NodeStep, Repeat, SentMessage, Steps } from '../steps.ts';
 import { OldExchanges } from './old-exchanges.ts';
 import { OldMessages, type Stream } from './old-messages.ts';
+import { Rarities } from './rare-steps.ts';
 import { kindOfStep, Rules } from './step-kinds.ts';
 import { drawDeadline, drawTimeouts, spread } from './time-scale.ts';
 
 /** The fields of a strategy that its decision records, so that shrinking can turn each one off. */
-export const MESSAGE_RATES = ['answers', 'requests', 'floods', 'holds', 'deadlines', 'lags'] as const;
+export const MESSAGE_RATES = [
+  'answers',
+  'requests',
+  'floods',
+  'holds',
+  'deadlines',
+  'lags',
+  'rareHolds',
+  'rareCopies',
+] as const;
 
 type Strategy = { readonly [field in (typeof MESSAGE_RATES)[number] | 'seed']: number };
 
+/** Reproductions of 0.4.0 have no rates for rare messages. */
 export const messageStrategyOf = (op: FaultOp): Strategy =>
-  Object.fromEntries([...MESSAGE_RATES, 'seed'].map((field) => [field, numberOf(op, field)])) as Strategy;
+  Object.fromEntries(
+    [...MESSAGE_RATES, 'seed'].map((field) => [
+      field,
+      numberOf({ ...op, value: { rareHolds: 0, rareCopies: 0, ...fieldsOf(op) } }, field),
+    ]),
+  ) as Strategy;
+
+/** So many steps send the kinds of message that a cluster always needs. */
+const STEPS_OF_START = 50;
+/** A rare message, or its copy, is late by so many timeouts. */
+const RARE_TIMEOUTS = [0.1, 12] as const;
 
 /** Stands for all clients as senders, because they come and go. */
 const CLIENTS = '';
@@ -65,6 +87,10 @@ export class AimedMessages implements MessageAim {
   /** The receivers that the present step has not reached. */
   #cutOff: NodeId[] = [];
   #copiesLeft = COPIES.burst;
+  readonly #rarities = { rareHolds: new Rarities(), rareCopies: new Rarities() };
+  #sendingSteps = 0;
+  /** Those of the present step. */
+  readonly #rareCopies: Repeat[] = [];
 
   constructor(steps: Steps, strategy: Strategy, hitsClients: boolean) {
     this.#hitsClients = hitsClients;
@@ -74,11 +100,14 @@ export class AimedMessages implements MessageAim {
     this.#copyRules = new Rules(this.#random.fork('copies'));
     this.#holdRules = new Rules(this.#random.fork('holds'));
     this.#unanswered = new Map(steps.nodes.map((node) => [node, new Map<NodeId, string>()]));
-    const { answers, requests, floods } = strategy;
-    this.keep = answers + requests + floods > 0 ? (message, repeat) => this.#keep(message, repeat) : undefined;
+    const { answers, requests, floods, rareCopies } = strategy;
+    this.keep =
+      answers + requests + floods + rareCopies > 0 ? (message, repeat) => this.#keep(message, repeat) : undefined;
   }
 
-  delayMs({ from, to, kind, isCut }: SentMessage): number {
+  delayMs(message: SentMessage): number {
+    if (this.#hitsRare('rareHolds', message)) return drawTimeouts(this.#steps, RARE_TIMEOUTS, this.#random);
+    const { from, to, kind, isCut } = message;
     const { holds, deadlines, lags } = this.#strategy;
     if (isCut || holds + deadlines + lags === 0 || !this.#mayHit(from, to)) return 0;
     const { rule, nth } = this.#holdRules.count(kind, this.#senderOf(from), this.#drawHoldRule);
@@ -95,6 +124,7 @@ export class AimedMessages implements MessageAim {
 
   stepped(step: NodeStep): void {
     const { node, hasChanged } = step;
+    if (step.sent.length > 0) this.#sendingSteps++;
     if (step.cause === 'start') this.#starts.set(node, (this.#starts.get(node) ?? 0) + 1);
     if (hasChanged) {
       this.#changes.set(node, (this.#changes.get(node) ?? 0) + 1);
@@ -102,6 +132,7 @@ export class AimedMessages implements MessageAim {
       this.#holdRules.restartCounts(node);
     }
     if (this.keep === undefined) return;
+    for (const repeat of this.#rareCopies.splice(0)) repeat(drawTimeouts(this.#steps, RARE_TIMEOUTS, this.#random));
     this.#learnAnswers(step);
     this.#noteExchange(step);
     if (hasChanged || step.sent.length > 0) this.#repeatAfter(step);
@@ -153,7 +184,15 @@ export class AimedMessages implements MessageAim {
     }
   }
 
-  #keep({ from, to, kind, isCut }: SentMessage, repeat: Repeat): void {
+  #hitsRare(rate: 'rareHolds' | 'rareCopies', { from, to, kind, isCut }: SentMessage): boolean {
+    if (this.#strategy[rate] === 0 || isCut || !this.#unanswered.has(from) || !this.#unanswered.has(to)) return false;
+    const rarity = this.#rarities[rate].count(kind, this.#sendingSteps > STEPS_OF_START);
+    return this.#random.chance(this.#strategy[rate] * rarity);
+  }
+
+  #keep(message: SentMessage, repeat: Repeat): void {
+    if (this.#hitsRare('rareCopies', message)) this.#rareCopies.push(repeat);
+    const { from, to, kind, isCut } = message;
     if (!this.#mayHit(from, to)) return;
     this.#copiesLeft = Math.min(COPIES.burst, this.#copiesLeft + COPIES.share);
     if (isCut && this.#unanswered.has(from)) this.#cutOff.push(to);

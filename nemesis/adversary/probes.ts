@@ -3,7 +3,7 @@
  * They are ordinary operations of the workload, and ordinary requests of the operator.
  */
 import type { NodeId } from '../../targets/runtime.ts';
-import type { ReactionContext } from '../nemesis.ts';
+import type { NodeTask, ReactionContext } from '../nemesis.ts';
 import { instantMs } from './time-scale.ts';
 
 type Access = 'read' | 'write';
@@ -39,6 +39,17 @@ export class Probes {
       const node = this.#leaders.size > 0 || random.chance(0.5) ? first : random.pick(steps.nodes);
       this.visit(node, access, random.float() * withinMs, () => this.#readElsewhere(node));
     }
+  }
+
+  /** So many writes, one after the other, that a node which misses them may need more than the last entries. */
+  writes(node: NodeId, count: number): void {
+    if (count > 0) this.visit(node, 'write', 0, () => this.writes(node, count - 1));
+  }
+
+  /** Does nothing unless the operator of the run can do that. */
+  ask(node: NodeId, task: NodeTask, afterMs: number): void {
+    const { operate, random } = this.#context;
+    if (operate) this.#context.after(afterMs + instantMs(random), () => operate(node, task));
   }
 
   mayOperate(node: NodeId, afterMs: number): void {

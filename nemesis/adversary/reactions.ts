@@ -5,6 +5,7 @@
  * Timers are never moved. They collide because nodes are paused together, so each node still handles its events in their
  * order, and a lease that ends by a timer stays safe.
  */
+
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { ReactionContext } from '../nemesis.ts';
@@ -14,6 +15,7 @@ import type { NodeStep } from '../steps.ts';
 import { minorityOf, randomSign } from '../victims.ts';
 import type { Means } from './means.ts';
 import { Probes } from './probes.ts';
+import { RareSteps } from './rare-steps.ts';
 import { kindOfStep, Rules } from './step-kinds.ts';
 import { type Action, drawRule, RESTARTS, type Rule, type Strategy, strategyOf } from './strategy.ts';
 import { type Moment, Strikes } from './strikes.ts';
@@ -44,6 +46,7 @@ export class AimedFaults {
   readonly #random: Random;
   readonly #strikes: Strikes;
   readonly #probes: Probes;
+  readonly #rareSteps: RareSteps;
   #strategy: Strategy;
   #rules: Rules<Rule | undefined>;
   #blackouts: Rules<boolean>;
@@ -63,6 +66,7 @@ export class AimedFaults {
     this.#random = context.random;
     this.#strikes = new Strikes(context, name);
     this.#probes = new Probes(context, this.#leaders);
+    this.#rareSteps = new RareSteps(this.#nodes);
     this.#strategy = strategyOf(0, []);
     this.#rules = new Rules(this.#random);
     this.#blackouts = new Rules(this.#random);
@@ -96,14 +100,14 @@ export class AimedFaults {
     this.#context.after(ms * 2 ** extensions, () => {
       if (round !== this.#round) return;
       const waits = extensions < MAX_EXTENSIONS && (round.isRest || (round.answers === 0 && this.#random.chance(0.8)));
-      if (waits) this.#endByClock(round, extensions + 1);
+      if (waits || this.#context.steps.nowMs() < round.earliestEndMs) this.#endByClock(round, extensions + 1);
       else this.#endRound();
     });
   }
 
   #endRound(): void {
-    const [{ partitions, bursts, syncMs, lags }, random] = [this.#strategy, this.#random];
-    const leader = [...this.#leaders].findLast((node) => !this.#minority.includes(node));
+    const [{ partitions, bursts, syncMs, lags, laggards }, random] = [this.#strategy, this.#random];
+    const leader = this.#leader();
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
     const isStarved =
       this.#context.successes() < REST.belowSuccessesPerSecond * (this.#context.steps.nowMs() / 1000 - 1);
@@ -112,9 +116,13 @@ export class AimedFaults {
     if (isRest || random.chance(bursts) || !this.#hasHadLeader)
       this.#probes.burst(node, 2 * syncMs + (lags > 0 ? 24 : 4));
     this.#probes.mayOperate(node, 0);
+    // A node that returns then finds the entries compacted which it has missed.
+    if (this.#minority.length > 0 && random.chance(0.6))
+      for (const one of this.#nodes) if (!this.#minority.includes(one)) this.#probes.ask(one, 'snapshot', 0);
     // Wait a moment, so that the partition hits the requests of the burst while they are in flight.
     this.#context.after(this.#messageTimes(), () => {
-      if (!isRest && random.chance(partitions)) return this.#isolate(node);
+      if (!isRest && random.chance(partitions))
+        return random.chance(laggards) ? this.#leaveBehind(node) : this.#isolate(node);
       this.#minority = [];
       this.#strikes.stop('partition');
     });
@@ -130,7 +138,10 @@ export class AimedFaults {
     this.#hasHadLeader ||= isPrimary;
     include(this.#leaders, node, isPrimary);
     include(this.#unsynced, node, step.hasUnsyncedWrites);
-    if (event === undefined || (!hasChanged && event.action === 'receive')) return;
+    const rarity = this.#rareSteps.count(step, this.#context.successes() > 0);
+    if (event === undefined) return;
+    if (this.#random.chance(rarity * this.#strategy.rare)) this.#followRareStep(step, event);
+    if (!hasChanged && event.action === 'receive') return;
     // With leaders only their answers count, because other nodes may just refuse or redirect.
     const isLeaderless = !this.#hasHadLeader && this.#context.successes() > 0;
     const answersClient = (isPrimary || isLeaderless) && sent.some(({ to }) => !this.#nodes.includes(to));
@@ -156,6 +167,51 @@ export class AimedFaults {
     if (rule === undefined || !random.chance(rule.chance * (nth === rule.nth ? 1 : strategy.routine))) return;
     this.#round.strikes++;
     this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? instantMs(random) : this.#messageTimes() });
+  }
+
+  /** What a rare step has done must survive a restart and a lost answer, and its node must be able to lead with it. */
+  #followRareStep(step: NodeStep, event: NodeEvent): void {
+    const [{ node }, random] = [step, this.#random];
+    const soon = (): Moment => ({ event, lagMs: random.chance(0.5) ? instantMs(random) : 2 * this.#messageTimes() });
+    const leader = this.#leader() ?? node;
+    this.#beginRound();
+    this.#probes.mayOperate(leader, 0);
+    if (random.chance(0.5) && this.#stallReceiver(step, event)) return;
+    if (random.chance(0.3)) this.#probes.ask(node, 'snapshot', 0);
+    if (RESTARTS.some((one) => this.#means.includes(one)) && random.chance(0.4))
+      this.#restart(random.chance(0.8) ? [node] : this.#nodes, soon());
+    if (random.chance(0.3)) this.#probes.ask(node, 'transfer', this.#messageTimes());
+    if (this.#means.includes('partition') && random.chance(0.6))
+      this.#isolate(random.chance(0.7) ? leader : node, soon());
+    this.#probes.visit(node, 'read', 4 * this.#messageTimes());
+  }
+
+  /** Its timers and further messages then meet a node that is in the middle of the rare work. */
+  #stallReceiver({ sent }: NodeStep, event: NodeEvent): boolean {
+    const nodes = this.#random.sample(
+      this.#nodes.filter((node) => sent.some(({ to }) => to === node)),
+      1,
+    );
+    if (nodes.length === 0 || !this.#means.includes('disk')) return false;
+    const fields = { fault: 'slow-sync', nodes, delayMs: Math.ceil(this.#timeouts(2, 20)) };
+    const arrivalMs = 3 + 3 * this.#messageTimes();
+    this.#strikes.startFor(arrivalMs, 'disk:slow-sync', fields, { event, lagMs: instantMs(this.#random) });
+    if (this.#means.includes('partition') && this.#random.chance(0.6)) {
+      this.#round.earliestEndMs = this.#context.steps.nowMs() + fields.delayMs;
+      this.#splitOff(nodes, { event, lagMs: arrivalMs });
+    }
+    return true;
+  }
+
+  #leader(): NodeId | undefined {
+    return [...this.#leaders].findLast((node) => !this.#minority.includes(node));
+  }
+
+  /** The nodes that were cut off return, and a majority needs them at once. */
+  #leaveBehind(leader: NodeId): void {
+    const followers = this.#others(leader).filter((node) => !this.#minority.includes(node));
+    this.#splitOff(this.#random.sample(followers, minorityOf(this.#nodes.length)));
+    this.#probes.writes(leader, this.#random.between(2, 10));
   }
 
   /** The old and the new members may each find a majority, if a partition parts them before all know of the change. */

@@ -36,6 +36,9 @@ const USUAL = {
   deadlines: [0, 0, 0, 0.3],
   /** The share of the kinds of which most messages are a little late, so that one phase lasts while others pass. */
   lags: [0, 0, 0.3],
+  /** The probabilities that one of the rarest messages is held, and that it comes again later. */
+  rareHolds: [0, 0, 0.4],
+  rareCopies: [0, 0.7],
   /** The share of the kinds of step that have a fault. */
   density: [0.1, 0.25, 0.5],
   /** The share with a restart among the kinds that send with un-synced writes, and among those that send after a sync. */
@@ -47,6 +50,10 @@ const USUAL = {
   answered: [0, 0.5, 1],
   /** The probability that a rule also applies at another occurrence than its own. */
   routine: [0.01, 0.03, 0.1],
+  /** The probability that faults follow the rarest steps. */
+  rare: [0, 0.3, 0.6],
+  /** The probability that a round cuts off a follower in place of the leader, which then gets several writes. */
+  laggards: [0, 0, 0.3],
   /** A round ends after at most so many answers to clients. With 0 it ends by the clock. */
   roundAnswers: [0, 4, 20],
   /** The probability that a round begins with a new partition, and that a partition cuts off clients, too. */
@@ -65,6 +72,8 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   answers: ['twice'],
   requests: ['twice'],
   floods: ['twice'],
+  rareCopies: ['twice'],
+  rareHolds: ['once'],
   holds: ['once'],
   lags: ['once'],
   deadlines: ['once'],
@@ -91,6 +100,9 @@ const THEMES: { readonly [name: string]: Theme } = {
     actions: ['isolate', 'restart', 'restart', 'pause'],
     density: [0, 0, 0.1],
     partitions: [1],
+    rare: [0, 0, 0.5],
+    laggards: [0],
+    rareHolds: [0],
     roundAnswers: [2, 8, 12],
     answers: [0, 1],
     requests: [0, 1, 1, 1],
@@ -158,6 +170,20 @@ const THEMES: { readonly [name: string]: Theme } = {
     withClients: [0, 1],
     holds: [0, 0.4],
     deadlines: [0, 0.3, 0.6],
+  },
+  // Followers fall behind and return, and faults wait for what is rare, such as their way to catch up.
+  recoveries: {
+    weight: 5,
+    actions: ['isolate', 'restart', 'pause'],
+    density: [0],
+    rare: [0.4, 0.8],
+    laggards: [0.4, 0.8],
+    partitions: [0.7],
+    roundAnswers: [4, 12],
+    unsynced: [0],
+    synced: [0],
+    withClients: [0],
+    deadlines: [0],
   },
   mixed: { weight: 2, actions: ALL_ACTIONS },
 };
