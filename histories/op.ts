@@ -34,7 +34,10 @@ export interface OpBase {
   readonly closes?: number;
 }
 
-/** One event of a history. `value` is the output for `ok`, and the input for `invoke`, `fail` and `info`. */
+/**
+ * One event of a history. `value` is the output for `ok`, and the input for `invoke`, `fail` and `info`. The last two add
+ * `beliefMs` if the holder of a lock has stated it.
+ */
 export type Op<V extends Vocabulary = Vocabulary> = {
   [F in keyof V & string]:
     | (OpBase & { readonly type: 'invoke'; readonly f: F; readonly value: V[F]['input'] })

@@ -43,11 +43,13 @@ const claimed = { resource: text, owner: name };
 const leased = { ...claimed, ttlMs: number };
 const holder = { owner: name, token: whole };
 const token = { token: whole };
+/** Among the inputs, because the events `fail` and `info` can have it too. */
+const believed = { ...leased, beliefMs: optional(number) };
 
 const lockService: ShapesOf<LockServiceOps> = {
-  tryAcquire: call(leased, { ...token, waitedMs: number }),
-  acquire: call({ ...leased, timeoutMs: number }, { ...token, waitedMs: number }),
-  renew: call(leased, token),
+  tryAcquire: call(believed, { ...token, waitedMs: number }),
+  acquire: call({ ...believed, timeoutMs: number }, { ...token, waitedMs: number }),
+  renew: call(believed, token),
   release: call(claimed, token),
   crash: call(claimed, token),
   isLocked: call({ resource: text }, { locked: boolean }),

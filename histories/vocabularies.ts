@@ -226,6 +226,11 @@ export type Resource = string;
 /** Common fields of the operations of one owner on one lock. */
 export type Claimed = { resource: Resource; owner: Owner };
 type Leased = Claimed & { ttlMs: number };
+/**
+ * What a holder can say about itself: it relies on its lock until `beliefMs` after the call of this operation, by its
+ * own clock. A renewal that does not succeed can say so too, with a property of its error.
+ */
+export type Belief = { beliefMs?: number };
 
 /**
  * A lock service and the resources that its locks protect. A lock has the name of its resource. An owner gets a lease
@@ -234,16 +239,16 @@ type Leased = Claimed & { ttlMs: number };
  * contain it.
  */
 export type LockServiceOps = {
-  tryAcquire: { input: Leased; output: Leased & { token: number; waitedMs: number } };
+  tryAcquire: { input: Leased; output: Leased & { token: number; waitedMs: number } & Belief };
   /**
    * Retries until `timeoutMs` have passed. `waitedMs` is the time between the call and the successful attempt, by the
    * client's clock. The lease starts when this attempt was sent.
    */
   acquire: {
     input: Leased & { timeoutMs: number };
-    output: Leased & { timeoutMs: number; token: number; waitedMs: number };
+    output: Leased & { timeoutMs: number; token: number; waitedMs: number } & Belief;
   };
-  renew: { input: Leased; output: Leased & { token: number } };
+  renew: { input: Leased; output: Leased & { token: number } & Belief };
   release: { input: Claimed; output: Claimed & { token: number } };
   /** Simulates a crash of the holder: the client forgets the lease without releasing it. */
   crash: { input: Claimed; output: Claimed & { token: number } };

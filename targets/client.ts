@@ -37,6 +37,13 @@ export function isDefect(error: unknown): boolean {
   return error instanceof Error && kinds.some((kind) => error instanceof kind) && error.cause === undefined;
 }
 
+/** The `beliefMs` of an answer or an error. What is no finite number becomes a text, which the checker `belief` refuses. */
+export function beliefIn(source: unknown): { readonly beliefMs: number | string } | undefined {
+  const { beliefMs }: { beliefMs?: unknown } = Object(source);
+  if (beliefMs === undefined) return undefined;
+  return { beliefMs: Number.isFinite(beliefMs) ? Number(beliefMs) : String(beliefMs) };
+}
+
 /** An error in a client that belongs to none of its operations. */
 export interface ClientError {
   /**

@@ -4,7 +4,7 @@
  * this folder share.
  */
 
-import type { Json } from '../../harness/core/json.ts';
+import { type Json, objectOf } from '../../harness/core/json.ts';
 import type { Finding } from '../../histories/finding.ts';
 import type { Op, Vocabulary } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
@@ -31,6 +31,8 @@ export type AttemptOf<F extends keyof LockServiceOps> = {
     readonly returnTime: number;
     /** Index of the completing event. */
     readonly completion?: number;
+    /** As the completing event has it, whatever the outcome. */
+    readonly beliefMs?: Json | undefined;
   } & Outcomes<G>;
 }[F];
 export type Attempt = AttemptOf<keyof LockServiceOps>;
@@ -84,6 +86,7 @@ function attempt<V extends Vocabulary>(invoke: Op<V>, completion: Op<V> | undefi
     input,
     callTime,
     returnTime: completion?.time ?? Number.POSITIVE_INFINITY,
+    beliefMs: objectOf(completion?.value).beliefMs,
     ...(completion === undefined ? {} : { completion: completion.index }),
   };
   const outcome =

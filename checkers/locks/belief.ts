@@ -2,12 +2,14 @@
  * Checks that at most one client at a time *believes* that it holds a lock. A client believes so from the answer that
  * granted the lock until it begins to release it, crashes, or learns that the lock is lost. A careful client also stops
  * by its own clock before its lease can end. If clients do not do this, a lock with a time to live cannot guarantee
- * that there is only one holder.
+ * that there is only one holder. Where a client says how long it relies on its lock (`beliefMs`), that counts instead.
  */
 
+import { excerptOf } from '../../harness/core/errors.ts';
+import { msToNs } from '../../harness/core/time.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
-import { nothingToJudge } from '../unknown.ts';
+import { nothingToJudge, unknown } from '../unknown.ts';
 import { at, returned, type Violation } from '../violation.ts';
 import { type Attempt, attemptsOf, clients, proven, tokens } from './attempts.ts';
 import { byResource, holding, leasesOf, type Tenure, tenuresOf, witnessOperations } from './tenures.ts';
@@ -22,10 +24,18 @@ export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> =
   name: 'belief',
   summary: 'At most one client at a time believes that it holds a lock.',
   async check(history) {
-    const tenures = tenuresOf(attemptsOf(history));
+    const attempts = attemptsOf(history);
+    const unclear = attempts.find((attempt) => attempt.beliefMs !== undefined && statedUntil(attempt) === undefined);
+    if (unclear !== undefined) {
+      const { process, f, beliefMs } = unclear;
+      return unknown(`Client ${process} gave ${excerptOf(beliefMs)} in ${f}, but beliefMs must be a number.`);
+    }
+    const tenures = tenuresOf(attempts);
     if (tenures.length === 0) return nothingToJudge('No lock was granted, so there is nothing to check.');
     const endOfHistory = history.at(-1)?.time ?? 0;
     const spansOf = (tenure: Tenure) => beliefsOf(tenure, { areCareful }, endOfHistory);
+    if (tenures.every((tenure) => isStated(tenure) && spansOf(tenure).length === 0))
+      return nothingToJudge('No client relied on its lock: each beliefMs was over when the answer came.');
     const overlaps = [...byResource(tenures).values()].flatMap((group) => overlapsIn(group.flatMap(spansOf)));
     const evidence = { tenures: tenures.length, overlaps: overlaps.length };
     const [first] = overlaps.sort((a, b) => a.from - b.from);
@@ -36,7 +46,7 @@ export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> =
 /** A time in which a client believed that it held the lock. It is one instant if the client released the lock at once. */
 interface Span {
   readonly tenure: Tenure;
-  /** The answer with which it began. */
+  /** The operation with which it began. */
   readonly by: Attempt;
   readonly from: number;
   readonly to: number;
@@ -51,17 +61,40 @@ interface Overlap {
 
 /** The times in which the client of this tenure believed that it held the lock. */
 export function beliefsOf(tenure: Tenure, { areCareful }: BeliefOptions, endOfHistory: number): readonly Span[] {
-  return areCareful ? careful(tenure) : trusting(tenure, endOfHistory);
+  return areCareful || isStated(tenure) ? timed(tenure) : trusting(tenure, endOfHistory);
 }
 
+const statedUntil = ({ callTime, beliefMs }: Attempt): number | undefined =>
+  typeof beliefMs === 'number' ? callTime + msToNs(beliefMs) : undefined;
+
+const isStated = (tenure: Tenure): boolean => reliances(tenure).some(({ by }) => by.beliefMs !== undefined);
+
 /**
- * Believes from each answer until shortly before the end of the TTL, by its own clock. A renewal that is answered later
- * starts a new time.
+ * A holder relies on each answer for as long as it says, or else until shortly before the end of the TTL. A renewal that
+ * did not succeed can tell what the holder believed while it waited.
  */
-function careful(tenure: Tenure): Span[] {
-  return leasesOf(tenure)
-    .filter(({ by, until }) => by.returnTime < until)
-    .map(({ by, until }) => ({ tenure, by, from: by.returnTime, to: Math.min(until, tenure.end?.time ?? until) }));
+function reliances(tenure: Tenure): readonly Span[] {
+  const answered = leasesOf(tenure).map(({ by, until }) => ({
+    tenure,
+    by,
+    from: by.returnTime,
+    to: statedUntil(by) ?? until,
+  }));
+  const by = tenure.end?.attempt;
+  if (by?.f !== 'renew') return answered;
+  const to = statedUntil(by);
+  return to === undefined ? answered : [...answered, { tenure, by, from: by.callTime, to }];
+}
+
+/** A renewal that is answered late starts a new time. A statement replaces all earlier ones, so it can shorten a belief. */
+function timed(tenure: Tenure): Span[] {
+  const spans: Span[] = [];
+  let limit = tenure.end?.time ?? Number.POSITIVE_INFINITY;
+  for (const { by, from, to } of reliances(tenure).toReversed()) {
+    if (from < to) spans.push({ tenure, by, from, to: Math.min(to, limit) });
+    if (by.beliefMs !== undefined) limit = Math.min(limit, Math.max(from, to));
+  }
+  return spans.reverse();
 }
 
 /**
@@ -104,13 +137,20 @@ function violation({ from, to, ...spans }: Overlap, spansOf: (tenure: Tenure) =>
   const attempts = [...witnessOperations(one), ...witnessOperations(other), spans.one.by, spans.other.by];
   return proven('two-holders', because, attempts, {
     details: [spans.one, spans.other].map(
-      ({ tenure, to: end }) =>
-        `Client ${tenure.client} got it at ${returned(tenure.granted)}, and relied on it until ${at(end)}${whyUntil(tenure, end)}.`,
+      ({ tenure, by, to: end }) =>
+        `Client ${tenure.client} got it at ${returned(tenure.granted)}, and relied on it until ${at(end)}${whyUntil(tenure, end)}.${excess(tenure, by, from)}`,
     ),
     operations: [one, other].flatMap((tenure) =>
       joined(spansOf(tenure)).map((span) => holding(tenure, span.from, span.to)),
     ),
   });
+}
+
+/** Points to the client if a careful holder would have stopped before the overlap. */
+function excess(tenure: Tenure, by: Attempt, overlapNs: number): string {
+  const safeUntil = leasesOf(tenure).findLast((lease) => lease.by.id <= by.id)?.until;
+  if (by.beliefMs === undefined || safeUntil === undefined || safeUntil > overlapNs) return '';
+  return ` It said so in its ${by.f} of ${at(by.callTime)}, but its lease was safe only until ${at(safeUntil)}.`;
 }
 
 const ENDS = {

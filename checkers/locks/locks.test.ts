@@ -18,6 +18,7 @@ import {
   refused,
   released,
   renewed,
+  saying,
   seen,
   stored,
 } from '../testing/locks.ts';
@@ -116,6 +117,24 @@ describe('belief of careful holders', () => {
     ['one client gets the lock twice', true, '', [got(A, [0, 5], 5), got(A, [10, 15], 6)]],
   ];
   test.each(cases)('%s: %s', (...one) => judge(belief({ areCareful: true }), one));
+});
+
+describe.each([true, false])('belief that holders state, with areCareful: %s', (areCareful) => {
+  const [first, second] = [saying(900, got(A, [0, 5], 5)), saying(900, got(B, [1_090, 1_100], 6))];
+  const cases: readonly Case[] = [
+    ['ends within the lease', true, '', [first, second]],
+    ['outlasts the lease', false, 'from 1.100 s to 1.200 s', [saying(1_200, got(A, [0, 300], 5)), second]],
+    ['ends earlier than it could', true, '', [saying(500, got(A, [500, 505], 5)), second]],
+    ['ends with the release', true, '', [saying(5_000, got(A, [0, 5], 5)), released(A, [50, 55], 5), second]],
+    ['counts a renewal from its answer', false, 'to 1.500 s', [first, saying(1_450, renewed(A, [50, 600], 5)), second]],
+    ['counts a renewal that fails', false, 'to 1.200 s', [first, saying(900, lost(A, [300, 2_000])), second]],
+    ['does not count a renewal that fails', true, '', [first, saying(600, lost(A, [300, 2_000])), second]],
+    ['ends with the failure', true, '', [first, saying(900, lost(A, [300, 400])), second]],
+    ['is shortened', true, '', [saying(5_000, got(A, [0, 5], 5)), saying(100, renewed(A, [50, 55], 5)), second]],
+    ['is always over', 'unknown', 'No client relied', [saying(0, got(A, [0, 5], 5))]],
+    ['is a text', 'unknown', 'must be a number', [first, saying('NaN', lost(A, [300, 400]))]],
+  ];
+  test.each(cases)('%s: %s', (...one) => judge(belief({ areCareful }), one));
 });
 
 describe('belief of trusting holders', () => {

@@ -71,6 +71,9 @@ export const read = (process: number, times: Times, value: number, ...effects: n
       effects: effects.map((token) => ({ owner: `o${token}`, token })),
     },
   );
+/** Adds `beliefMs` to the completion. */
+export const saying = (beliefMs: number | string, lines: Lines): Lines =>
+  lines.map((line, i) => (i === 0 ? line : (line.with(4, { ...Object(line[4]), beliefMs }) as unknown as EventLine)));
 export const nemesis = (ms: number, f: string, phase = 'done'): Lines => [[ms, 'nemesis', 'info', f, { phase }]];
 
 /** The events in the order of their times. Events with equal times keep the order in which they are written. */

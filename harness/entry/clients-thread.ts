@@ -2,10 +2,12 @@
  * The thread of the clients: loads the target, and calls its functions for the client that the simulation names. The
  * asynchronous context tells which client opens a connection or starts a timer.
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AccessFaults } from '../../nemesis/faults.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
+import { beliefIn } from '../../targets/client.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { AnyClient, Endpoints, Inquiry, Service, Target } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
@@ -145,6 +147,7 @@ async function resultOf(work: Promise<Json | undefined>): Promise<CallResult> {
     return {
       error: error instanceof Error ? error.message : String(error),
       kind: KINDS.find((kind) => kind === name) ?? 'Error',
+      ...beliefIn(error),
     };
   }
 }

@@ -9,13 +9,15 @@
  * The operation stays open, and its answer is recorded when it comes. `visit` sends single operations of new clients to a
  * node, in addition to the operations of the threads.
  */
+
 import { CRASH } from '../../checkers/exceptions.ts';
 import { HistoryBuilder } from '../../histories/history.ts';
 import type { Invocation, Op, Process } from '../../histories/op.ts';
+import { beliefIn } from '../../targets/client.ts';
 import type { NodeId, Timer } from '../../targets/runtime.ts';
 import { type AnyClient, ClientDefect, DidNotHappen, isDefect } from '../../targets/target.ts';
 import { ClientMistake, excerptOf, UNEXPLAINED } from '../core/errors.ts';
-import { inexactNumberIn, type Json } from '../core/json.ts';
+import { inexactNumberIn, type Json, objectOf } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import type { RunClock } from '../environments/environment.ts';
 import type { Generator, Thread } from '../generators/generator.ts';
@@ -55,7 +57,7 @@ export interface RecordedClients {
 
 type Outcome =
   | { readonly type: 'ok'; readonly value: Json; readonly node: string | undefined }
-  | { readonly type: 'fail' | 'info'; readonly error: string };
+  | { readonly type: 'fail' | 'info'; readonly error: string; readonly value?: Json | undefined };
 
 /** An operation in progress. */
 interface Call {
@@ -308,7 +310,7 @@ export class Interpreter {
       this.#options.recorder.record(
         outcome.type === 'ok'
           ? { process, type, f, value: outcome.value, node: outcome.node, closes }
-          : { process, type, f, value: invocation.value, error: outcome.error, closes },
+          : { process, type, f, value: outcome.value ?? invocation.value, error: outcome.error, closes },
       );
       this.#openOperations--;
       if (type === 'ok') this.#options.failover?.answered(process, invokedAtNs, this.#workers.time);
@@ -409,11 +411,13 @@ export class Interpreter {
         timeout.outcome,
       ]);
     } catch (error) {
-      if (error instanceof DidNotHappen) return { type: 'fail', error: error.message };
+      const belief = beliefIn(error);
+      const value = belief && { ...objectOf(invocation.value), ...belief };
+      if (error instanceof DidNotHappen) return { type: 'fail', error: error.message, value };
       // A client that breaks its contract before any operation succeeded has a mistake in its code: end the run.
       // Later it may be a rare reaction to a fault, so the run continues.
       if (error instanceof ClientMistake && !this.#hasSucceeded) throw error;
-      return { type: 'info', error: errorText(error) };
+      return { type: 'info', error: errorText(error), value };
     } finally {
       timeout.timer.cancel();
     }

@@ -2,12 +2,20 @@
 import { expect, test } from 'vitest';
 import { targetNamed } from '../definitions/names.ts';
 import { inGate } from '../testing/rows.ts';
-import { builtInRows, readyRows, runCell, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
+import {
+  builtInRows,
+  readyRows,
+  runCell,
+  testHolders,
+  testRows,
+  transactionRows,
+} from '../testing/workloads/saboteur-table.ts';
 import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 import { workloads } from './index.ts';
 import * as ready from './ready.ts';
 
 testRows([...readyRows, ...transactionRows.short], inGate(55));
+testHolders(builtInRows, inGate(1));
 
 test('the adversary hides no saboteur, and is none itself', async () => {
   const target = targetNamed('raft');

@@ -6,7 +6,8 @@
 
 import type { Json } from '../../harness/core/json.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
-import { type Claimed, type LockingOps, type Owner, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
+import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
+import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import type { Timer } from '../runtime.ts';
 import { DidNotHappen, type Endpoints } from '../target.ts';
 import { at, base64, type Fields, fromBase64, type Gateway } from './gateway.ts';
@@ -63,10 +64,11 @@ export class EtcdLocks {
         const waitMs = f === 'acquire' ? Math.min(value.timeoutMs, this.#options.timeoutMs * WAITING_SHARE) : 0;
         const held = await this.#acquire(value, waitMs);
         this.#held.set(value.resource, held);
-        return { ...value, token: held.token, waitedMs: held.sentAtMs - calledAtMs };
+        const belief = beliefUntil(this.#untilMs(held, value.ttlMs), calledAtMs);
+        return { ...value, token: held.token, waitedMs: held.sentAtMs - calledAtMs, ...belief };
       }
       case 'renew':
-        return { ...value, token: await this.#renew(value) };
+        return { ...value, ...(await this.#renew(value)) };
       case 'release': {
         const { lease, token } = this.#takeHeld(value);
         await this.#leases.revoke(lease, this.#remainingMs);
@@ -133,10 +135,14 @@ export class EtcdLocks {
     throw new DidNotHappen(refusal);
   }
 
-  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<number> {
+  #untilMs({ sentAtMs }: { readonly sentAtMs: number }, ttlMs: number): number {
+    return heldUntilMs(sentAtMs, ttlMs, this.#options.isCareful);
+  }
+
+  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
     const held = this.#heldOf(claimed);
     const sentAtMs = this.#nowMs();
-    if (this.#options.isCareful && sentAtMs - held.sentAtMs >= claimed.ttlMs * SAFE_LEASE_SHARE) {
+    if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       this.#held.delete(claimed.resource);
       throw new DidNotHappen(`the lease of ${claimed.resource} may have run out`);
     }
@@ -144,8 +150,9 @@ export class EtcdLocks {
       this.#held.delete(claimed.resource);
       throw new DidNotHappen(`the lease of ${claimed.resource} has run out`);
     }
-    this.#held.set(claimed.resource, { ...held, sentAtMs });
-    return held.token;
+    const renewed = { ...held, sentAtMs };
+    this.#held.set(claimed.resource, renewed);
+    return { token: held.token, ...beliefUntil(this.#untilMs(renewed, claimed.ttlMs), sentAtMs) };
   }
 
   /** Renews the lease in the background during a wait. Errors are ignored, because the next renewal fails, too. */

@@ -3,17 +3,12 @@
  * not exist, in one transaction. The key belongs to a lease, so the lock of a crashed client becomes free. The fencing
  * token is the revision at which the key was created.
  */
+
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
-import {
-  type Claimed,
-  type Comparison,
-  type KeyVersion,
-  type LockingOps,
-  type MvccOps,
-  SAFE_LEASE_SHARE,
-} from '../../histories/vocabularies.ts';
+import type { Belief, Claimed, Comparison, KeyVersion, LockingOps, MvccOps } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
+import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import { kvBugs } from './bugs.ts';
 import { RecipeStore } from './recipe.ts';
 import { KV_RULES, type KvRules } from './rules.ts';
@@ -65,7 +60,7 @@ export class LockRecipe implements Client<LockingOps> {
       case 'acquire':
         return { ...value, ...(await this.#acquire(value, value.timeoutMs)) };
       case 'renew':
-        return { ...value, token: await this.#renew(value) };
+        return { ...value, ...(await this.#renew(value)) };
       case 'release': {
         const { token, lease } = this.#take(value);
         await this.#release(value, token);
@@ -93,7 +88,7 @@ export class LockRecipe implements Client<LockingOps> {
     return this.#store.close();
   }
 
-  async #acquire(request: Request, patienceMs: number): Promise<{ token: number; waitedMs: number }> {
+  async #acquire(request: Request, patienceMs: number): Promise<{ token: number; waitedMs: number } & Belief> {
     const calledAtMs = this.#store.nowMs;
     for (;;) {
       const sentAtMs = this.#store.nowMs;
@@ -102,8 +97,13 @@ export class LockRecipe implements Client<LockingOps> {
         ? await this.#putIfAbsent(request, lease)
         : await this.#putThenReadBack(request, lease);
       if (token !== undefined) {
-        this.#held.set(request.resource, { token, lease, sentAtMs });
-        return { token, waitedMs: sentAtMs - calledAtMs };
+        const held = { token, lease, sentAtMs };
+        this.#held.set(request.resource, held);
+        return {
+          token,
+          waitedMs: sentAtMs - calledAtMs,
+          ...beliefUntil(this.#untilMs(held, request.ttlMs), calledAtMs),
+        };
       }
       await this.#store.revoke(lease);
       if (this.#store.nowMs + RETRY_MS - calledAtMs >= patienceMs) {
@@ -132,16 +132,20 @@ export class LockRecipe implements Client<LockingOps> {
     return found?.value === claim ? revision : undefined;
   }
 
-  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<number> {
+  #untilMs({ sentAtMs }: { readonly sentAtMs: number }, ttlMs: number): number {
+    return heldUntilMs(sentAtMs, ttlMs, this.#host.settings.holder !== 'trusting');
+  }
+
+  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
     const held = this.#take(claimed);
     const sentAtMs = this.#store.nowMs;
-    const isCareful = this.#host.settings.holder !== 'trusting';
-    if (isCareful && sentAtMs - held.sentAtMs >= claimed.ttlMs * SAFE_LEASE_SHARE) {
+    if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       throw new DidNotHappen(`the lease of ${claimed.resource} may have run out`);
     }
     await this.#store.call('keepAlive', { lease: held.lease });
-    this.#held.set(claimed.resource, { ...held, sentAtMs });
-    return held.token;
+    const renewed = { ...held, sentAtMs };
+    this.#held.set(claimed.resource, renewed);
+    return { token: held.token, ...beliefUntil(this.#untilMs(renewed, claimed.ttlMs), sentAtMs) };
   }
 
   /** Removes the key only if it is still the one that this client created. */

@@ -5,7 +5,8 @@
  */
 
 import type { Invocation, Output } from '../../histories/op.ts';
-import type { Claimed, LockOps, LockServiceOps } from '../../histories/vocabularies.ts';
+import type { Belief, Claimed, LockOps, LockServiceOps } from '../../histories/vocabularies.ts';
+import { beliefUntil } from '../lease-belief.ts';
 import { Codec } from '../raft/codec.ts';
 import { Connection } from '../replication/client.ts';
 import type { NodeId, Runtime } from '../runtime.ts';
@@ -61,7 +62,7 @@ export class LockClient implements Client<LockServiceOps> {
         return { ...value, ...(await this.#keepLease(value, this.#locks.acquire(value, patienceMs))) };
       }
       case 'renew':
-        return { ...value, token: await this.#renew(value) };
+        return { ...value, ...(await this.#renew(value)) };
       case 'release': {
         const lease = this.#takeLease(value);
         await this.#locks.release(lease, timeoutMs);
@@ -91,13 +92,16 @@ export class LockClient implements Client<LockServiceOps> {
     this.#connection.close();
   }
 
-  async #keepLease({ resource }: AcquireRequest, asked: Promise<Lease>): Promise<{ token: number; waitedMs: number }> {
+  async #keepLease(
+    { resource }: AcquireRequest,
+    asked: Promise<Lease>,
+  ): Promise<{ token: number; waitedMs: number } & Belief> {
     const { runtime, variant } = this.#worker;
     const calledAtMs = nowMs(runtime);
     const lease = await asked;
     this.#leases.set(resource, lease);
     if (variant.touchesFirst) await this.#touch(lease);
-    return { token: lease.token, waitedMs: lease.sentAtMs - calledAtMs };
+    return { token: lease.token, waitedMs: lease.sentAtMs - calledAtMs, ...beliefUntil(lease.untilMs, calledAtMs) };
   }
 
   /** If this fails, the client may hold the lock all the same, so the outcome is unknown. */
@@ -119,7 +123,8 @@ export class LockClient implements Client<LockServiceOps> {
     return token;
   }
 
-  async #renew(claimed: Claimed): Promise<number> {
+  async #renew(claimed: Claimed): Promise<{ token: number } & Belief> {
+    const calledAtMs = nowMs(this.#worker.runtime);
     const lease = this.#leaseOf(claimed);
     if (!lease.isHeld) {
       this.#leases.delete(claimed.resource);
@@ -127,10 +132,10 @@ export class LockClient implements Client<LockServiceOps> {
     }
     try {
       await this.#locks.renew(lease, this.#worker.timeoutMs);
-      return lease.token;
+      return { token: lease.token, ...beliefUntil(lease.untilMs, calledAtMs) };
     } catch (error) {
       if (error instanceof DidNotHappen) this.#leases.delete(claimed.resource);
-      throw error;
+      throw Object.assign(Object(error), beliefUntil(lease.untilMs, calledAtMs));
     }
   }
 

@@ -4,7 +4,7 @@
  * that spread waiting clients over time.
  */
 
-import { SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
+import { heldUntilMs } from '../lease-belief.ts';
 import type { Connection, Session } from '../replication/client.ts';
 import type { Runtime, Timer } from '../runtime.ts';
 import { DidNotHappen } from '../target.ts';
@@ -201,10 +201,15 @@ export class Lease {
     return this.#sentAtMs;
   }
 
+  /** When the holder stops by its own clock, unless it learns earlier that the lock is lost. */
+  get untilMs(): number {
+    return heldUntilMs(this.#sentAtMs, this.ttlMs, this.#isCareful);
+  }
+
   /** Whether the holder still believes that it holds the lock. */
   get isHeld(): boolean {
     if (this.#isLost) return false;
-    return !this.#isCareful || nowMs(this.#runtime) - this.#sentAtMs < this.ttlMs * SAFE_LEASE_SHARE;
+    return nowMs(this.#runtime) < this.untilMs;
   }
 
   markRenewed(sentAtMs: number): void {

@@ -2,8 +2,10 @@
  * A client of Redlock: it has a lock if a majority of independent servers granted it in time. The servers can be nodes
  * of the simulation or real Redis servers.
  */
+
 import type { Invocation, Output } from '../../histories/op.ts';
-import { type Claimed, type ExclusiveLockOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
+import type { Belief, Claimed, ExclusiveLockOps } from '../../histories/vocabularies.ts';
+import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import type { Runtime } from '../runtime.ts';
 import { type Client, DidNotHappen } from '../target.ts';
 import type { Command } from './messages.ts';
@@ -54,7 +56,7 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       case 'acquire':
         return { ...value, ...(await this.#acquire(value, Math.min(value.timeoutMs, this.#options.timeoutMs))) };
       case 'renew':
-        return { ...value, token: await this.#renew(value) };
+        return { ...value, ...(await this.#renew(value)) };
       case 'release': {
         const { token } = this.#take(value);
         const answers = await this.#askAll({ type: 'release', resource: value.resource, token });
@@ -79,7 +81,8 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       const beganAtMs = await this.#majority({ type: 'acquire', resource, token, ttlMs });
       if (beganAtMs !== undefined) {
         this.#leases.set(resource, { token, ttlMs, beganAtMs });
-        return { token, waitedMs: beganAtMs - calledAtMs };
+        const belief = beliefUntil(heldUntilMs(beganAtMs, ttlMs, this.#options.isCareful), calledAtMs);
+        return { token, waitedMs: beganAtMs - calledAtMs, ...belief };
       }
       await this.#askAll({ type: 'release', resource, token });
       const pauseMs = random.between(RETRY_MS.low, RETRY_MS.high);
@@ -91,10 +94,12 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
     }
   }
 
-  async #renew(claimed: Claimed): Promise<number> {
+  async #renew(claimed: Claimed): Promise<{ token: number } & Belief> {
+    const calledAtMs = this.#nowMs;
+    const { isCareful } = this.#options;
     const { resource } = claimed;
     const { token, ttlMs, beganAtMs } = this.#take(claimed);
-    if (this.#options.isCareful && this.#nowMs - beganAtMs >= ttlMs * SAFE_LEASE_SHARE)
+    if (calledAtMs >= heldUntilMs(beganAtMs, ttlMs, isCareful))
       throw new DidNotHappen(`the TTL of ${resource} may be over`);
     const renewedAtMs = await this.#majority({ type: 'extend', resource, token, ttlMs });
     if (renewedAtMs === undefined) {
@@ -103,7 +108,7 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       throw new DidNotHappen(`no majority of the servers extended ${resource}`);
     }
     this.#leases.set(resource, { token, ttlMs, beganAtMs: renewedAtMs });
-    return token;
+    return { token, ...beliefUntil(heldUntilMs(renewedAtMs, ttlMs, isCareful), calledAtMs) };
   }
 
   /** Returns when the TTL began if a majority agreed in time, and undefined otherwise. */

@@ -3,10 +3,12 @@
  * a number, and the lowest one holds the lock. Every other client waits for the entry before its own. Each entry has a
  * session of its own, whose timeout is the TTL. The transaction that created the entry is the fencing token.
  */
+
 import type { Invocation, Output } from '../../histories/op.ts';
-import { type Claimed, type LockingOps, type Owner, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
+import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
 import { withoutEffect } from '../kv/recipe.ts';
+import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import { ANY_VERSION, create, exists, getChildren, getData, remove, sync } from './requests.ts';
 import { type Session, SessionEnded } from './session.ts';
 import { ifThere, type Sessions } from './sessions.ts';
@@ -54,10 +56,11 @@ export class ZooKeeperLocks implements Client<LockingOps> {
         const waitMs = f === 'acquire' ? Math.min(value.timeoutMs, this.#sessions.remainingMs * WAITING_SHARE) : 0;
         const held = await this.#acquire(value, waitMs);
         this.#held.set(value.resource, held);
-        return { ...value, token: held.token, waitedMs: held.sentAtMs - calledAtMs };
+        const belief = beliefUntil(this.#untilMs(held, value.ttlMs), calledAtMs);
+        return { ...value, token: held.token, waitedMs: held.sentAtMs - calledAtMs, ...belief };
       }
       case 'renew':
-        return { ...value, token: await this.#renew(value) };
+        return { ...value, ...(await this.#renew(value)) };
       case 'release': {
         const { session, path, token } = this.#take(value);
         await this.#sessions.in(session, remove(path, ANY_VERSION)).finally(() => session.abandon());
@@ -149,10 +152,14 @@ export class ZooKeeperLocks implements Client<LockingOps> {
     }
   }
 
-  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<number> {
+  #untilMs({ sentAtMs }: { readonly sentAtMs: number }, ttlMs: number): number {
+    return heldUntilMs(sentAtMs, ttlMs, this.#options.isCareful);
+  }
+
+  async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
     const held = this.#take(claimed);
     const sentAtMs = this.#sessions.nowMs;
-    if (this.#options.isCareful && sentAtMs - held.sentAtMs >= claimed.ttlMs * SAFE_LEASE_SHARE) {
+    if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       held.session.abandon();
       throw new DidNotHappen(`the session of ${claimed.resource} may have ended`);
     }
@@ -162,8 +169,9 @@ export class ZooKeeperLocks implements Client<LockingOps> {
       held.session.abandon();
       throw error;
     }
-    this.#held.set(claimed.resource, { ...held, sentAtMs });
-    return held.token;
+    const renewed = { ...held, sentAtMs };
+    this.#held.set(claimed.resource, renewed);
+    return { token: held.token, ...beliefUntil(this.#untilMs(renewed, claimed.ttlMs), sentAtMs) };
   }
 
   async #holdersBelow(prefix: string) {

@@ -23,6 +23,8 @@ export interface System<V extends Vocabulary> {
   request(process: number): Invocation<V>;
   /** Executes a request at one instant. Returns the fields that the answer adds to it, or the text of a refusal. */
   apply(request: Invocation<V>, now: Moment): object | string;
+  /** The fields that the client itself adds to the completion of a request. */
+  stated?(request: Invocation<V>, type: Op['type']): object;
   /** The requests at the end, one after the other. Undefined if there are no more. */
   last?(count: number): Invocation<V> | undefined;
   /** Default: 14. */
@@ -128,8 +130,8 @@ class Drawing<V extends Vocabulary> {
   }
 
   #answer({ request: { f, value }, process, answer }: Pending<V>): void {
-    if (typeof answer === 'string') this.#record(process, 'fail', { f, value, error: answer });
-    else this.#record(process, 'ok', { f, value: { ...(value as object), ...answer } });
+    if (typeof answer === 'string') this.#complete(process, 'fail', { f, value, error: answer });
+    else this.#complete(process, 'ok', { f, value: { ...(value as object), ...answer } });
   }
 
   /** Returns whether the outcome is unknown, so that the process ends. */
@@ -140,8 +142,13 @@ class Drawing<V extends Vocabulary> {
       return false;
     }
     if (answer === undefined) this.#late.push(pending);
-    if (this.#random.chance(0.85)) this.#record(process, 'info', request);
+    if (this.#random.chance(0.85)) this.#complete(process, 'info', request);
     return true;
+  }
+
+  #complete(process: number, type: Op['type'], event: { f: string; value: unknown; error?: string }): void {
+    const stated = this.#system.stated?.(event as Invocation<V>, type);
+    this.#record(process, type, stated ? { ...event, value: { ...Object(event.value), ...stated } } : event);
   }
 
   #record(process: Op['process'], type: Op['type'], rest: object): void {

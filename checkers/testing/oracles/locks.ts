@@ -79,26 +79,48 @@ function holding(grant: Grant, all: LockCalls) {
   return { leases, stop, stoppedAt: stop?.f === 'renew' ? stop.end : (stop?.start ?? Infinity) };
 }
 
+type History = readonly Op<LockServiceOps>[];
+
+/** The time that the completion of a call names with `beliefMs`. */
+function saidIn(call: Call<LockServiceOps>, history: History): number | undefined {
+  const { beliefMs } = Object(history.find(({ index, process }) => index > call.id && process === call.process)?.value);
+  return beliefMs === undefined ? undefined : call.start + beliefMs * MS;
+}
+
 function beliefDefinition(areCareful: boolean): Definition<LockServiceOps> {
-  const beliefs = (grant: Grant, shown: LockCalls, all: LockCalls, endOfHistory: number) => {
+  const stepsOf = (grant: Grant, all: LockCalls, history: History) => {
+    const { leases, stop } = holding(grant, all);
+    return [
+      ...leases.map(({ by, until }) => ({ by, from: by.end, until })),
+      ...(stop?.f === 'renew' ? [{ by: stop, from: stop.start, until: -Infinity }] : []),
+    ].map((step) => ({ ...step, said: saidIn(step.by, history) }));
+  };
+  const speaks = (grant: Grant, all: LockCalls, history: History) =>
+    stepsOf(grant, all, history).some(({ said }) => said !== undefined);
+  const beliefs = (grant: Grant, shown: LockCalls, all: LockCalls, history: History) => {
     const { leases, stop, stoppedAt } = holding(grant, all);
+    if (areCareful || speaks(grant, all, history)) {
+      return stepsOf(grant, all, history).flatMap(({ by, from, until, said = until }, i, steps) => {
+        const revoked = steps.slice(i + 1).map((later) => Math.max(later.from, later.said ?? Infinity));
+        return shown.includes(by) && from < said ? { from, to: Math.min(said, stoppedAt, ...revoked) } : [];
+      });
+    }
     const known = leases.filter(({ by }) => shown.includes(by));
-    if (areCareful)
-      return known.flatMap(({ by, until }) => (by.end < until ? { from: by.end, to: Math.min(until, stoppedAt) } : []));
     const hasLeft = stop?.f === 'tryAcquire' || stop?.f === 'acquire';
-    const to = hasLeft ? Math.max(...known.map(({ by }) => by.end)) : Math.min(stoppedAt, endOfHistory);
+    const to = hasLeft ? Math.max(...known.map(({ by }) => by.end)) : Math.min(stoppedAt, history.at(-1)?.time ?? 0);
     return [{ from: grant.end, to }];
   };
   return {
     violates: (shown, all, history) =>
       somePair(grantsIn(shown), (one, other) => {
         if (one.input.resource !== other.input.resource) return false;
-        const [mine = [], yours = []] = [one, other].map((grant) =>
-          beliefs(grant, shown, all, history.at(-1)?.time ?? 0),
-        );
+        const [mine = [], yours = []] = [one, other].map((grant) => beliefs(grant, shown, all, history));
         return mine.some((a) => yours.some((b) => a.from < b.to && b.from < a.to));
       }),
-    isChecked: ([calls = []]) => grantsIn(calls).length > 0,
+    isChecked: ([calls = []], history) =>
+      grantsIn(calls).some(
+        (grant) => !speaks(grant, calls, history) || beliefs(grant, calls, calls, history).length > 0,
+      ),
   };
 }
 
@@ -106,11 +128,19 @@ export function belief(random: Random): LockSubject {
   const areCareful = random.chance(0.6);
   // Trusting holders are safe only if leases never end.
   const lasts = random.pick([areCareful ? 1 : Infinity, 0.4, 0.1]);
+  const [speaking, isRash] = [random.pick([0, 0.5, 1]), random.chance(0.5)];
   return {
     checker: beliefChecker({ areCareful }),
     definition: beliefDefinition(areCareful),
-    system: lockService(random, { fs: HOLDER, lasts }),
-    isBroken: lasts < 1,
+    system: {
+      ...lockService(random, { fs: HOLDER, lasts }),
+      stated({ value }, type) {
+        if (!('ttlMs' in value) || !random.chance(speaking)) return {};
+        const safe = type === 'ok' ? [0.1, 0.5, 1] : [-0.1, 0];
+        return { beliefMs: value.ttlMs * random.pick(isRash ? [0.1, 1, 4] : safe) };
+      },
+    },
+    isBroken: lasts < 1 || (isRash && speaking > 0),
   };
 }
 

@@ -6,7 +6,7 @@ import type { Invocation } from '../../../histories/op.ts';
 import { serviceShapes } from '../../../histories/service-shapes.ts';
 import * as shape from '../../../histories/shape.ts';
 import { shapes } from '../../../histories/shapes.ts';
-import { DidNotHappen } from '../../../targets/client.ts';
+import { beliefIn, DidNotHappen } from '../../../targets/client.ts';
 import type { AnyDefinition } from '../../../targets/definition.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { inexactNumberIn, isObject, type Json, objectOf, stringifyJson } from '../../core/json.ts';
@@ -147,7 +147,8 @@ type Result = { readonly output: Json } | { readonly problem: string };
 /** An answer has the fields that the output adds to the input. It may repeat those of the input. Throws DidNotHappen if a lease is refused. */
 export function outputOf({ f, value }: Invocation, answer: Json | undefined, rules: AnswerRules): Result {
   if (rules === LEASES && isRefusal(answer, value)) {
-    throw new DidNotHappen(f === 'acquire' || f === 'tryAcquire' ? 'the lock is held' : 'refused');
+    const refusal = new DidNotHappen(f === 'acquire' || f === 'tryAcquire' ? 'the lock is held' : 'refused');
+    throw Object.assign(refusal, f === 'renew' ? beliefIn(answer) : undefined);
   }
   const inexact = inexactNumberIn(answer);
   if (inexact !== undefined) return { problem: `the number ${inexact} is not exact: write all its digits` };
@@ -172,7 +173,7 @@ export function outputOf({ f, value }: Invocation, answer: Json | undefined, rul
 const isRefusal = (answer: Json | undefined, input: Json): boolean =>
   objectOf(answer).token === null &&
   Object.entries(objectOf(answer)).every(
-    ([name, value]) => name === 'token' || name === 'waitedMs' || value === objectOf(input)[name],
+    ([name, value]) => ['token', 'waitedMs', 'beliefMs'].includes(name) || value === objectOf(input)[name],
   );
 
 const isSame = (a: Json = null, b: Json = null): boolean => stringifyJson(a) === stringifyJson(b);

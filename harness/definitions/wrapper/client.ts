@@ -2,7 +2,9 @@
  * The client of definitions with `wrapper`: one HTTP request carries the operation of any workload. A change fails only
  * if it was never sent, or if the wrapper says so. An answer that is not understood is a ClientMistake, as it is with `open`.
  */
+
 import type { Invocation } from '../../../histories/op.ts';
+import { beliefIn } from '../../../targets/client.ts';
 import type { AnyDefinition, Wrapper } from '../../../targets/definition.ts';
 import { at } from '../../../targets/exchange.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -65,7 +67,7 @@ export class WrapperClient implements AnyClient {
       }
       // The checker `expiry` would take a body such as "database is locked" for a refusal of the lock.
       if (error instanceof DidNotHappen && this.#workload.rules === LEASES)
-        throw new DidNotHappen(headOfAnswer(text) ?? text);
+        throw Object.assign(new DidNotHappen(headOfAnswer(text) ?? text), beliefIn(error));
       throw this.#workload.reads.includes(f) ? new DidNotHappen(text) : error;
     }
   }

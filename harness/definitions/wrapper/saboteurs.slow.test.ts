@@ -1,6 +1,7 @@
 /** The table of saboteurs for `wrapper` and `lockstep`: each operation and each answer of a row passes its client as JSON. */
 import { describe, expect, test } from 'vitest';
 import type { Invocation } from '../../../histories/op.ts';
+import { beliefIn } from '../../../targets/client.ts';
 import type { WorkloadRef } from '../../../targets/definition.ts';
 import type { Network } from '../../../targets/runtime.ts';
 import { type AnyClient, DidNotHappen, type ExchangeRequest } from '../../../targets/target.ts';
@@ -11,6 +12,7 @@ import {
   type Row,
   readyRows,
   runCell,
+  testHolders,
   testRows,
   transactionRows,
 } from '../../testing/workloads/saboteur-table.ts';
@@ -35,7 +37,7 @@ const serverOf = (system: AnyClient) => (request: ExchangeRequest) => {
     (error: Error) => {
       if (!(error instanceof DidNotHappen)) return answerWith(500, error.message);
       const isHeld = 'resource' in Object(value) && /\bheld\b/.test(error.message);
-      return isHeld ? answerWith(200, { token: null }) : answerWith(503, error.message);
+      return isHeld ? answerWith(200, { token: null, ...beliefIn(error) }) : answerWith(503, error.message);
     },
   );
 };
@@ -63,7 +65,11 @@ const inLockstep = (row: Row): Row => ({
         const { type: f, id, value } = decode(bytes) as Request;
         system.invoke({ f, value }).then(
           (output) => deliver(node, encode({ type: 'ok', id, value: output })),
-          (error) => deliver(node, encode({ type: error instanceof DidNotHappen ? 'fail' : 'unknown', id })),
+          (error) => {
+            const [type, belief] = [error instanceof DidNotHappen ? 'fail' : 'unknown', beliefIn(error)] as const;
+            const isRefusal = type === 'fail' && belief !== undefined;
+            deliver(node, encode(isRefusal ? { type: 'ok', id, value: { token: null, ...belief } } : { type, id }));
+          },
         );
       },
     };
@@ -79,6 +85,8 @@ const rows = [...readyRows, ...strict, ...builtInRows].map(wrapped);
 
 testRows([...readyRows, ...strict].map(wrapped), inGate(6));
 describe('in lockstep', () => testRows([...readyRows, ...strict].map(inLockstep), inGate(3)));
+testHolders(builtInRows.map(wrapped), inGate(1));
+describe('in lockstep', () => testHolders(builtInRows.map(inLockstep), inGate(1)));
 
 test.each(builtInRows.map(wrapped))('$name is valid through a wrapper', inGate(1), async (row) => {
   const { result } = await runCell(row, () => (operation, send) => send(operation));

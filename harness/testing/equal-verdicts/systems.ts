@@ -290,6 +290,25 @@ const reentrantLocks = (release: string) =>
       return { ...value, released: isOwn };`,
   );
 
+/** A correct lock service that loses every third renewal. `beliefMs` is what the holder then says. */
+const leasesWithLostRenewals = (beliefMs: string) =>
+  inMemory(
+    "'exclusive-lock'",
+    `const [now, { resource, owner, ttlMs }] = [1000 * seconds, value];
+      const lock = state.lists.get(resource);
+      const holder = lock?.until > now ? lock.owner : undefined;
+      const isNew = f === 'tryAcquire' || f === 'acquire';
+      if (holder !== (isNew ? undefined : owner)) throw new DidNotHappen(isNew ? 'held' : 'over');
+      if (f === 'renew' && resource.startsWith('lock') && state.all.push(f) % 3 === 1) {
+        await new Promise((done) => timers.after(ttlMs, done));
+        throw Object.assign(new DidNotHappen('lost'), { beliefMs: ${beliefMs} });
+      }
+      if (f === 'release') state.lists.delete(resource);
+      if (ttlMs === undefined) return { ...value, token: 1 };
+      state.lists.set(resource, { owner, until: now + ttlMs });
+      return { ...value, token: 1, beliefMs: 0.9 * ttlMs, ...(isNew && { waitedMs: 0 }) };`,
+  );
+
 /** In the first second, transactions that only read see the empty database. */
 const listsWithOldSnapshot = (isolation: string) =>
   inMemory(
@@ -466,6 +485,9 @@ export const SYSTEMS: readonly System[] = [
   { name: 'tombstones-that-exist', fails: 'linearizable', ...keysWithTombstones('held !== undefined') },
   { name: 'reentrant-locks', ...reentrantLocks('holds.pop()') },
   { name: 'locks-freed-by-the-first-release', fails: 'linearizable', ...reentrantLocks('holds.length = 0') },
+  { name: 'holders-that-state-their-belief', ...leasesWithLostRenewals('lock.until - now - 0.1 * ttlMs'), seconds: 10 },
+  { name: 'holders-that-state-nothing-of-a-loss', ...leasesWithLostRenewals('undefined'), seconds: 10 },
+  { name: 'holders-that-count-lost-renewals', fails: 'belief', ...leasesWithLostRenewals('0.9 * ttlMs'), seconds: 10 },
   { name: 'serializable-lists', ...listsWithOldSnapshot('serializable') },
   { name: 'lists-that-promise-too-much', fails: 'isolation', ...listsWithOldSnapshot('strict-serializable') },
   { name: 'queue-that-may-repeat', ...queueThatRepeats(true) },

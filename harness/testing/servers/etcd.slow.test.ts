@@ -66,7 +66,9 @@ async function locks({ endpoints }: RunningService): Promise<void> {
   const [a, b] = [open(endpoints, 'n1'), open(endpoints, 'n2')];
   const lease = { resource: 'r', ttlMs: 1_000 };
   const got = await outcome(a, { f: 'tryAcquire', value: { ...lease, owner: 'a' } });
-  expect(got).toEqual({ ok: { ...lease, owner: 'a', token: expect.any(Number), waitedMs: expect.any(Number) } });
+  expect(got).toEqual({
+    ok: { ...lease, owner: 'a', token: expect.any(Number), waitedMs: expect.any(Number), beliefMs: expect.any(Number) },
+  });
   const first = tokenOf(got);
   // A lock whose name has the same prefix is a different lock.
   expect(await outcome(b, { f: 'isLocked', value: { resource: 'r/2' } })).toEqual({

@@ -18,7 +18,7 @@ import { longFork, predicate, txnRegister, writeSkew } from '../../workloads/tra
 import type { Workload } from '../../workloads/workload.ts';
 import * as objects from './memory-objects.ts';
 import { type Apply, memoryServer } from './memory-server.ts';
-import { type Layer, type Saboteur, saboteurs, saboteursOfKind } from './saboteurs.ts';
+import { type Layer, type Saboteur, saboteurs, saboteursOfHolders, saboteursOfKind } from './saboteurs.ts';
 
 export interface Row {
   /** As in the table of docs/limits.md. */
@@ -167,18 +167,24 @@ function behind(layer: Layer, client: AnyClient): AnyClient {
 /** Five simulated seconds, in which one node is paused for a moment, or none if `nemesis` says so. */
 export async function runCell(row: Row, saboteur: Saboteur, nemesis = 'pause:n1@2') {
   let [isAfterFault, strikes] = [false, 0];
+  let runtime: Opening['runtime'];
   const layer = saboteur({
     writes: (operation) => row.writes.includes(kindOf(operation)),
     observes: (operation) => row.observes.includes(kindOf(operation)),
     isAfterFault: () => isAfterFault,
     strike: () => void strikes++,
+    wait: (ms) => new Promise((resolve) => runtime?.timers.after(ms, resolve)),
   });
   const workload = workloadOf(row.target, row.workload);
   const { recipe } = workload;
   const { through = (client) => client } = row;
+  const open = (options: Opening): AnyClient => {
+    runtime ??= options.runtime;
+    return through(behind(layer, row.target.open(options)), options);
+  };
   const target: Target =
     recipe === undefined || row.through !== undefined
-      ? { ...row.target, open: (options) => through(behind(layer, row.target.open(options)), options) }
+      ? { ...row.target, open }
       : {
           ...row.target,
           workloads: [{ ...workload, recipe: { ...recipe, open: (...given) => behind(layer, recipe.open(...given)) } }],
@@ -234,4 +240,15 @@ export function testRows(rows: readonly Row[], options: TestOptions = {}): void 
       });
     },
   );
+}
+
+/** The cells of the saboteurs of holders, for those rows that renew leases. */
+export function testHolders(rows: readonly Row[], options: TestOptions = {}): void {
+  describe.each(rows.filter(({ writes }) => writes.includes('renew')))('a holder in $name', (row) => {
+    test.each(Object.entries(saboteursOfHolders))('%s', options, async (_name, saboteur) => {
+      const { result } = await runCell(row, saboteur);
+      expect(result.checkers.belief?.valid).toBe(false);
+      expect(JSON.stringify(result.checkers.belief)).toContain('but its lease was safe only until');
+    });
+  });
 }

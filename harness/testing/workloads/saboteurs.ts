@@ -18,6 +18,8 @@ export interface Scene extends Roles {
   isAfterFault(): boolean;
   /** Call this for each act of sabotage, so that a test can tell that there were some. */
   strike(): void;
+  /** In simulated time. */
+  wait(ms: number): Promise<void>;
 }
 
 type Send = (operation: Invocation) => Promise<Json>;
@@ -152,6 +154,26 @@ export const saboteurs = {
   'reports errors as success': hidesErrors,
   'refuses everything after a fault': endsAfterFault(() => true, refusal),
 } as const satisfies { readonly [name: string]: Saboteur };
+
+/** Holders that rely on a lock for too long, and say so. What they ask of the service and get from it is legal. */
+export const saboteursOfHolders = {
+  'relies on a renewal that it never sent': (scene) => async (operation, send) => {
+    if (operation.f !== 'renew' || !scene.isAfterFault() || !isOfLoad(operation)) return send(operation);
+    scene.strike();
+    await scene.wait(3 * ttlOf(operation));
+    throw Object.assign(new DidNotHappen('not held'), { beliefMs: 3 * ttlOf(operation) });
+  },
+  'counts a lease from a late answer': (scene) => async (operation, send) => {
+    const answer = await send(operation);
+    if (operation.f !== 'tryAcquire' || !isOfLoad(operation)) return answer;
+    scene.strike();
+    await scene.wait(2 * ttlOf(operation));
+    return { ...Object(answer), beliefMs: 3 * ttlOf(operation) };
+  },
+} as const satisfies { readonly [name: string]: Saboteur };
+
+const ttlOf = ({ value }: Invocation): number => Object(value).ttlMs;
+const isOfLoad = ({ value }: Invocation): boolean => Object(value).resource.startsWith('lock-');
 
 /** The saboteurs of one kind of operation. */
 export const saboteursOfKind = (isOfKind: (operation: Invocation) => boolean) =>

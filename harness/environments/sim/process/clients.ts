@@ -3,8 +3,10 @@
  * are simulated, so it may use `fetch` or any driver. Each client has a host of its own on the network: a partition can
  * cut it off, and a nemesis can pause it.
  */
+
 import type { FaultOp, FaultOutcome } from '../../../../nemesis/nemesis.ts';
 import type { Question, Reply } from '../../../../targets/api-definition.ts';
+import { beliefIn } from '../../../../targets/client.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import {
   type AnyClient,
@@ -167,7 +169,7 @@ export class SimulatedClients {
     if ('value' in result) pending?.resolve(result.value);
     else {
       const Thrown: new (message: string) => Error = ERRORS[result.kind];
-      pending?.reject(new Thrown(result.error));
+      pending?.reject(Object.assign(new Thrown(result.error), beliefIn(result)));
     }
   }
 

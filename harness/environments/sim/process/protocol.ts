@@ -305,4 +305,5 @@ export type CallResult =
   | {
       readonly error: string;
       readonly kind: 'DidNotHappen' | 'ClientDefect' | 'ClientMistake' | 'StartFailure' | 'Error';
+      readonly beliefMs?: number | string;
     };
