@@ -144,7 +144,7 @@ export interface PlantedBug {
   readonly kind: 'safety' | 'liveness';
   /** Why clients can never see the bug, if only a monitor can. `harness bugs --blind` prints it. */
   readonly hiddenBecause?: string;
-  /** The run options with which `harness bugs` searches for the bug, where they differ from the defaults. */
+  /** The run options with which `harness bugs` searches for the bug. Left out: the runs of the default campaign. */
   readonly hunt?: HuntOptions;
 }
 

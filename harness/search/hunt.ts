@@ -28,12 +28,16 @@ export interface HuntedBug {
   /** Client operations in the failing run. */
   readonly operations: number;
   readonly replay: string | null;
+  /** The replay line of the first drawn run that also failed without the bug. Such runs do not count. */
+  readonly failsWithoutBug?: string;
 }
 
 /** A planted bug, and the target that it is planted in. */
 export interface HuntTarget {
   readonly target: string;
   readonly bug: PlantedBug;
+  /** @internal Draws the plan of each run, in place of `huntPlan`. */
+  readonly draw?: (run: number) => TestPlan;
 }
 
 interface HuntOptions {
@@ -106,8 +110,12 @@ async function runHunts(hunts: readonly Hunt[], { pool, signal, maxRuns, onRun }
     // Later seeds of a bug that was found would make the result depend on the number of cores.
     if (!open.has(hunt)) continue;
     const outcome = outcomeOrThrow(finished);
-    hunt.add(plan, outcome);
-    if (outcome.valid === false || run === maxRuns - 1) open.delete(hunt);
+    // A drawn plan can also meet a real bug of the target.
+    const needsControl = outcome.valid === false && hunt.huntTarget.draw !== undefined;
+    const control = needsControl ? await pool.run({ ...plan, bug: null }, signal) : undefined;
+    if (needsControl && control === undefined) break;
+    hunt.add(plan, outcome, control);
+    if (hunt.isFound || run === maxRuns - 1) open.delete(hunt);
     if (open.size === 0) break;
   }
 }
@@ -117,19 +125,27 @@ class Hunt {
   readonly #options: HuntOptions;
   readonly #outcomes: RunOutcome[] = [];
   #failure: { readonly plan: TestPlan; readonly failing: RunOutcome } | undefined;
+  #failsWithoutBug: string | undefined;
 
   constructor(huntTarget: HuntTarget, options: HuntOptions) {
     this.huntTarget = huntTarget;
     this.#options = options;
   }
 
-  plan(run: number): TestPlan {
-    return huntPlan(this.huntTarget, { ...this.#options, seed: this.#options.seed + run });
+  get isFound(): boolean {
+    return this.#failure !== undefined;
   }
 
-  add(plan: TestPlan, outcome: RunOutcome): void {
+  plan(run: number): TestPlan {
+    return (
+      this.huntTarget.draw?.(run) ?? huntPlan(this.huntTarget, { ...this.#options, seed: this.#options.seed + run })
+    );
+  }
+
+  add(plan: TestPlan, outcome: RunOutcome, control: RunOutcome | undefined): void {
     this.#outcomes.push(outcome);
-    if (outcome.valid === false) this.#failure = { plan, failing: outcome };
+    if (control?.valid === false) this.#failsWithoutBug ??= replayLine({ ...plan, bug: null });
+    else if (outcome.valid === false) this.#failure = { plan, failing: outcome };
   }
 
   result(): HuntedBug {
@@ -148,6 +164,7 @@ class Hunt {
       wallMs: total(({ wallMs }) => wallMs),
       operations: failing?.operations ?? 0,
       replay: plan === undefined ? null : replayLine(plan),
+      ...(this.#failsWithoutBug !== undefined && { failsWithoutBug: this.#failsWithoutBug }),
     };
   }
 }

@@ -8,14 +8,14 @@
 import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { targetNamed } from '../../definitions/names.ts';
-import { defaultsFor, type TestPlan } from '../../plan/plan.ts';
+import { DEFAULTS, defaultsFor, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { replayLine } from '../../plan/replay-line.ts';
 import { targetIn } from '../../plan/test.ts';
 import { runTest } from '../../runner/run.ts';
 import type { RunProgress } from '../../runner/run-options.ts';
 import { outcomeOf, type PoolRunOptions, type RunOutcome } from '../../search/run-pool.ts';
-import { CAMPAIGN_VERSION, type Campaign } from '../campaign.ts';
+import { CAMPAIGN_VERSION, type Campaign, drawRun } from '../campaign.ts';
 import { driveCampaign } from '../drive.ts';
 import { entriesOf } from '../entries.ts';
 import { isRealTime } from '../entry.ts';
@@ -76,13 +76,22 @@ export interface SearchHost {
 }
 
 /** The campaign of `harness campaign --target T --bug B --seed N`. Throws UserError. */
-export function blindCampaign({ target, bug, seed, maxRuns }: Omit<SearchRequest, 'isScreened'>): Campaign {
-  const entries = entriesOf({ target: [target], ...(bug !== null && { bug: [bug] }) }, () => '');
+export function blindCampaign(
+  { target, bug, seed, maxRuns }: Omit<SearchRequest, 'isScreened'>,
+  env?: readonly string[],
+): Campaign {
+  const entries = entriesOf({ target: [target], ...(env && { env }), ...(bug !== null && { bug: [bug] }) }, () => '');
   if (entries.some(isRealTime)) {
     throw new UserError(`a blind search needs the simulation, which cannot run ${target}: leave out --blind`);
   }
   const shard = { index: 1, of: 1 };
   return { version: CAMPAIGN_VERSION, name: 'blind', seed, entries, minutes: null, runs: maxRuns, shard };
+}
+
+/** The plans of that campaign, by the numbers of its runs. Throws UserError. */
+export function campaignPlans(request: Pick<SearchRequest, 'target' | 'bug' | 'seed'>): (run: number) => TestPlan {
+  const campaign = blindCampaign({ ...request, maxRuns: null }, [DEFAULTS.env]);
+  return (number) => drawRun(campaign, { lane: 'simulated', number }).plan;
 }
 
 /** Searches until the history shows the defect, or for `maxRuns` runs. The host has to enforce a time limit. */

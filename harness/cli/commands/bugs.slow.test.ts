@@ -1,7 +1,9 @@
 /** `harness bugs`: found, missed and interrupted searches for planted bugs. */
+
 import { describe, expect, test } from 'vitest';
 import { targets } from '../../definitions/names.ts';
 import { elusiveBug } from '../../testing/cli/elusive.ts';
+import { IDS_TARGET } from '../../testing/cli/ids.ts';
 import { type Hunt, Sandbox } from '../../testing/cli.ts';
 
 const sandbox = new Sandbox();
@@ -51,6 +53,21 @@ describe('harness bugs', () => {
     const { out } = await sandbox.run(typed);
     expect(out).toMatch(/NOT FOUND/);
     expect(out).toContain('0 of 1 planted bug found');
+  });
+
+  test('gives a bug without options the runs of a campaign', async () => {
+    // Only the variant of this target has a single node, so the default options never show the bug.
+    const alone = IDS_TARGET.replace('random, clock }', 'random, clock, peers }');
+    sandbox.write('alone.mjs', alone.replace("bug === 'throws'", "bug === 'throws' && peers.length === 1"));
+    const { code, result } = await sandbox.json<Hunt>('bugs ./alone.mjs --bug throws --max-runs 3 --jobs 1');
+    expect([code, result.bugs]).toMatchObject([0, [{ found: true, seed: number }]]);
+    expect((await sandbox.run(result.bugs[0]?.replay?.replace('npx harness ', '') ?? '')).code).toBe(1);
+  });
+
+  test('does not count a drawn run that also fails without the bug', async () => {
+    sandbox.write('broken.mjs', IDS_TARGET.replace("bug === 'throws'", 'true'));
+    const { code, out } = await sandbox.run('bugs ./broken.mjs --bug throws --max-runs 2 --jobs 1');
+    expect([code, out]).toEqual([1, expect.stringMatching(/NOT FOUND.*fails without any planted bug/s)]);
   });
 
   test('counts the bugs that an interruption left out', async () => {

@@ -2,6 +2,7 @@
  * `harness bugs`: runs a target with each of its planted bugs, seed after seed, until a checker finds the bug. This
  * tests the checkers: a bug that is never found shows a gap.
  */
+
 import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
@@ -13,6 +14,7 @@ import { ANY_FABRIC } from '../../environments/environment.ts';
 import { environments } from '../../environments/index.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { bugOf, fabricOf } from '../../plan/plan-of.ts';
+import { falseAlarms } from '../../report/campaign/blind.ts';
 import { type Canvas, type Column, commandLine, fittingTable, paragraph } from '../../report/layout.ts';
 import { type HuntedBug, type HuntTarget, huntBugs } from '../../search/hunt.ts';
 import { runPool } from '../../search/run-pool.ts';
@@ -80,7 +82,7 @@ export const bugs: Command = {
     },
     seed: {
       group: 'Planted bugs:',
-      describe: 'First seed; the others follow it',
+      describe: 'First seed; the others follow it. For a bug without hunt, the seed of its campaign',
       fallback: FIRST_SEED,
       isConfigurable: false,
     },
@@ -153,10 +155,11 @@ async function hunt(
   const usual = options.place.env === DEFAULTS.env ? MAX_RUNS : MAX_REAL_RUNS;
   const maxRuns = values.wholeNumber('max-runs', { low: 1 }) ?? usual;
   const seed = values.wholeNumber('seed', { low: 0, high: Number.MAX_SAFE_INTEGER - maxRuns }) ?? FIRST_SEED;
+  const searched = options.place.env === DEFAULTS.env ? await withCampaigns(planted, seed) : planted;
   const pool = runPool(jobsOf(values));
   const progress = new Progress(session);
   try {
-    const hunted = await huntBugs(planted, {
+    const hunted = await huntBugs(searched, {
       ...options.place,
       seed,
       maxRuns,
@@ -173,9 +176,22 @@ async function hunt(
   }
 }
 
+/** A bug without options of its own gets the runs of the default campaign. */
+async function withCampaigns(planted: readonly HuntTarget[], seed: number): Promise<readonly HuntTarget[]> {
+  if (planted.every(({ bug }) => bug.hunt !== undefined)) return planted;
+  const { campaignPlans } = await import('../../campaign/blind/search.ts');
+  return planted.map(({ target, bug }) =>
+    bug.hunt === undefined ? { target, bug, draw: campaignPlans({ target, bug: bug.name, seed }) } : { target, bug },
+  );
+}
+
 /** The runs ignore the configuration file, so the command line that repeats one has to ignore it too. */
 function withoutConfig(bug: HuntedBug): HuntedBug {
-  return { ...bug, replay: bug.replay === null ? null : `${bug.replay} --no-config` };
+  return {
+    ...bug,
+    replay: bug.replay === null ? null : `${bug.replay} --no-config`,
+    ...(bug.failsWithoutBug !== undefined && { failsWithoutBug: `${bug.failsWithoutBug} --no-config` }),
+  };
 }
 
 /** Formats the results: a table, then the command lines that reproduce the bugs. */
@@ -193,6 +209,7 @@ export function huntReport(
   return [
     ...(hunted.length === 0 ? [] : [huntTable(hunted, canvas)]),
     ...(found.length === 0 ? [] : [replays(found, canvas)]),
+    ...falseAlarms([{ falseAlarms: hunted.flatMap(({ failsWithoutBug }) => failsWithoutBug ?? []) }], canvas),
     paragraph(bold(found.length === all ? green(totals) : red(totals)), canvas.width),
   ].join('\n\n');
 }

@@ -63,7 +63,10 @@ function searchNotes(missed: readonly SearchResult[], seeds: number): readonly s
 const firstLine = (text: string): string => text.split('\n', 1).join('');
 
 /** The runs that fail with correct code. Each shows a bug of the target or of a checker. */
-export function falseAlarms(results: readonly SearchResult[], { style, width }: Canvas): readonly string[] {
+export function falseAlarms(
+  results: readonly Pick<SearchResult, 'falseAlarms'>[],
+  { style, width }: Canvas,
+): readonly string[] {
   const replays = [...new Set(results.flatMap((result) => result.falseAlarms))];
   if (replays.length === 0) return [];
   const title = style.bold(style.red('The target fails without any planted bug'));
