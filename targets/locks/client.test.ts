@@ -86,7 +86,7 @@ async function settled(): Promise<void> {
 
 describe('answers', () => {
   test.each<[string, Invocation<LockServiceOps>, Result, unknown]>([
-    ['a grant', TRY, { is: 'granted', token: 5 }, { ...LEASE, token: 5, waitedMs: 0 }],
+    ['a grant', TRY, { is: 'granted', token: 5 }, { ...LEASE, token: 5, waitedMs: 0, beliefMs: 900 }],
     ['a refusal', TRY, HELD, new DidNotHappen('a is held by y with token 3')],
     [
       'a list',
@@ -399,7 +399,7 @@ test('with first-touch, a client has the lock when it has read the resource', as
   for (const [touched, expected] of [
     [
       { is: 'content', value: 0, effects: [] },
-      { ...LEASE, token: 5, waitedMs: 0 },
+      { ...LEASE, token: 5, waitedMs: 0, beliefMs: 900 },
     ],
     // The client may hold the lock, so this is no refusal.
     [{ is: 'stale', newest: 6 }, new Error('a has seen token 6: token 5 is too old')],
