@@ -1,24 +1,34 @@
 /**
- * `npm run bench mutants [-- OPTIONS]`: changes one place of Raft, the locks or the quorum store at a time, and measures
+ * `npm run bench mutants [-- OPTIONS]`: changes one place of a built-in target or of an example in lockstep at a time, and measures
  * how much processor time the default campaign needs to find it, as `harness bugs --blind` does for planted bugs.
  * `--help` lists the options. The sources and the build stay as they are.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { halfNamed, halfOf, hashOf, selected, sharesOf } from '../harness/campaign/blind/figures.ts';
-import { measureDefects } from '../harness/campaign/blind/measure.ts';
-import { ResultFile, type SearchResult } from '../harness/campaign/blind/results.ts';
+import { halfNamed, halfOf, selected, sharesOf } from '../harness/campaign/blind/figures.ts';
+import { type Defect, measureDefects } from '../harness/campaign/blind/measure.ts';
+import { hashOfBuild, ResultFile, type SearchResult } from '../harness/campaign/blind/results.ts';
 import { shortened, UserError } from '../harness/core/errors.ts';
 import { INTERRUPTIONS } from '../harness/core/interruptions.ts';
 import { count, duration, number } from '../harness/core/wording.ts';
 import { blindReport, falseAlarms } from '../harness/report/campaign/blind.ts';
 import { paragraph, styleOf } from '../harness/report/layout.ts';
-import { comparisonWith } from './mutants/comparison.ts';
-import { failingRuns, type Label, labelsOf, MISTAKES, writtenMistakes } from './mutants/data.ts';
+import { comparison, groupsOf } from './mutants/comparison.ts';
+import {
+  failingRuns,
+  type Label,
+  labelsOf,
+  MISTAKES,
+  type Mistake,
+  mutantOf,
+  writtenMistakes,
+} from './mutants/data.ts';
 import { byFailingRun, checkRuns } from './mutants/failing-runs.ts';
 import { mechanicalMutants } from './mutants/mechanical.ts';
-import { type Mutant, MutantBuilds, mutated, refuseOldBuild, sourceOf } from './mutants/mutant.ts';
+import { type Mutant, ROOT } from './mutants/mutant.ts';
+import { builtCheckout, Side } from './mutants/side.ts';
+import { builtWrapper, isWrapper } from './mutants/wrappers.ts';
 
 const HELP = `npm run bench mutants -- [OPTIONS] [WORD...]
 
@@ -36,6 +46,7 @@ const HELP = `npm run bench mutants -- [OPTIONS] [WORD...]
   --harmless       also search for mutants that are labelled harmless
   --check-runs     do not search: check that the stored runs fail with their mutants and pass without them;
                    if a run has changed, try the following seeds for --seconds
+  --build          do not search: build the mistakes in lockstep, and print their target files for harness test
   --list           list the mutants, and search for none
   --json           print one JSON object
 
@@ -56,6 +67,7 @@ const OPTIONS = {
   against: TEXT,
   harmless: SWITCH,
   'check-runs': SWITCH,
+  build: SWITCH,
   list: SWITCH,
   json: SWITCH,
   help: SWITCH,
@@ -71,6 +83,7 @@ const APART = {
 } as const;
 const BAD_ARGUMENTS = 254;
 const INTERRUPTED = 130;
+const canvas = { style: styleOf(false), width: process.stdout.columns ?? 120 };
 
 try {
   const given = parse();
@@ -85,9 +98,13 @@ try {
 
 async function main(given: Arguments): Promise<number> {
   const { values } = given;
-  if (values['check-runs'] && values.json) throw new UserError('--check-runs prints no JSON: leave out --json');
+  const check = (['check-runs', 'build'] as const).find((flag) => values[flag]);
+  if (check && values.json) throw new UserError(`--${check} prints no JSON: leave out --json`);
+  if (check && values.against) throw new UserError(`--${check} compares nothing: leave out --against`);
+  const otherRoot = values.against === undefined ? undefined : builtCheckout(values.against);
   const isWritten = values.mistakes !== undefined;
   const { mutants, labels } = chosenMutants(given);
+  if (values.build) return printBuilds(mutants);
   const described = mutants.map((mutant) => ({
     ...mutant,
     ...(!isWritten && { half: halfOf(mutant.id) }),
@@ -105,29 +122,46 @@ async function main(given: Arguments): Promise<number> {
     throw new UserError(`--seconds must be a number above 0, got ${values.seconds}`);
   }
   const runs = failingRuns();
-  if (values['check-runs']) return Number(!checkRuns(mutants, runs, seconds));
+  if (values['check-runs']) return Number(!(await checkRuns(mutants, runs, seconds)));
   const isHarmless = ({ id }: { readonly id: string }): boolean => labels.get(id)?.label === 'harmless';
   const searched = mutants.filter((mutant) => values.harmless || !isHarmless(mutant));
-  const { results, seeds } = await measure(searched, { seconds, isWritten }, values);
+  const { results, seeds } = await measure(searched, { seconds, root: ROOT }, values);
+  const left = searched.length * seeds.length - results.length;
+  const other =
+    otherRoot === undefined || left > 0
+      ? undefined
+      : await measureOther(searched, { seconds, root: otherRoot }, values);
   const isApart = (result: SearchResult): boolean => !isWritten && result.ending in APART && !result.withMonitors;
   const subtle = results.filter((result) => !isApart(result));
-  const { counted, withoutFailingRun } = byFailingRun(subtle, runs);
-  const targets = [...new Set(mutants.map(({ target }) => target))].sort();
-  const ofTarget = (target: string) => counted.filter(({ id }) => mutantNamed(mutants, id).target === target);
+  const { withoutFailingRun } = byFailingRun(
+    [...subtle, ...(other?.results.filter((one) => !isApart(one)) ?? [])],
+    runs,
+  );
+  const counted = subtle.filter(({ id }) => !withoutFailingRun.includes(id));
+  const groups = groupsOf(mutants);
   const shares = [
     sharesOf(isWritten ? 'mistakes' : 'subtle', counted, seconds),
-    ...(targets.length > 1 ? targets.map((target) => sharesOf(target, ofTarget(target), seconds)) : []),
+    ...groups.map(([name, has]) => sharesOf(name, counted.filter(has), seconds)),
   ];
   const apart = Object.entries(APART).map(([ending, text]) => {
     return { ending, text, searches: results.filter((result) => isApart(result) && result.ending === ending).length };
   });
   const harmless = mutants.filter(isHarmless).length;
-  const left = searched.length * seeds.length - results.length;
   if (values.json) {
     const all = described.map((mutant) => ({ ...mutant, searches: results.filter(({ id }) => id === mutant.id) }));
-    console.log(JSON.stringify({ seconds, seeds, shares, apart, harmless, withoutFailingRun, mutants: all }));
+    console.log(
+      JSON.stringify({
+        seconds,
+        seeds,
+        shares,
+        apart,
+        harmless,
+        withoutFailingRun,
+        mutants: all,
+        against: other?.results,
+      }),
+    );
   } else {
-    const canvas = { style: styleOf(false), width: process.stdout.columns ?? 120 };
     const describe = (id: string) => {
       const mutant = mutantNamed(mutants, id);
       return { name: placeOf(mutant), note: noteOn(mutant, labels) };
@@ -146,11 +180,10 @@ async function main(given: Arguments): Promise<number> {
     ];
     console.log([...report, uncounted.join('\n  '), paragraph(totals.join(' '), canvas.width)].join('\n\n'));
   }
-  if (values.against !== undefined && left === 0)
-    console.error(comparisonWith(values.against, sameSearches(given), subtle, runs));
+  if (other) console.error(comparison({ own: counted, other: other.results, otherName: other.root }, groups, canvas));
   const refuted = results.filter((result) => isHarmless(result) && (result.withMonitors || isApart(result)));
   for (const { id, seed } of refuted) console.error(`${id} is labelled harmless, but fails with seed ${seed}`);
-  return left > 0 ? INTERRUPTED : Number(refuted.length > 0);
+  return left > 0 || other?.isInterrupted ? INTERRUPTED : Number(refuted.length > 0);
 }
 
 function mistakesFile(set: string): string {
@@ -158,11 +191,12 @@ function mistakesFile(set: string): string {
   return existsSync(named) ? named : set;
 }
 
-function sameSearches({ values: { against: _, ...values }, positionals }: Arguments): readonly string[] {
-  const { mistakes, results } = values;
-  const flags = { ...values, mistakes: mistakes && mistakesFile(mistakes), results: results && `${results}.other` };
-  const given = Object.entries(flags).filter(([, value]) => value);
-  return [...given.map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`)), ...positionals];
+function printBuilds(mutants: readonly Mutant[]): number {
+  const wrapped = mutants.filter(({ target }) => isWrapper(target));
+  if (wrapped.length === 0) throw new UserError('--build is for mistakes in lockstep, and none is selected');
+  for (const one of wrapped)
+    console.log(`${one.id}\n  with:    ${builtWrapper(one.target, one)}\n  without: ${builtWrapper(one.target)}`);
+  return 0;
 }
 
 function chosenMutants({ values, positionals: words }: Arguments) {
@@ -171,47 +205,69 @@ function chosenMutants({ values, positionals: words }: Arguments) {
     throw new UserError('--half divides mechanical mutants, and each set of mistakes is a file: leave it out');
   }
   const mechanical = mistakes === undefined ? mechanicalMutants() : undefined;
-  const all = mechanical ?? writtenMistakes(mistakesFile(mistakes ?? ''));
+  const all: readonly (Mutant | Mistake)[] = mechanical ?? writtenMistakes(mistakesFile(mistakes ?? ''));
   const matching = all.filter(({ id }) => words.length === 0 || words.some((word) => id.includes(word)));
-  const mutants = selected(matching, { half: halfNamed(values.half), sample: whole('sample', values.sample) });
+  const chosen = selected(matching, { half: halfNamed(values.half), sample: whole('sample', values.sample) });
+  const mutants = chosen.map((one) => ('search' in one ? mutantOf(one) : one));
   if (mutants.length === 0) throw new UserError('no mutant is selected: --list shows their ids');
   return { mutants, labels: mechanical === undefined ? new Map<string, Label>() : labelsOf(mechanical) };
 }
 
-async function measure(
-  mutants: readonly Mutant[],
-  { seconds, isWritten }: { readonly seconds: number; readonly isWritten: boolean },
-  values: Arguments['values'],
-) {
+interface Measurement {
+  readonly seconds: number;
+  /** The checkout whose harness searches. */
+  readonly root: string;
+}
+
+/** Places the same changes in the sources of another checkout, and names those that do not fit there. */
+async function measureOther(mutants: readonly Mutant[], { seconds, root }: Measurement, values: Arguments['values']) {
+  const all = values.mistakes === undefined ? mechanicalMutants(root) : writtenMistakes(mistakesFile(values.mistakes));
+  const same = mutants.flatMap(({ id }) => {
+    try {
+      const one = all.find((other) => other.id === id);
+      if (one === undefined) throw new UserError(`there is no mutant ${id}`);
+      return 'search' in one ? mutantOf(one, root) : one;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      console.error(`not compared with ${root}: ${error.message}`);
+      return [];
+    }
+  });
+  const flags = { ...values, ...(values.results && { results: `${values.results}.other` }) };
+  const { results, seeds } = await measure(same, { seconds, root }, flags);
+  return { root, results, isInterrupted: results.length < same.length * seeds.length };
+}
+
+async function measure(mutants: readonly Mutant[], { seconds, root }: Measurement, values: Arguments['values']) {
   const first = whole('seed', values.seed, 0) ?? 1;
   const seeds = Array.from({ length: whole('seeds', values.seeds) ?? 1 }, (_, i) => first + i);
   const [jobs, maxRuns = null] = [whole('jobs', values.jobs), whole('max-runs', values['max-runs'])];
-  refuseOldBuild(mutants.map(({ file }) => file));
-  const file = values.results === undefined ? undefined : new ResultFile(values.results);
+  const file =
+    values.results === undefined ? undefined : new ResultFile(values.results, hashOfBuild(join(root, 'dist')));
   if (file?.outdated) console.error(`ignoring ${count(file.outdated, 'results')} from another build of the harness`);
   const stop = new AbortController();
   for (const signal of INTERRUPTIONS) process.on(signal, () => stop.abort());
-  const builds = new MutantBuilds();
-  const defects = mutants.map((mutant) => {
-    const { id, target } = mutant;
-    const source = sourceOf(mutant.file);
-    const version = hashOf(`${target} ${mutated(mutant, source)}`).slice(0, 12);
-    const build = (slot: number): string => builds.build(mutant, source, slot);
-    return { id, version, target, bug: null, isScreened: !isWritten, build };
-  });
-  const results = await measureDefects(defects, {
-    limitMs: seconds * 1_000,
-    maxRuns,
-    seeds,
-    jobs,
-    cwd: process.cwd(),
-    signal: stop.signal,
-    file,
-    onResult({ id, ending, ms }, left) {
-      if (process.stderr.isTTY) console.error(`${id}: ${ending} after ${duration(ms)}; ${number(left)} left`);
-    },
-  }).finally(() => builds.remove());
-  return { results, seeds };
+  const side = new Side(root);
+  try {
+    const defects: Defect[] = [];
+    for (const mutant of mutants)
+      defects.push({ ...(await side.plant(mutant)), isScreened: values.mistakes === undefined });
+    const results = await measureDefects(defects, {
+      limitMs: seconds * 1_000,
+      maxRuns,
+      seeds,
+      jobs,
+      cwd: process.cwd(),
+      signal: stop.signal,
+      file,
+      onResult({ id, ending, ms }, left) {
+        if (process.stderr.isTTY) console.error(`${id}: ${ending} after ${duration(ms)}; ${number(left)} left`);
+      },
+    });
+    return { results, seeds };
+  } finally {
+    side.remove();
+  }
 }
 
 function mutantNamed(mutants: readonly Mutant[], id: string): Mutant {

@@ -1,36 +1,63 @@
-/** Repeats the searches of a measurement with another built clone, and compares the two. */
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+/** Sums searches by target and by subject, and compares those of two sides. */
 import type { SearchResult } from '../../harness/campaign/blind/results.ts';
 import { median } from '../../harness/core/lists.ts';
 import { duration } from '../../harness/core/wording.ts';
-import type { FailingRuns } from './data.ts';
-import { byFailingRun } from './failing-runs.ts';
+import { type Canvas, table } from '../../harness/report/layout.ts';
+import { type Mutant, SUBJECTS } from './mutant.ts';
 
-/** `words` select the same mutants and seeds there. */
-export function comparisonWith(
-  clone: string,
-  words: readonly string[],
-  own: readonly SearchResult[],
-  runs: FailingRuns,
-): string {
-  const line = [join(clone, 'dist/bench/mutants.js'), ...words, '--json'];
-  const printed = execFileSync(process.execPath, line, { encoding: 'utf8', maxBuffer: 2 ** 28 });
-  const { mutants }: { readonly mutants: readonly { readonly searches: readonly SearchResult[] }[] } =
-    JSON.parse(printed);
-  const searches = mutants.flatMap((mutant) => mutant.searches);
-  const { counted } = byFailingRun([...own, ...searches], runs);
-  const pairs = own
-    .filter((one) => counted.includes(one))
-    .flatMap((one) =>
-      searches.filter(({ id, seed }) => id === one.id && seed === one.seed).map((other) => [one, other]),
-    );
-  const common = pairs.filter((pair) => pair.every((one) => one?.withMonitors));
-  const lines = ['this build', clone].map((name, side) => {
-    const found = pairs.filter((pair) => pair[side]?.withMonitors).length;
-    const alone = pairs.filter((pair) => pair[side]?.ending === 'found').length;
-    const ms = median(common.flatMap((pair) => pair[side]?.withMonitors?.ms ?? []));
-    return `${name}: ${found} of ${pairs.length}, ${alone} by the history alone; median of the ${common.length} that both find: ${duration(ms)}`;
+type Group = readonly [name: string, has: (result: { readonly id: string }) => boolean];
+
+/** The targets if there are several, and the subjects if any mutant has one. */
+export function groupsOf(mutants: readonly Pick<Mutant, 'id' | 'target' | 'subject'>[]): readonly Group[] {
+  const targets = [...new Set(mutants.map(({ target }) => target))].sort();
+  const names = [...(targets.length > 1 ? targets : []), ...(mutants.some(({ subject }) => subject) ? SUBJECTS : [])];
+  return names.flatMap((name): Group[] => {
+    const members = mutants.filter(({ target, subject = 'other' }) => target === name || subject === name);
+    return members.length === 0 ? [] : [[name, ({ id }) => members.some((one) => one.id === id)]];
   });
-  return lines.join('\n');
 }
+
+interface Sides {
+  readonly own: readonly SearchResult[];
+  readonly other: readonly SearchResult[];
+  readonly otherName: string;
+}
+
+/** Only searches that both sides have made count. */
+export function comparison({ own, other, otherName }: Sides, groups: readonly Group[], canvas: Canvas): string {
+  const pairs = own.flatMap((one) =>
+    other.filter(({ id, seed }) => id === one.id && seed === one.seed).map((same) => [one, same] as const),
+  );
+  const row = (name: string, some: typeof pairs, cell: (side: readonly SearchResult[]) => string) => [
+    name,
+    ...([0, 1] as const).map((side) => cell(some.map((pair) => pair[side]))),
+  ];
+  const found = (way: 'withMonitors' | 'byHistory') => (side: readonly SearchResult[]) =>
+    `${side.filter((one) => one[way]).length} of ${side.length}`;
+  const common = pairs.filter((pair) => pair.every((one) => one.withMonitors));
+  const middle = (side: readonly SearchResult[]) =>
+    side.length === 0 ? '-' : duration(median(side.flatMap((one) => one.withMonitors?.ms ?? [])));
+  const rows = [
+    ...pairs.map((pair) => [`${pair[0].id}, seed ${pair[0].seed}`, ...pair.map(endOf)]),
+    ...groups.map(([name, has]) =>
+      row(
+        name,
+        pairs.filter(([one]) => has(one)),
+        found('withMonitors'),
+      ),
+    ),
+    row('all', pairs, found('withMonitors')),
+    row('by the history alone', pairs, found('byHistory')),
+    row(`median of the ${common.length} that both find`, common, middle),
+  ];
+  const problems = other.flatMap(({ id, because, error, falseAlarms }) =>
+    [because ?? [], error ?? [], falseAlarms.map((line) => `also fails without it: ${line}`)]
+      .flat()
+      .map((text) => `${otherName}, ${id}: ${text.split('\n', 1)[0]}`),
+  );
+  const head = ['Found', 'this build', otherName];
+  return [table(head, rows, { align: ['left', 'right', 'right'], isTitled: true }, canvas), ...problems].join('\n');
+}
+
+const endOf = ({ withMonitors: seen, ending, runs }: SearchResult): string =>
+  seen === null ? `${ending}, ${runs} runs` : `${seen.checker}, ${duration(seen.ms)}`;

@@ -3,9 +3,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { UserError } from '../../harness/core/errors.ts';
+import { ROWS } from '../../harness/core/options.ts';
 import { targetNamed } from '../../harness/definitions/names.ts';
+import { isTargetFile } from '../../harness/definitions/target-files.ts';
 import type { MechanicalMutant } from './mechanical.ts';
-import { compiled, type Mutant, mutated, ROOT, sourceOf } from './mutant.ts';
+import { compiled, type Mutant, mutated, ROOT, SUBJECTS, sourceOf } from './mutant.ts';
+import { isWrapper, WRAPPERS, wrapperSources } from './wrappers.ts';
 
 export const MISTAKES = join(ROOT, 'bench/mutants/mistakes');
 export const LABELS = join(ROOT, 'bench/mutants/labels.json');
@@ -16,8 +19,12 @@ const text = z.string().min(1);
 export const searchText = z.string().regex(/^[^«»]*«[^«»]*»[^«»]*$/, 'expected one part between « and »');
 const mistake = z.strictObject({
   name: z.string().regex(/^[a-z0-9-]+$/),
-  target: text,
-  file: z.string().regex(/^targets\/[\w/-]+\.ts$/),
+  target: text.refine(
+    (name) => !isTargetFile(name) || isWrapper(name),
+    `expected a built-in target, or one of ${WRAPPERS.join(', ')}`,
+  ),
+  subject: z.enum(SUBJECTS).optional(),
+  file: text,
   search: searchText,
   replace: z.string(),
   /** What goes wrong, the published bug that it is modelled on, and a run that shows it. The search gets none of them. */
@@ -25,23 +32,32 @@ const mistake = z.strictObject({
   model: text,
   shownBy: text,
 });
+export type Mistake = z.infer<typeof mistake> & { readonly id: string };
 
-/** Throws UserError if a mistake does not apply to today's sources. */
-export function writtenMistakes(path: string): readonly Mutant[] {
-  const mistakes = read(path, z.array(mistake).min(1));
-  return mistakes.map(({ name, target, file, search, replace }, i) => {
-    const refusal = (why: string): UserError => new UserError(`${path}: mistake ${name} ${why}`);
-    if (mistakes.findIndex((other) => other.name === name) !== i) throw refusal('is there twice: rename one');
-    if (!existsSync(join(ROOT, file))) throw refusal(`is in ${file}, which does not exist: correct its file`);
-    const source = sourceOf(file);
-    const { start, original } = locate({ file, search }, source, refusal);
-    if (original === replace) throw refusal('changes nothing: correct its replace');
-    const line = source.slice(0, start).split('\n').length;
-    const mutant = { id: name, target: targetNamed(target).name, file, line, start, original, replacement: replace };
-    compiled(file, mutated(mutant, source));
-    return mutant;
+/** Throws UserError. */
+export function writtenMistakes(path: string): readonly Mistake[] {
+  return read(path, z.array(mistake).min(1)).map((one, i, all) => {
+    if (all.findIndex(({ name }) => name === one.name) === i) return { ...one, id: one.name };
+    throw new UserError(`${path}: mistake ${one.name} is there twice: rename one`);
   });
 }
+
+/** Throws UserError if the mistake does not apply. `root` is the checkout that has the built-in targets. */
+export function mutantOf({ id, target, subject, file, search, replace }: Mistake, root = ROOT): Mutant {
+  const refusal = (why: string): UserError => new UserError(`mistake ${id} ${why}`);
+  const source = isWrapper(target) ? wrapperSources(target, file).get(file) : builtInSource(file, root);
+  if (source === undefined) throw refusal(`is in ${file}, which does not exist in ${target}: correct its file`);
+  const { start, original } = locate({ file, search }, source, refusal);
+  if (original === replace) throw refusal('changes nothing: correct its replace');
+  const line = source.slice(0, start).split('\n').length;
+  const mutant = { id, target, subject, file, line, start, original, replacement: replace };
+  if (isWrapper(target)) return mutant;
+  compiled(file, mutated(mutant, source));
+  return { ...mutant, target: targetNamed(target).name };
+}
+
+const builtInSource = (file: string, root: string): string | undefined =>
+  /^targets\/[\w/-]+\.ts$/.test(file) && existsSync(join(root, file)) ? sourceOf(file, root) : undefined;
 
 /** Finds the part between « and ». */
 export function locate(
@@ -76,16 +92,16 @@ export function labelsOf(mutants: readonly MechanicalMutant[], path = LABELS): R
   return new Map(labels);
 }
 
+const SIMPLE_KINDS: { readonly [kind: string]: z.ZodType } = { number: z.number(), text, 'on-off': z.boolean() };
+const otherOptions: object = Object.fromEntries(
+  ROWS.map(({ field, kind }) => [field, (SIMPLE_KINDS[kind] ?? z.never()).optional()]),
+);
+
 /** Options of a plan for the target of the defect. */
 const failingRun = z.strictObject({
-  workload: text.optional(),
+  ...otherOptions,
   settings: z.record(text, z.union([text, z.number()])).optional(),
   nemesis: text,
-  nodes: z.number(),
-  concurrency: text,
-  rate: z.number(),
-  keyCount: z.number(),
-  timeLimitSeconds: z.number(),
   seed: z.number(),
 });
 export type FailingRun = z.infer<typeof failingRun>;

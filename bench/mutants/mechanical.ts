@@ -30,10 +30,10 @@ const PROTOCOL_FILES = {
   ),
 };
 
-export function mechanicalMutants(): readonly MechanicalMutant[] {
+export function mechanicalMutants(root?: string): readonly MechanicalMutant[] {
   const switches = bugSwitches();
   return Object.entries(PROTOCOL_FILES).flatMap(([target, files]) =>
-    files.flatMap((file) => mutantsIn({ target, file, source: sourceOf(file) }, switches)),
+    files.flatMap((file) => mutantsIn({ target, file, source: sourceOf(file, root) }, switches)),
   );
 }
 

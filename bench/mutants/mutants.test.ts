@@ -3,12 +3,15 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { DEFAULTS } from '../../harness/plan/plan.ts';
+import { findTarget } from '../../harness/definitions/loaded.ts';
+import { defaultsFor } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
-import { failingRuns, labelsOf, MISTAKES, writtenMistakes } from './data.ts';
+import { groupsOf } from './comparison.ts';
+import { failingRuns, labelsOf, MISTAKES, mutantOf, writtenMistakes } from './data.ts';
 import { byFailingRun } from './failing-runs.ts';
 import { mechanicalMutants, mutantsIn } from './mechanical.ts';
-import { compiled, mutated, sourceOf } from './mutant.ts';
+import { compiled, mutated, ROOT, sourceOf } from './mutant.ts';
+import { isOfLibrary } from './wrappers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -79,7 +82,9 @@ describe('mechanical mutants', () => {
 
 describe('written mistakes', () => {
   test.each(readdirSync(MISTAKES))('of %s apply to the sources', (name) => {
-    for (const mistake of writtenMistakes(join(MISTAKES, name))) {
+    // The sources of a library need its toolchain, and change only with its version.
+    for (const written of writtenMistakes(join(MISTAKES, name)).filter(({ file }) => !isOfLibrary(file))) {
+      const mistake = mutantOf(written);
       expect(sourceOf(mistake.file).startsWith(mistake.original, mistake.start)).toBe(true);
     }
   });
@@ -91,20 +96,38 @@ describe('written mistakes', () => {
     [{ replace: '(' }, 'does not compile'],
     [{ file: 'targets/none.ts' }, 'does not exist'],
     [{ target: 'none' }, 'unknown target'],
+    [{ target: 'examples/lockstep/java/target.yaml' }, 'expected a built-in target, or one of'],
+    [{ target: 'examples/lockstep/python/target.yaml' }, 'does not exist in examples'],
+    [{ subject: 'none' }, 'subject'],
   ])('are refused with %j', (change, message) => {
     const place = { target: 'raft', file: 'targets/stable-storage.ts', search: 'RETRY_MS = «50»', replace: '5' };
     const mistake = { name: 'a', ...place, unsafe: 'a', model: 'a', shownBy: 'a', ...change };
-    expect(() => writtenMistakes(fileWith('a.json', JSON.stringify([mistake])))).toThrow(message);
+    expect(() => writtenMistakes(fileWith('a.json', JSON.stringify([mistake]))).map((one) => mutantOf(one))).toThrow(
+      message,
+    );
+  });
+
+  test('are summed by target and by subject', () => {
+    const mutants = [
+      { id: 'a', target: 'raft', subject: 'members' },
+      { id: 'b', target: 'raft' },
+      { id: 'c', target: 'kv', subject: 'members' },
+    ] as const;
+    const groups = groupsOf(mutants).map(([name, has]) => `${name} ${mutants.filter(has).map(({ id }) => id)}`);
+    expect(groups).toEqual(['kv c', 'raft a,b', 'members a,c', 'other b']);
   });
 });
 
 describe('failing runs', () => {
   const runs = failingRuns();
 
-  test('are valid plans, each for one defect', () => {
+  test('are valid plans, each for one defect', async () => {
     const defects = [...all, ...readdirSync(MISTAKES).flatMap((name) => writtenMistakes(join(MISTAKES, name)))];
     for (const [id, run] of runs) {
-      const plans = defects.filter((one) => one.id === id).map(({ target }) => planOf({ ...DEFAULTS, ...run, target }));
+      const targets = await Promise.all(
+        defects.filter((one) => one.id === id).map(({ target }) => findTarget(target, ROOT)),
+      );
+      const plans = targets.map((target) => planOf({ ...defaultsFor(target), ...run, target }));
       expect(plans, id).toHaveLength(1);
     }
   });

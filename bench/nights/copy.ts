@@ -5,7 +5,8 @@ import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { UserError } from '../../harness/core/errors.ts';
 import { ROOT } from '../mutants/mutant.ts';
-import { GO_EXAMPLE, plantedSources } from './plant.ts';
+import { buildGo, GO_EXAMPLE } from '../mutants/wrappers.ts';
+import { plantedSources } from './plant.ts';
 
 interface OtherVersion {
   withOtherVersion<T>(commit: string, use: (checkout: string) => T): Promise<T>;
@@ -45,6 +46,6 @@ function copyCheckout(checkout: string, copy: string, { isTemporary }: { readonl
 export function builtTarget(copy: string, target: string): string {
   if (!target.startsWith(GO_EXAMPLE)) return target;
   const folder = join(copy, GO_EXAMPLE);
-  if (!existsSync(join(folder, 'node'))) run('go', ['build', '-buildvcs=false', '-o', 'node', '.'], folder);
+  if (!existsSync(join(folder, 'node'))) buildGo(folder);
   return join(copy, target);
 }

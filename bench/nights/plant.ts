@@ -8,9 +8,9 @@ import { z } from 'zod';
 import { UserError } from '../../harness/core/errors.ts';
 import { locate, read, searchText } from '../mutants/data.ts';
 import { mutated, ROOT } from '../mutants/mutant.ts';
+import { GO_EXAMPLE } from '../mutants/wrappers.ts';
 
 export const HALVES = ['tuning', 'held-out'] as const;
-export const GO_EXAMPLE = 'examples/lockstep/go';
 
 const edit = z.strictObject({
   name: z.string().regex(/^[a-z-]+$/),

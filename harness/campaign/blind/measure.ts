@@ -2,6 +2,7 @@
  * Measures blind searches: one for each defect and seed, each in a new process (search-main.ts), so that no search
  * depends on an earlier one. This process has the correct code, and runs each failing plan once more with it.
  */
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,6 +10,9 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../core/errors.ts';
 import { INTERRUPTIONS } from '../../core/interruptions.ts';
+import { isTargetFile } from '../../definitions/target-files.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import type { TestResult } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
 import { BUILT, type Limits, type ResultFile, type SearchResult, within } from './results.ts';
 import { NO_SIGHTINGS, type SearchRequest } from './search.ts';
@@ -21,6 +25,8 @@ export interface Defect extends Pick<SearchRequest, 'target' | 'bug' | 'isScreen
   readonly version: string;
   /** Returns a copy of the built harness that has the defect. Searches at the same time have different slots. */
   build?(slot: number): string;
+  /** Runs a plan of the search without the defect. Default: with the code of this process. */
+  runWithout?(plan: TestPlan): Promise<TestResult>;
 }
 
 export interface MeasureOptions extends Limits {
@@ -71,7 +77,7 @@ async function searchInProcess(
   const { id, version, target, bug, isScreened } = defect;
   const main = join(defect.build?.(slot) ?? BUILT, 'harness/campaign/blind/search-main.js');
   const folder = mkdtempSync(join(tmpdir(), 'harness-blind-'));
-  const hangMs = bug === null ? HANG_MS.mutant : HANG_MS.other;
+  const hangMs = bug === null && !isTargetFile(target) ? HANG_MS.mutant : HANG_MS.other;
   const order: SearchOrder = { target, bug, seed, maxRuns, isScreened, limitMs, hangMs, folder, cwd };
   const child = fork(main, [JSON.stringify(order)], { cwd, execArgv: [], stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
   const kill = (): void => void child.kill();
@@ -92,7 +98,7 @@ async function searchInProcess(
     } else {
       // The process may have reached its time limit meanwhile, and then needs no answer.
       const answer = (passes: boolean): void => void child.send(passes, () => undefined);
-      runTest(message.plan, { store: null }).then(
+      (defect.runWithout?.(message.plan) ?? runTest(message.plan, { store: null })).then(
         ({ valid }) => answer(valid !== false),
         () => answer(false),
       );

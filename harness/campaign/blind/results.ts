@@ -113,9 +113,9 @@ const SEARCH_CODE =
   /^(?:targets|nemesis|checkers|histories|harness(?!\/(?:cli|report|serve|explain)\/))\/.*\.(?:js|wasm)$/;
 
 /** A hash of the code that draws, runs and judges. */
-function hashOfBuild(): string {
-  const files = readdirSync(BUILT, { recursive: true, encoding: 'utf8' }).filter((file) => SEARCH_CODE.test(file));
+export function hashOfBuild(built = BUILT): string {
+  const files = readdirSync(built, { recursive: true, encoding: 'utf8' }).filter((file) => SEARCH_CODE.test(file));
   const hash = createHash('sha256');
-  for (const file of files.sort()) hash.update(readFileSync(join(BUILT, file)));
+  for (const file of files.sort()) hash.update(readFileSync(join(built, file)));
   return hash.digest('hex').slice(0, 12);
 }

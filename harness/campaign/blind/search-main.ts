@@ -3,7 +3,9 @@
  * The search runs in a thread, so that the main thread can end it even in an endless loop.
  *
  * The clock starts when the modules are loaded. It includes the warm-up of the compiler and the threads of the garbage
- * collector, because a user's campaign pays for them too.
+ * collector, because a user's campaign pays for them too. So it does for a program in lockstep.
+ *
+ * The benchmark of mutants copies this module into builds of earlier releases, so that both sides have one clock.
  */
 import { once } from 'node:events';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
@@ -30,7 +32,7 @@ export type SearchMessage =
 type ThreadMessage = Exclude<SearchMessage, { kind: 'end' }> | ({ readonly kind: 'end' } & SearchEnd);
 
 /** The cells of the memory that both threads share. `originMs` is 0 until the clock starts. */
-const CELL = { originMs: 0, beats: 1, isChecking: 2, runs: 3 };
+const CELL = { originMs: 0, beats: 1, isChecking: 2, runs: 3, programsMs: 4 };
 const POLL_MS = 100;
 /** A mutant may allocate without end. */
 const MAX_HEAP_MEBIBYTES = 1_024;
@@ -70,11 +72,11 @@ function supervise(order: SearchOrder): void {
 
   let last = { beats: 0, ms: 0 };
   setInterval(() => {
-    const now = { beats: Atomics.load(cells, CELL.beats), ms: usedMs(cells) };
+    const now = { beats: Atomics.load(cells, CELL.beats), ms: ownMs(cells) };
     // At the time limit, a run that does not advance gets the time to turn out as a hang.
     if (now.beats !== last.beats || Atomics.load(cells, CELL.isChecking) === 1) {
       last = now;
-      if (now.ms >= order.limitMs) end({ ending: 'missed', because: null });
+      if (usedMs(cells) >= order.limitMs) end({ ending: 'missed', because: null });
     } else if (now.ms - last.ms >= order.hangMs) end({ ending: 'hung', because: 'the simulated time stood still' });
   }, POLL_MS);
 }
@@ -82,12 +84,18 @@ function supervise(order: SearchOrder): void {
 async function search(port: MessagePort, { order, cells }: { order: SearchOrder; cells: Int32Array }): Promise<void> {
   const { findTarget } = await import('../../definitions/loaded.ts');
   const { searchBlind } = await import('./search.ts');
+  const { totalProcessorMs } = await import('../../environments/sim/process/thread-time.ts');
   await findTarget(order.target, order.cwd);
   const send = (message: ThreadMessage): void => port.postMessage(message);
   Atomics.store(cells, CELL.originMs, processorMs());
+  const earlierMs = totalProcessorMs() - processorMs();
   const end = await searchBlind(order, {
     folder: order.folder,
-    usedMs: () => usedMs(cells),
+    usedMs() {
+      // Only this thread knows the programs that it has started.
+      Atomics.store(cells, CELL.programsMs, Math.max(0, totalProcessorMs() - processorMs() - earlierMs));
+      return usedMs(cells);
+    },
     refund: (ms) => Atomics.add(cells, CELL.originMs, ms),
     async passesWithoutDefect(plan) {
       Atomics.store(cells, CELL.isChecking, 0);
@@ -106,6 +114,10 @@ async function search(port: MessagePort, { order, cells }: { order: SearchOrder;
 }
 
 function usedMs(cells: Int32Array): number {
+  return ownMs(cells) + Atomics.load(cells, CELL.programsMs);
+}
+
+function ownMs(cells: Int32Array): number {
   const originMs = Atomics.load(cells, CELL.originMs);
   return originMs === 0 ? 0 : processorMs() - originMs;
 }
