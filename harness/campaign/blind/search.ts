@@ -78,7 +78,7 @@ export interface SearchHost {
 /** The campaign of `harness campaign --target T --bug B --seed N`. Throws UserError. */
 export function blindCampaign(
   { target, bug, seed, maxRuns }: Omit<SearchRequest, 'isScreened'>,
-  env?: readonly string[],
+  env?: string[],
 ): Campaign {
   const entries = entriesOf({ target: [target], ...(env && { env }), ...(bug !== null && { bug: [bug] }) }, () => '');
   if (entries.some(isRealTime)) {
