@@ -86,12 +86,17 @@ function reliances(tenure: Tenure): readonly Span[] {
   return to === undefined ? answered : [...answered, { tenure, by, from: by.callTime, to }];
 }
 
-/** A renewal that is answered late starts a new time. A statement replaces all earlier ones, so it can shorten a belief. */
+/**
+ * A renewal that is answered late starts a new time. A statement replaces all earlier ones, so it can shorten a belief.
+ * It outlasts a `crash`, because the service cannot tell a crashed holder from one that is still at work.
+ */
 function timed(tenure: Tenure): Span[] {
   const spans: Span[] = [];
-  let limit = tenure.end?.time ?? Number.POSITIVE_INFINITY;
+  const { end } = tenure;
+  let limit = tenure.returnedAt ?? Number.POSITIVE_INFINITY;
   for (const { by, from, to } of reliances(tenure).toReversed()) {
-    if (from < to) spans.push({ tenure, by, from, to: Math.min(to, limit) });
+    const stop = end === undefined || (end.how === 'crashed' && by.beliefMs !== undefined) ? to : end.time;
+    if (from < to) spans.push({ tenure, by, from, to: Math.min(to, stop, limit) });
     if (by.beliefMs !== undefined) limit = Math.min(limit, Math.max(from, to));
   }
   return spans.reverse();
@@ -161,7 +166,10 @@ const ENDS = {
   left: ', when it asked for a lock again',
 } as const;
 
-const whyUntil = ({ end }: Tenure, to: number): string => (end?.time === to ? ENDS[end.how] : ' at least');
+function whyUntil({ end }: Tenure, to: number): string {
+  if (end === undefined || end.time > to) return ' at least';
+  return end.time === to ? ENDS[end.how] : ', as it had said before it fell silent (crash)';
+}
 
 /** Joins spans that touch: a renewal in time continues a span, and a late one leaves a gap. */
 function joined(spans: readonly Span[]): readonly Span[] {

@@ -129,6 +129,8 @@ describe.each([true, false])('belief that holders state, with areCareful: %s', (
     ['counts a renewal from its answer', false, 'to 1.500 s', [first, saying(1_450, renewed(A, [50, 600], 5)), second]],
     ['counts a renewal that fails', false, 'to 1.200 s', [first, saying(900, lost(A, [300, 2_000])), second]],
     ['does not count a renewal that fails', true, '', [first, saying(600, lost(A, [300, 2_000])), second]],
+    ['outlasts a crash', false, 'to 1.200 s', [saying(1_200, got(A, [0, 5], 5)), crashed(A, 50, 5), second]],
+    ['ends if a crashed owner gets the lock again', true, '', [first, crashed(A, 50, 5), got(A, [60, 65], 6)]],
     ['ends with the failure', true, '', [first, saying(900, lost(A, [300, 400])), second]],
     ['is shortened', true, '', [saying(5_000, got(A, [0, 5], 5)), saying(100, renewed(A, [50, 55], 5)), second]],
     ['is always over', 'unknown', 'No client relied', [saying(0, got(A, [0, 5], 5))]],

@@ -27,6 +27,8 @@ export interface Tenure {
   readonly end?: End;
   /** Whether the client tried to release the lock, even if it had stopped to rely on it before. */
   readonly isReleased: boolean;
+  /** After a crash: the call of the client's next operation on this lock that may have had an effect. */
+  readonly returnedAt?: number;
 }
 
 interface End {
@@ -39,9 +41,10 @@ interface End {
   readonly attempt: Attempt;
 }
 
-type Building = Omit<Tenure, 'renewals' | 'end' | 'isReleased'> & {
+type Building = Omit<Tenure, 'renewals' | 'end' | 'isReleased' | 'returnedAt'> & {
   readonly renewals: Renewed[];
   end?: End;
+  returnedAt?: number;
   isReleased: boolean;
 };
 
@@ -56,8 +59,9 @@ export function tenuresOf(attempts: readonly Attempt[]): readonly Tenure[] {
     if (f !== 'tryAcquire' && f !== 'acquire' && f !== 'renew' && f !== 'release' && f !== 'crash') continue;
     const tenure = current.get(process);
     const name = `${process} ${attempt.input.resource}`;
-    const released = f === 'release' ? latest.get(name) : undefined;
-    if (released !== undefined) released.isReleased = true;
+    const earlier = latest.get(name);
+    if (earlier !== undefined && f === 'release') earlier.isReleased = true;
+    if (earlier?.end?.how === 'crashed' && attempt.outcome !== 'fail') earlier.returnedAt ??= attempt.callTime;
     if (f === 'tryAcquire' || f === 'acquire') {
       if (tenure !== undefined) tenure.end = { how: 'left', time: attempt.callTime, attempt };
       current.delete(process);

@@ -125,6 +125,15 @@ export const lockVariants: readonly Variant[] = [
     settings: { 'ttl-ms': [200, 300], renewal },
     faults: ['pause:clients'],
   },
+  // Holders whose renewals are lost while the service goes on. They have to stop by their own clock.
+  {
+    sinceDraws: 5,
+    weight: 2,
+    workloads: ['lock'],
+    settings: { 'ttl-ms': [300, 500, 1_000] },
+    faults: ['partition:majority-minority+clients'],
+    nodes: [3],
+  },
   // Only the fence protects the resource from holders that trust an expired lease.
   {
     workloads: ['fenced-writes'],

@@ -99,10 +99,17 @@ function beliefDefinition(areCareful: boolean): Definition<LockServiceOps> {
     stepsOf(grant, all, history).some(({ said }) => said !== undefined);
   const beliefs = (grant: Grant, shown: LockCalls, all: LockCalls, history: History) => {
     const { leases, stop, stoppedAt } = holding(grant, all);
+    const back = tried(all, 'tryAcquire', 'acquire', 'renew', 'release', 'crash').find(
+      (call) =>
+        call.process === grant.process && call.id > (stop?.id ?? 0) && byResource(call) === grant.input.resource,
+    );
     if (areCareful || speaks(grant, all, history)) {
       return stepsOf(grant, all, history).flatMap(({ by, from, until, said = until }, i, steps) => {
         const revoked = steps.slice(i + 1).map((later) => Math.max(later.from, later.said ?? Infinity));
-        return shown.includes(by) && from < said ? { from, to: Math.min(said, stoppedAt, ...revoked) } : [];
+        const goesOn = stop?.f === 'crash' && saidIn(by, history) !== undefined;
+        return shown.includes(by) && from < said
+          ? { from, to: Math.min(said, goesOn ? (back?.start ?? said) : stoppedAt, ...revoked) }
+          : [];
       });
     }
     const known = leases.filter(({ by }) => shown.includes(by));
