@@ -13,7 +13,7 @@ import type { TestResult } from '../../harness/runner/result.ts';
 import { type Mutant, MutantBuilds, mutated, ROOT, refuseOldBuild, sourceOf } from './mutant.ts';
 import { builtWrapper, isWrapper } from './wrappers.ts';
 
-export interface PlantedMutant extends Required<Omit<Defect, 'isScreened'>> {
+interface PlantedMutant extends Required<Omit<Defect, 'isScreened'>> {
   /** As `target`, but without the mutant. */
   readonly correctTarget: string;
 }
