@@ -28,6 +28,8 @@ export type Finding = {
   readonly affected?: Affected;
   /** Size, time and place of the violation. The harness adds it to what the checker has found. */
   readonly extent?: Extent;
+  /** The kind of a standstill, if the states of the nodes show it: `no-leader`, `no-commit`, `replica-behind` or `request-hangs`. */
+  readonly standstill?: string;
   /** For a race of requests: its identity, which is the same in each run that has this race. */
   readonly race?: string;
   /** The other distinct races of the run. */

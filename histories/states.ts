@@ -95,3 +95,9 @@ function isChange(value: unknown): value is StateChange {
 /** Each node once, n2 before n10. */
 export const nodesIn = (records: readonly { readonly node?: string | undefined }[] = []): string[] =>
   [...new Set(records.flatMap(({ node }) => node ?? []))].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+
+/** What the states of the nodes show about a cluster that does not serve. */
+export interface Standstill {
+  readonly kind: 'no-leader' | 'no-commit' | 'replica-behind' | 'request-hangs';
+  readonly sentence: string;
+}

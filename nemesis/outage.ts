@@ -1,6 +1,7 @@
 /** Tells which nodes a fault takes out of service, and whether it leaves the others alone. */
 import { fieldsIn, stepOf } from '../histories/faults.ts';
 import type { NodeId } from '../targets/runtime.ts';
+import { MESSAGE_RATES } from './adversary/messages.ts';
 import { nodesByNodeOf, nodesOf } from './decision.ts';
 import { classOf, POWER, RESTART } from './fault-class.ts';
 import type { FaultOp, Link } from './faults.ts';
@@ -26,6 +27,15 @@ export function outageOf(op: FaultOp, nodes: readonly NodeId[]): Outage {
   const stops = family === 'pause' || [RESTART, POWER].includes(classOf(op));
   const out = stops && Array.isArray(fields.nodes) ? nodesOf(op) : [];
   return { out, isClean: stops && out.length > 0 && out.every((node) => nodes.includes(node)) };
+}
+
+/** Whether a fault that takes no node out touches only nodes that are `out` anyway. */
+export function sparesOthers(op: FaultOp, out: readonly NodeId[]): boolean {
+  const [{ family }, fields = {}] = [stepOf(op.f), fieldsIn(op.value)];
+  // Its partitions, crashes and pauses are faults of their own.
+  if (family === 'adversary') return MESSAGE_RATES.every((rate) => !fields[rate]);
+  const isLocal = (family === 'disk' || family === 'clock') && Array.isArray(fields.nodes);
+  return isLocal && nodesOf(op).every((node) => out.includes(node));
 }
 
 /** The nodes that are not connected to a majority, counting themselves. */

@@ -86,6 +86,8 @@ export interface AnyDefinition extends Deployment, Api {
   readonly scenarios?: { readonly [name: string]: readonly string[] } | undefined;
   /** What the cluster promises and survives. `consensus` promises all of it, as Raft and Paxos do. */
   readonly promises?: 'consensus' | Promises | undefined;
+  /** True for the settings, sizes and workloads for which the promise `majorityServes` is not made. */
+  waivesMajority?(settings: Settings, plan: RefusedPlan): boolean;
 
   /**
    * For a protocol: starts a node. After a restart, `runtime.disk` still has the files of

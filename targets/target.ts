@@ -31,7 +31,9 @@ export interface NodeStatus {
   readonly logLength?: number;
   /** The version of the server, for the summary of runs in containers and on existing clusters. */
   readonly version?: string;
-  /** The members of the cluster as this node knows them, if they can change. */
+  /** The node votes, but cannot pass its entries on. A majority that needs it does not have to elect a leader. */
+  readonly witness?: boolean;
+  /** The voting members of the cluster as this node knows them, if they can change. */
   readonly members?: readonly NodeId[];
   readonly detail?: { readonly [name: string]: Json | undefined };
 }
@@ -286,6 +288,8 @@ export interface Target {
   trials?(): TrialsFamily;
   /** @internal */
   readonly promises?: Promises;
+  /** True for the settings, sizes and workloads for which the promise `majorityServes` is not made. */
+  waivesMajority?(settings: Settings, plan: RefusedPlan): boolean;
   /** The nodes that clients contact. The default is all of them. */
   readonly contacts?: readonly NodeId[] | undefined;
   /** Undefined if the nodes are all alike, and named n1, n2 and so on. */

@@ -94,7 +94,7 @@ const contains = ({ because }: Cause, quote: readonly string[]): boolean =>
   quote.every((text) => because.includes(text));
 
 const isPublished = ({ findings, quote = [] }: Kinds, cause: Cause): boolean =>
-  findings.some((kind) => kind === cause.checker || kind === cause.shape) && contains(cause, quote);
+  findings.some((kind) => [cause.checker, cause.shape, cause.standstill].includes(kind)) && contains(cause, quote);
 
 const isAccepted = (bug: Kinds, cause: Cause): boolean =>
   cause.race !== undefined &&

@@ -69,7 +69,7 @@ export class CauseFinder {
    */
   async find({ run: path, plan, checkers }: TestResult, own?: Target): Promise<Cause | undefined> {
     const failure = (plan.reproduction && failureLike(checkers, plan.reproduction.failure)) ?? failureOf(checkers);
-    if (path === null || failure === undefined || !hasCause(failure.checker, plan.env)) return undefined;
+    if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
     const isReal = plan.env !== DEFAULTS.env;
     if (!isReal && !this.#isOn) return undefined;
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
@@ -105,7 +105,7 @@ export async function causeOfRun(
   const place = storedPlace(run.results, { checker });
   const cause = warnIfRefused(() => storedCause(run, place), context.warn);
   if (cause !== undefined && (place > 0 || cause.checker === checker)) return cause;
-  if (!hasCause(checker, String(run.plan.env))) return undefined;
+  if (!hasCause(checker)) return undefined;
   if (run.plan.env !== DEFAULTS.env) return warnIfRefused(() => recordedCause(run, checker), context.warn);
   if (!isOn || run.plan.inProgram === true) return undefined;
   try {

@@ -295,6 +295,7 @@ export const CAUSE_FIELDS = {
   shape: text,
   because: text,
   race: optional(text),
+  standstill: optional(text),
   site: optional(object({ error: text, frames: listOf(text) })),
 } satisfies Fields<Cause>;
 const cause = object(CAUSE_FIELDS);

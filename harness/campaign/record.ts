@@ -92,6 +92,8 @@ export interface Cause {
   readonly race?: string;
   /** The error of a node, and its place. */
   readonly site?: ErrorSite;
+  /** The kind of a standstill, such as `no-leader`. */
+  readonly standstill?: string;
 }
 
 /** Limited by the targets, situations and nemeses of a campaign, and not by the number of its runs. */

@@ -123,7 +123,7 @@ export async function beginNight(
     onReplay: ({ name }) => tell(`replaying ${name}`),
     onShrinking({ plan, failure: { checker } }, { number, of }) {
       const planted = plan.bug === null ? '' : ` (${plan.bug})`;
-      if (hasCause(checker, plan.env))
+      if (hasCause(checker))
         tell(
           `shrinking the failures that ${checker} found in ${targetNameIn(plan)}${planted}${of > 1 ? `, ${number} of ${of}` : ''}`,
         );

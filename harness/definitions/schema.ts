@@ -476,6 +476,7 @@ export const definitionSchema = strictFields({
   settings: byName(setting, 'expected settings such as { isolation: [serializable, snapshot] }')
     .refine((all) => Object.keys(all).every((one) => NAME.test(one)), 'expected names in lower case, with dashes')
     .optional(),
+  waivesMajority: code<Code<'waivesMajority'>>().optional(),
   refuse: code<Code<'refuse'>>().optional(),
   services: services.optional().describe('The parts of a system whose nodes have roles, by name.'),
   outside: outsideField,

@@ -99,6 +99,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     },
     ...(services === undefined && { trials: trialsOf(definition, own) }),
     promises: promisesOf(definition, origin === undefined),
+    ...(definition.waivesMajority && { waivesMajority: definition.waivesMajority }),
     refuse(chosen, plan) {
       const problem =
         definition.refuse?.(chosen, plan) ?? (ofApi[0] ?? builtInWorkload(plan.workload))?.refuse?.(chosen);

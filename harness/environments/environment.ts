@@ -7,7 +7,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
-import type { NodeState } from '../../histories/states.ts';
+import type { NodeState, Standstill } from '../../histories/states.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
 import type { ClusterView } from '../../nemesis/nemesis.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
@@ -292,6 +292,8 @@ export interface ClusterReport {
   readonly notReached?: readonly string[];
   /** @internal The promises that the run had no occasion to check, each with a clause. The runner adds this. */
   readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[];
+  /** @internal What the last states mean if all requests fail at the end, or some. The runner adds this. */
+  readonly standstills?: { readonly ofAll: Standstill | undefined; readonly ofSome: Standstill | undefined };
   /** @internal Where 0.2.0 would have made this run in another way. */
   readonly changedMeanings?: readonly ChangedMeaning[];
   /** @internal What would break a promise that the target has not made, by its kind. The runner adds this. */

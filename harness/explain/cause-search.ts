@@ -20,7 +20,6 @@ import { planIn } from '../plan/stored-plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import type { Targeted } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
-import { PROMISE_CHECKERS } from '../runner/promises/verdict.ts';
 import { START } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
@@ -337,10 +336,9 @@ async function failingReproduction(
 /**
  * Not for a number that is too high: the smallest run with the same number says nothing about this one. An outage of
  * five seconds, for example, is also found between two operations that are five seconds apart. A start that
- * fails has no operations and faults to leave out, and a reproduction has no waits that could show a standstill.
+ * fails has no operations and faults to leave out.
  */
-export const hasCause = (checker: string | undefined, env: string): boolean =>
-  checker !== 'limits' && checker !== START && !(checker === PROMISE_CHECKERS.majorityServes && env === DEFAULTS.env);
+export const hasCause = (checker: string | undefined): boolean => checker !== 'limits' && checker !== START;
 
 /** Real processes cannot repeat a run exactly. Their faults, roles and answers were recorded. */
 export const recordedCause = (run: OpenedRun, checker: string | undefined): Cause | undefined =>

@@ -73,8 +73,10 @@ export function planOf(options: PlanOptions): TestPlan {
   const withTrials = { ...options, nemesis: withPromisedTrials(options.nemesis, target, run) };
   const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options: withTrials }), target, run);
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
-  // The probe needs new clients at the nodes that are left, which only independent operations allow.
-  const { finalProbe = workload.independent !== undefined && asksForFinalProbe(nemesis, target, run) } = options;
+  // The probe needs new clients at the nodes that are left, which only independent operations allow. Simulated runs
+  // draw their own, which is enough for the built-in protocols.
+  const canProbe = workload.independent !== undefined && run.env !== DEFAULTS.env && (isOwn || isService(target));
+  const { finalProbe = canProbe && asksForFinalProbe(nemesis, target, run) } = options;
   return {
     version: RUN_VERSION,
     target: target.name,

@@ -99,7 +99,7 @@ const allowsProbe = (offers: Room['offers'], isAllowed: (name: string) => boolea
 
 /** Whether a run with these nemeses ends with a probe of their victims. Only the promise of the target asks for that. */
 export function asksForFinalProbe(nemesis: string, target: Target, plan: Promised & Room): boolean {
-  if (!target.promises?.majorityServes || target.services || plan.env === DEFAULTS.env || plan.nodes < 3) return false;
+  if (!target.promises?.majorityServes || target.services || plan.nodes < 3) return false;
   const isDeclined = nemesis.split(',').some((text) => wordsOfTrials(text).options.includes(NO_PROBE));
   if (nemesis === DEFAULTS.nemesis || isDeclined) return false;
   const probesWithin = (variant: Pick<Variant, 'faults'>) =>

@@ -7,7 +7,7 @@
 import { diskOfServices } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
-import type { Target } from '../../targets/target.ts';
+import type { Promises, Target } from '../../targets/target.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from '../definitions/names.ts';
 import { promiseIn } from '../definitions/promise.ts';
@@ -51,6 +51,14 @@ export function resolveForJudging(plan: TestPlan & { readonly promise?: unknown 
   if (own !== undefined || isAtHand) return resolve(plan, own);
   return resolve(plan, targetOfStoredRun({ ...plan, name, file, promise: promiseIn(plan.promise, 'the plan') }));
 }
+
+/** What the target promises with the settings, size and workload of this plan. */
+export const promisesIn = ({ plan, target }: Targeted): Promises => ({
+  ...target.promises,
+  ...(target.waivesMajority?.(plan.settings, { nodes: plan.nodes, workload: plan.workload }) && {
+    majorityServes: false,
+  }),
+});
 
 type TargetReference = Pick<TestPlan, 'target' | 'targetFile'>;
 

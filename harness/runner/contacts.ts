@@ -3,7 +3,8 @@
 import { isAdversary } from '../../nemesis/adversary/index.ts';
 import { isTrials } from '../../nemesis/trials.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import type { Target } from '../../targets/target.ts';
+import { isService, type Target } from '../../targets/target.ts';
+import { isBuiltIn } from '../definitions/names.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
@@ -49,3 +50,7 @@ function recordedOf({ plan: { reproduction } }: ContactContext, process: number)
 
 /** The nodes that clients contact. */
 export const contactsOf = ({ plan, target }: ContactContext): readonly NodeId[] => target.contacts ?? nodeNames(plan);
+
+/** The clients of the built-in protocols need no help to be served: any contact will do. */
+export const clientsFindLeader = ({ target }: { readonly target: Target }): boolean =>
+  !isService(target) && target.file === undefined && isBuiltIn(target.name);

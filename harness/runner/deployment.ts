@@ -16,7 +16,7 @@ import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
-import type { Test } from '../plan/test.ts';
+import { promisesIn, type Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
 import { PartFailedAtStart, PartWatch } from './failed-part.ts';
 import { refuseImpossible } from './impossible.ts';
@@ -84,7 +84,7 @@ export async function deploy<T>(
   });
   let cluster: Cluster | undefined;
   const nowNs = (): number => cluster?.clock.now() ?? 0;
-  const findings = new PromiseFindings(target.promises, plan.reproduction?.failure.checker, nowNs);
+  const findings = new PromiseFindings(promisesIn(test), plan.reproduction?.failure.checker, nowNs);
   const isPolled = program.kind === 'service' && program.status !== undefined;
   const terms =
     findings.isWatched('risingTerms') || findings.isWatched('oneLeaderPerTerm')

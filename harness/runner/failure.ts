@@ -25,8 +25,14 @@ export function failureOf(checkers: Verdicts, requestedChecker?: string): Failur
 }
 
 export function failureFrom(checker: string, finding: Finding | undefined, because: string): Failure {
-  const { kind: shape = UNNAMED_KIND, race } = finding ?? {};
-  return { checker, shape, because, ...(race !== undefined && { race }) };
+  const { kind: shape = UNNAMED_KIND, race, standstill } = finding ?? {};
+  return {
+    checker,
+    shape,
+    because,
+    ...(race !== undefined && { race }),
+    ...(standstill !== undefined && { standstill }),
+  };
 }
 
 /** `witnessed` is one crash of `nodes`, or one line of `logs`. */
@@ -129,6 +135,7 @@ export function preciseKindOf(failure: Failure): string | undefined {
 
 export function isSameFailure(one: Failure, other: Failure): boolean {
   if (one.race !== undefined && other.race !== undefined) return one.race === other.race;
+  if (one.standstill && other.standstill && one.standstill !== other.standstill) return false;
   const kinds = [one, other].map(preciseKindOf);
   return one.checker === other.checker && (kinds[0] === kinds[1] || kinds.includes(undefined));
 }

@@ -7,6 +7,7 @@ import type { ClusterReport } from '../environments/environment.ts';
 import type { Test } from '../plan/test.ts';
 import { standInAdvice } from './outside-calls.ts';
 import { withHintAtPromises } from './promises/verdict.ts';
+import { withStandstill } from './standstill.ts';
 import type { NamedVerdict } from './verdict/checklist.ts';
 
 interface Run {
@@ -22,7 +23,10 @@ export function withHints(verdicts: readonly NamedVerdict[], { test, history, re
     if (verdict.valid === true) return one;
     if (one === firstViolation) verdict = withHintAtPromises(test, one, history);
     if (one === firstViolation && kind === 'checker') verdict = withHintAtNodes(test, verdict);
-    if (kind === 'check' && name === 'liveness') verdict = withRecoveryDoubts(verdict, report?.recoveryDoubts);
+    if (kind === 'check' && name === 'liveness') {
+      const standstill = report?.standstills?.[verdict.evidence?.succeeded === 0 ? 'ofAll' : 'ofSome'];
+      verdict = withRecoveryDoubts(withStandstill(verdict, standstill), report?.recoveryDoubts);
+    }
     if (name === 'requests') verdict = withLikelyReasons(verdict, report);
     return { ...one, verdict };
   });

@@ -20,7 +20,7 @@ import { ClientMistake, excerptOf, UNEXPLAINED } from '../core/errors.ts';
 import { inexactNumberIn, type Json, objectOf } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
 import type { RunClock } from '../environments/environment.ts';
-import type { Generator, Thread } from '../generators/generator.ts';
+import type { Generator, GeneratorContext, Thread } from '../generators/generator.ts';
 import { Workers } from '../generators/workers.ts';
 import type { Failover } from './failover.ts';
 import type { Recovery } from './recovery.ts';
@@ -179,7 +179,7 @@ export class Interpreter {
       const repeated = recorded && this.#repeatVisit(node, recorded);
       if (repeated !== undefined) return (await repeated) === 'ok';
       if (failover === undefined || reads === undefined || !this.#mayLeave || !failover.isContact(node)) return false;
-      const drawn = this.#drawVisit(reads, access);
+      const drawn = this.#isSuspended ? undefined : this.#drawVisit(reads, access);
       const invocation = drawn && reads.includes(drawn.f) ? (this.#readsOfVisit.pop() ?? drawn) : drawn;
       const process = failover.visitor(node);
       if (invocation === undefined) return false;
@@ -194,11 +194,55 @@ export class Interpreter {
     }
   }
 
+  /** False after `stop`. */
+  get hasLoad(): boolean {
+    return this.#generator !== undefined;
+  }
+
+  canAsk(node: NodeId, contactOf: (process: number) => NodeId): boolean {
+    const { failover, reads } = this.#options;
+    return failover && reads ? failover.isContact(node) : this.#threadsAt(node, contactOf).length > 0;
+  }
+
+  /**
+   * Sends one write of the suspended load to this node: by a visitor if the run has them, or else by a free thread of that
+   * node. If the workload names no reads, it is any operation that is due. Undefined if there is none now.
+   */
+  ask(node: NodeId, contactOf: (process: number) => NodeId): Promise<unknown> | undefined {
+    const { clock, failover, reads } = this.#options;
+    const invokedAtNs = clock.now();
+    this.#workers.time = invokedAtNs;
+    if (failover && reads) {
+      const invocation = failover.isContact(node) ? this.#drawVisit(reads, 'write') : undefined;
+      return invocation && this.#send({ process: failover.visitor(node), invocation, invokedAtNs, thread: undefined });
+    }
+    for (const thread of this.#threadsAt(node, contactOf).filter((one) => this.#workers.free.includes(one))) {
+      const invocation = reads ? this.#drawVisit(reads, 'write', [thread]) : this.#drawDue(thread);
+      if (invocation !== undefined) return this.#dispatch(thread, invocation);
+    }
+    return undefined;
+  }
+
+  #threadsAt(node: NodeId, contactOf: (process: number) => NodeId): readonly Thread[] {
+    return this.#workers.threads.filter((thread) => contactOf(Number(this.#workers.process(thread))) === node);
+  }
+
+  #drawDue(thread: Thread): Invocation | undefined {
+    const next = this.#generator?.op(this.#extraContext([thread])) ?? null;
+    if (next === null || (next.scheduled !== 'pending' && next.scheduled.time > this.#workers.time)) return undefined;
+    this.#generator = next.rest;
+    return next.scheduled === 'pending' ? undefined : next.scheduled.op;
+  }
+
+  #extraContext(free: readonly Thread[]): GeneratorContext {
+    const { threads, random, time } = this.#workers;
+    return { time, threads, free, isExtra: true, random, process: (thread) => this.#workers.process(thread) };
+  }
+
   /** Sends the next operation of the script, if that is this visit. The end of a fault depends on its visitors. */
   #repeatVisit(node: NodeId, recorded: RecordedClients): Promise<Outcome['type']> | undefined {
-    const { threads, free, random, time: nowNs } = this.#workers;
-    const process = (thread: Thread) => this.#workers.process(thread);
-    const next = this.#generator?.op({ time: nowNs, threads, free, isExtra: true, random, process }) ?? null;
+    const { free, time: nowNs } = this.#workers;
+    const next = this.#generator?.op(this.#extraContext(free)) ?? null;
     if (next === null || next.scheduled === 'pending') return undefined;
     const { thread, time, op } = next.scheduled;
     if (time > nowNs || !recorded.visits(thread, node)) return undefined;
@@ -210,18 +254,10 @@ export class Interpreter {
    * Draws operations from the load until one fits. A read does not change the generator, so it leaves the load as it
    * is. A write, or the last operation of a load without reads, is taken from it, without delaying the next one.
    */
-  #drawVisit(reads: readonly string[], access: 'read' | 'write'): Invocation | undefined {
-    const { threads, random, time } = this.#workers;
-    const context = {
-      time,
-      threads,
-      free: threads,
-      isExtra: true,
-      random,
-      process: (thread: Thread) => this.#workers.process(thread),
-    };
+  #drawVisit(reads: readonly string[], access: 'read' | 'write', free = this.#workers.threads): Invocation | undefined {
+    const context = this.#extraContext(free);
     for (let draw = 1; draw <= MAX_DRAWS; draw++) {
-      const next = this.#isSuspended ? null : (this.#generator?.op(context) ?? null);
+      const next = this.#generator?.op(context) ?? null;
       if (next === null || next.scheduled === 'pending') return undefined;
       const { op } = next.scheduled;
       const isRead = reads.includes(op.f);

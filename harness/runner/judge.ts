@@ -90,7 +90,9 @@ export async function judgeRun(
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
   const found = [
     ...ofHarness(breakdown?.verdicts ?? {}),
-    ...withPromises(ofHarness(ofCluster), report),
+    ...withPromises(ofHarness(ofCluster), report).filter(
+      (one) => wanted !== undefined || !repeatsLiveness(one, verdicts),
+    ),
     ...withHints(verdicts, { test, history, report }),
     ...ofHarness(unansweredVerdicts(history)),
   ];
@@ -157,6 +159,12 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
   );
   return [...judged, ...untried];
 }
+
+/** A cluster that does not recover after the probe either has one bug, which must be one finding with and without a probe. */
+const repeatsLiveness = ({ verdict }: NamedVerdict, others: readonly NamedVerdict[]): boolean =>
+  verdict.valid === false &&
+  verdict.finding?.facts.isOfProbe === true &&
+  others.some((other) => other.kind === 'check' && other.name === 'liveness' && other.verdict.valid === false);
 
 /** The harness always watches these, and lists them only if it has seen something. */
 const UNLISTED = ['logs', 'assertions', START];

@@ -4,23 +4,22 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
-import { faultEventOf, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
+import { faultEventOf, fieldsIn, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { type ClientError, isService } from '../../targets/target.ts';
+import type { ClientError } from '../../targets/target.ts';
 import type { DurationRecorder } from '../core/durations.ts';
 import { randomOf } from '../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
-import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
-import type { Test } from '../plan/test.ts';
+import { promisesIn, type Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
-import { contactOf, contactsOf, hasVisitors } from './contacts.ts';
+import { clientsFindLeader, contactOf, contactsOf, hasVisitors } from './contacts.ts';
 import type { Coverage } from './coverage.ts';
 import type { Deployment } from './deployment.ts';
 import { runEpisodes } from './episode-phases.ts';
@@ -39,6 +38,7 @@ import { eventOfCall } from './outside-calls.ts';
 import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { ClusterProgress } from './progress.ts';
+import { DrawnProbe, drawsProbe } from './promises/drawn-probe.ts';
 import { probeFormerVictims } from './promises/final-probe.ts';
 import { MajorityService, obstacleToMajority } from './promises/majority.ts';
 import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
@@ -49,6 +49,7 @@ import { Recovery } from './recovery.ts';
 import type { LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import type { Script } from './script.ts';
+import { RecentStates } from './standstill.ts';
 import { withVisits } from './visits.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
@@ -81,6 +82,8 @@ export class LiveRun {
   readonly #isSilent: RunContext['isSilent'];
   readonly #majority: MajorityService | undefined;
   readonly #hasProbe: boolean;
+  readonly #hasDrawnProbe: boolean;
+  readonly #states: RecentStates;
   /** What the final probe has left out, for "Not tried". */
   #unprobed: readonly string[] = [];
   #phase: RunProgress['phase'] = 'running';
@@ -138,13 +141,16 @@ export class LiveRun {
     // Episodes end at their first violation by themselves.
     const stopsEarly = plan.failFast && !options.runsToEnd && !hasEpisodes(plan);
     this.#failFast = stopsEarly
-      ? new FailFast(test, cluster, () => ({ ...logs.verdicts(), ...findings.verdicts }))
+      ? new FailFast(test, cluster, () => ({ ...logs.verdicts(), ...this.#certainVerdicts }))
       : undefined;
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
     const hasScenario = script === undefined && test.nemeses.some(({ scenario }) => scenario);
+    const repeatsWaits =
+      plan.reproduction?.faults.some(({ value }) => fieldsIn(value)?.scenario !== undefined) === true;
     const sources = {
+      hasWaits: hasScenario || repeatsWaits || plan.finalProbe === true,
       test,
       cluster,
       loggedMs,
@@ -160,6 +166,8 @@ export class LiveRun {
     };
     const judgesGaps = judgesWriteGaps(test);
     this.#hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
+    this.#hasDrawnProbe = judgesGaps && script === undefined && drawsProbe(test);
+    this.#states = new RecentStates(cluster);
     const progress = hasScenario || judgesGaps || terms?.source.isPolled ? new ClusterProgress(sources) : undefined;
     this.#majority =
       findings.isWatched('majorityServes') && !target.services && (hasScenario || judgesGaps)
@@ -167,13 +175,16 @@ export class LiveRun {
             findings,
             history: judgesGaps ? progress : undefined,
             cluster,
-            contacts: contactsOf(test),
-            knowsLeaders: !isService(target),
+            test,
+            states: this.#states,
+            repeatsWaits,
+            timeoutMs: () => recovery.timeoutSeconds * 1_000,
+            disturbedMs: () => nsToMs(script?.messageOverrides.disturbedNs ?? 0),
             latenessMs: () => nsToMs(this.#latenessNs),
             hadStorm: () => plan.env === DEFAULTS.env && cluster.report().stormNs !== undefined,
           })
         : undefined;
-    const judgesWaits = target.promises?.majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);
+    const judgesWaits = promisesIn(test).majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);
     this.#isSilent = progress && judgesWaits ? () => this.#majority?.isSilent(progress) === true : undefined;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
@@ -227,6 +238,7 @@ export class LiveRun {
       faults: plan.failoverSeconds
         ? withVisits(faults, { nodes: cluster.nodes, clock, visit: (node) => this.#interpreter.visit(node), failover })
         : faults,
+      plainFaults: faults,
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
       progress: hasScenario || this.#hasProbe ? progress : undefined,
@@ -259,6 +271,13 @@ export class LiveRun {
       fail: (error) => this.#fail(error),
       hasEpisodes: hasEpisodes(plan),
     });
+  }
+
+  /** After a standstill in the drawn probe, the recovery still has to show whether the whole cluster stands still. */
+  get #certainVerdicts() {
+    const { verdicts } = this.#findings;
+    const { [PROMISE_CHECKERS.majorityServes]: _, ...others } = verdicts;
+    return this.#hasDrawnProbe && this.#phase !== 'running' ? others : verdicts;
   }
 
   #fail(error: unknown): void {
@@ -335,6 +354,7 @@ export class LiveRun {
         ...report,
         notReached,
         untriedPromises: untried,
+        standstills: { ofAll: this.#states.standstill({}), ofSome: this.#states.standstill({ servesSome: true }) },
         warnings: { ...report.warnings, ...warnings },
         lostMachines,
         logs,
@@ -421,8 +441,13 @@ export class LiveRun {
   }
 
   #phases(): Promise<void> {
-    const majority = this.#hasProbe ? this.#majority : undefined;
-    const probing = majority && { majority, cluster: this.#cluster, contacts: contactsOf(this.#test) };
+    const majority = this.#majority;
+    const probing = majority && {
+      majority,
+      test: this.#test,
+      cluster: this.#cluster,
+      contacts: contactsOf(this.#test),
+    };
     const context: RunContext = {
       plan: this.#test.plan,
       workload: this.#test.workload,
@@ -443,10 +468,12 @@ export class LiveRun {
       interrupted: this.#interrupted,
       isSilent: this.#isSilent,
       probe:
-        probing &&
-        (async () => {
-          this.#unprobed = await probeFormerVictims(context, probing);
-        }),
+        probing && this.#hasProbe
+          ? async () => {
+              this.#unprobed = await probeFormerVictims(context, probing);
+            }
+          : undefined,
+      drawnProbe: probing && this.#hasDrawnProbe ? () => new DrawnProbe(context, probing).run() : undefined,
       endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
@@ -487,7 +514,7 @@ export class LiveRun {
   }
 
   #endLoad(): void {
-    if (this.#hasProbe) this.#interpreter.suspend();
+    if (this.#hasProbe || this.#hasDrawnProbe) this.#interpreter.suspend();
     else this.#interpreter.stop();
   }
 
@@ -530,6 +557,7 @@ export class LiveRun {
     if (this.#ended) return;
     try {
       this.#writer.flush();
+      this.#states.sample();
       this.#options.onProgress?.(this.progress);
     } catch (error) {
       this.#failure ??= { error };
@@ -549,17 +577,16 @@ export class LiveRun {
 
 /** Episodes hold requests, and the reproduction of another failure may drop messages, both with no fault in the history. */
 function judgesWriteGaps(test: Test): boolean {
-  const { plan, target } = test;
-  if (!target.promises?.majorityServes || hasEpisodes(plan) || obstacleToMajority(test) !== undefined) return false;
+  const { plan } = test;
+  if (!promisesIn(test).majorityServes || hasEpisodes(plan) || obstacleToMajority(test) !== undefined) return false;
   return plan.reproduction === undefined || plan.reproduction.failure.checker === PROMISE_CHECKERS.majorityServes;
 }
 
 function recoveryOf(test: Test, cluster: Cluster): Recovery {
-  const { plan, target } = test;
-  const clientsFindLeader = !isService(target) && target.file === undefined && isBuiltIn(target.name);
+  const { plan } = test;
   return new Recovery({
     ...plan,
-    contacts: clientsFindLeader ? [] : contactsOf(test),
+    contacts: clientsFindLeader(test) ? [] : contactsOf(test),
     contactOf: (process) => contactOf(test, process),
     isPrimary: (node) => isPrimary(cluster, node),
     kindOf: test.workload.kindOf,

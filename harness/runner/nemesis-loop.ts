@@ -9,6 +9,7 @@ import { isReaction, triggerOf } from '../../nemesis/cue.ts';
 import { textOf } from '../../nemesis/decision.ts';
 import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../nemesis/nemesis.ts';
+import { isProbeStep } from '../../nemesis/probe.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import {
   type FaultSchedule,
@@ -28,6 +29,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly cluster: Cluster;
   /** Default: the faults of the cluster. */
   readonly faults?: Partial<Faults>;
+  /** The same without visits, which take time. Default: the faults of the cluster. */
+  readonly plainFaults?: Partial<Faults>;
   readonly recorder: Recorder;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
@@ -54,6 +57,8 @@ export class NemesisLoop {
   readonly #reactors = new Map<string, (op: FaultOp) => void>();
   #wakeUp: (() => void) | undefined;
   #stopped = false;
+  /** Set when a probe has begun the healing: the nemeses that still have to heal, by name. */
+  #unhealed: Map<string, Nemesis> | undefined;
 
   constructor(options: NemesisLoopOptions) {
     this.#options = options;
@@ -124,8 +129,28 @@ export class NemesisLoop {
    * thrown at the end. `lastFaults` may inject faults into the healed cluster before the second event, and has to end them.
    */
   async heal(isInterrupted = () => false, lastFaults?: () => Promise<void>): Promise<void> {
-    const { cluster, faults = cluster.faults } = this.#options;
-    const nemeses = withSteps(this.#options.nemeses);
+    const { cluster, faults = cluster.faults, plainFaults = cluster.faults } = this.#options;
+    if (this.#unhealed === undefined) await this.#healEach(withSteps(this.#options.nemeses), faults, isInterrupted);
+    else await this.#healEach([...this.#unhealed.values()], plainFaults, isInterrupted);
+    if (lastFaults !== undefined) await lastFaults();
+    this.#record(HEAL_ALL, { phase: 'done' });
+  }
+
+  /** Operators heal after the probe, because they would make its paused nodes members. */
+  async #healBefore(probe: Nemesis): Promise<void> {
+    const { cluster, plainFaults = cluster.faults } = this.#options;
+    const all = new Map([...withSteps(this.#options.nemeses), probe].map((one) => [one.name, one]));
+    this.#triggered.stop();
+    await this.#healEach(
+      [...all.values()].filter(({ isRequest }) => !isRequest),
+      plainFaults,
+      () => false,
+    );
+    this.#unhealed = new Map([...all].filter(([, { isRequest }]) => isRequest));
+  }
+
+  async #healEach(nemeses: readonly Nemesis[], faults: Partial<Faults>, isInterrupted: () => boolean): Promise<void> {
+    const { cluster } = this.#options;
     const errors = new Set<unknown>();
     const attempt = async (work: () => Promise<void> | void): Promise<void> => {
       try {
@@ -143,7 +168,7 @@ export class NemesisLoop {
     };
     const triggered = this.#triggered.finished();
     if (triggered !== undefined) await attempt(() => triggered);
-    await attempt(() => this.#record(HEAL_ALL, { phase: 'start' }));
+    if (this.#unhealed === undefined) await attempt(() => this.#record(HEAL_ALL, { phase: 'start' }));
     for (const nemesis of nemeses) {
       const rounds = this.#rounds.get(nemesis.name)?.total();
       await attempt(async () =>
@@ -156,8 +181,6 @@ export class NemesisLoop {
     }
     if (errors.size > 1) throw new AggregateError(errors, 'not every fault could be healed');
     for (const error of errors) throw error;
-    if (lastFaults !== undefined) await lastFaults();
-    this.#record(HEAL_ALL, { phase: 'done' });
   }
 
   #recordHealing(name: string, outcome: FaultOutcome): void {
@@ -169,6 +192,8 @@ export class NemesisLoop {
     const { nemesis, decide, missed } = fault;
     const op = decide({ ...cluster.view(), ...(zones && { zones }), ...(progress && { progress }) });
     if (op === undefined || this.#recordsNotes(nemesis, op)) return;
+    if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
+    this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
@@ -209,7 +234,7 @@ export class NemesisLoop {
   /** Visits would put off a fault that has to begin at its instant. */
   #faultsFor({ trigger }: Nemesis, op: FaultOp): Faults {
     const { cluster, faults = cluster.faults } = this.#options;
-    if (isReaction(op)) return cluster.faults as Faults;
+    if (isReaction(op) || isProbeStep(op.value)) return cluster.faults as Faults;
     return (trigger === undefined ? faults : { ...faults, pause: cluster.faults.pause }) as Faults;
   }
 

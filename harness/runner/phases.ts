@@ -38,6 +38,8 @@ export interface RunContext {
   readonly isSilent?: (() => boolean) | undefined;
   /** Set if the run has a final probe, which resumes the load. */
   readonly probe?: (() => Promise<void>) | undefined;
+  /** Set if it has a probe that begins the healing itself. */
+  readonly drawnProbe?: (() => Promise<void>) | undefined;
   /** Ends the load, or suspends it until the probe. */
   endLoad(): void;
   enter(phase: RunProgress['phase']): void;
@@ -70,7 +72,10 @@ export async function runGeneratedPhases(context: RunContext): Promise<void> {
 export async function healAndRecover(context: RunContext, outcomes: PromiseSettledResult<void>[] = []): Promise<void> {
   const { nemeses } = context;
   context.enter('healing');
-  const probe = outcomes.every(({ status }) => status === 'fulfilled') ? context.probe : undefined;
+  const { probe, drawnProbe }: Partial<RunContext> = outcomes.every(({ status }) => status === 'fulfilled')
+    ? context
+    : {};
+  if (drawnProbe !== undefined) outcomes.push(...(await Promise.allSettled([drawnProbe()])));
   outcomes.push(...(await Promise.allSettled([nemeses.heal(context.isInterrupted, probe)])));
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   if (context.isInterrupted() || context.hasFailed()) return;
@@ -124,7 +129,8 @@ async function applyLoad(context: RunContext): Promise<void> {
     const operations = clients(readBack?.addReads(load) ?? load);
     const seconds = timeLimitSeconds + (context.isSilent ? plan.recoverySeconds + 1 : 0);
     const cancel = context.isSilent && stopWhenServed(context, context.isSilent);
-    const suspension = context.probe && clock.at(clock.now() + secondsToNs(seconds), context.endLoad);
+    const suspension =
+      (context.probe ?? context.drawnProbe) && clock.at(clock.now() + secondsToNs(seconds), context.endLoad);
     try {
       await interpreter.run(suspension ? operations : timeLimit(secondsToNs(seconds), operations));
     } finally {

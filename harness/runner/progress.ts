@@ -5,6 +5,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Test } from '../plan/test.ts';
+import { promisesIn } from '../plan/test.ts';
 import { contactsOf } from './contacts.ts';
 
 const VISIT_EVERY_MS = 300;
@@ -18,12 +19,15 @@ interface Answer {
   readonly endedMs: number;
   readonly isOk: boolean;
   readonly isWrite: boolean;
+  readonly mayBeService: boolean;
 }
 
 interface Sources {
   readonly test: Test;
   readonly cluster: Cluster;
   contactOf(process: number): NodeId;
+  /** Without waits, only the latest answer is kept. */
+  readonly hasWaits: boolean;
   isReadBack(): boolean;
   hasLeaders(): boolean;
   /** A write has succeeded. `server` is set if the client tells which node has answered. */
@@ -56,7 +60,7 @@ export class ClusterProgress implements Progress {
   }
 
   get majorityServes(): boolean | undefined {
-    return this.#sources.test.target.promises?.majorityServes;
+    return promisesIn(this.#sources.test).majorityServes;
   }
 
   get hasLeaders(): boolean {
@@ -76,7 +80,13 @@ export class ClusterProgress implements Progress {
     this.#open.delete(process);
     const [node, server] = [this.#sources.contactOf(process), this.#servers.get(process)];
     this.#servers.delete(process);
-    this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite });
+    // A lock that is taken is refused by a cluster that works.
+    const mayBeService =
+      type === 'fail' &&
+      !test.workload.independent &&
+      Math.ceil(endedMs - invokedMs) < test.plan.opTimeoutSeconds * 1_000;
+    if (!this.#sources.hasWaits) this.#answers.pop();
+    this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite, mayBeService });
     if (type === 'ok' && isWrite) this.#sources.onWritten(process, server, invokedMs);
   }
 

@@ -10,6 +10,7 @@
 import { faultEventOf } from '../../histories/faults.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import { traitsOf } from '../../nemesis/index.ts';
+import { isProbeStep } from '../../nemesis/probe.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { stringifyJson } from '../core/json.ts';
 import { msToNs } from '../core/time.ts';
@@ -46,6 +47,7 @@ export class ReadBack {
   readonly #reading = new Map<number, string>();
   #retryAtNs = 0;
   #areReadsFailing = false;
+  #isPutOff = false;
   #primaries: readonly NodeId[] = [];
 
   constructor(options: ReadBackOptions) {
@@ -57,12 +59,17 @@ export class ReadBack {
     return [...this.#due.values()];
   }
 
+  /** Leaves the due keys to the final reads, because a probe needs writes. The load avoids these keys if it can. */
+  putOff(): void {
+    this.#isPutOff = true;
+  }
+
   /** Call this for each event of the history. */
   record(op: Op): void {
     const { process, type, time } = op;
     if (process === 'nemesis') {
       const event = faultEventOf(op);
-      if (event === undefined) return;
+      if (event === undefined || isProbeStep(event.decision)) return;
       if (event.phase !== 'start' || !traitsOf(event.family).mayStopReads) this.#makeAllDue();
       else this.#makeAllDue(event.outcome === undefined ? this.#nextHalf() : this.#spared);
       return;
@@ -99,6 +106,7 @@ export class ReadBack {
         if (read === undefined) return withRest(next, this.guard(next.rest));
         const other = this.#onOtherKey(next.rest, context);
         if (other !== null) return withRest(other, this.guard(other.rest));
+        if (this.#isPutOff) return withRest(next, this.guard(next.rest));
         return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
       },
       update: (context, event) => {
@@ -109,7 +117,7 @@ export class ReadBack {
   }
 
   #onOtherKey(load: Generator<Invocation>, context: GeneratorContext): Next<Invocation> {
-    if (!this.#options.skipsDueKeys || !this.#areReadsFailing) return null;
+    if (!this.#isPutOff && !(this.#options.skipsDueKeys && this.#areReadsFailing)) return null;
     let next = load.op(context);
     for (let skipped = 0; skipped < MAX_SKIPPED && next !== null && next.scheduled !== 'pending'; skipped++) {
       if (!this.#options.readsOf(next.scheduled.op).some((one) => this.#isHeldBack(idOf(one)))) return next;
@@ -125,7 +133,7 @@ export class ReadBack {
         const next = load.op(context);
         if (next === null) return null;
         const isNow = next.scheduled !== 'pending' && next.scheduled.time <= context.time;
-        const read = isNow ? null : this.#nextRead(context, load);
+        const read = isNow || this.#isPutOff ? null : this.#nextRead(context, load);
         const isReady = read !== null && read.scheduled !== 'pending' && read.scheduled.time <= context.time;
         if (!isReady) return withRest(next, this.addReads(next.rest));
         return withRest(read, this.addReads(next.scheduled === 'pending' ? next.rest : load));
@@ -199,7 +207,10 @@ export class ReadBack {
   #makeAllDue(spared: ReadonlySet<string> = new Set()): void {
     this.#spared = spared;
     // Keys that the load has left during an outage still hold the last acknowledged writes.
-    this.#due = new Map([...[...this.#inUse].reverse(), ...(this.#options.skipsDueKeys ? this.#due : [])]);
+    this.#due = new Map([
+      ...[...this.#inUse].reverse(),
+      ...(this.#options.skipsDueKeys || this.#isPutOff ? this.#due : []),
+    ]);
     this.#reading.clear();
   }
 }

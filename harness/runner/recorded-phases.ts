@@ -2,6 +2,8 @@
  * The phases of a reproduction that has the recording of its run. Faults do not wait for each other, because those of the
  * adversary did not, and the healing begins and ends as it did. `runScript` follows all other reproductions.
  */
+
+import { isProbeStep } from '../../nemesis/probe.ts';
 import { HEALING } from '../plan/reproduction/recording.ts';
 import { nsOf, type RecordedEnd } from '../plan/reproduction/reproduction.ts';
 import { type RunContext, recordRecoveryOver, runScript, waitUntil } from './phases.ts';
@@ -34,6 +36,7 @@ async function injectFaults(context: RunContext, script: Script, isOver: () => b
   const { faultSchedule, turns } = script;
   const injections: Promise<void>[] = [];
   for (let fault = faultSchedule.peek(); fault !== undefined; fault = faultSchedule.peek()) {
+    if (script.recordedEnd !== undefined && isProbeStep(fault.value)) break;
     if (!turns.hadFault(fault.timeNs)) await waitUntil(context, fault.timeNs);
     if (turns.hadFault(fault.timeNs) || turns.mustWait(fault.timeNs, fault.f)) {
       await turns.reached(clock, fault.timeNs, fault.f);
@@ -50,13 +53,21 @@ async function injectFaults(context: RunContext, script: Script, isOver: () => b
   await Promise.all(injections);
 }
 
-async function healAndEnd(context: RunContext, { turns }: Script, end: RecordedEnd): Promise<void> {
+async function healAndEnd(context: RunContext, { turns, faultSchedule }: Script, end: RecordedEnd): Promise<void> {
   const { clock, interpreter, nemeses, recovery } = context;
   // A run that stops early waits for its open operations, and meanwhile no crashed node restarts.
   clock.at(nsOf(end.lastFaultMs) + 1, () => nemeses.stop());
   await turns.reached(clock, nsOf(end.healingMs), HEALING.begins);
   nemeses.stop();
   await waitUntil(context, clock.now());
+  if (isProbeStep(faultSchedule.peek()?.value)) {
+    // The first step of a probe begins the healing, so it does not wait for its own time.
+    for (let step = faultSchedule.peek(); step !== undefined; step = faultSchedule.peek()) {
+      await nemeses.inject(step);
+      faultSchedule.take();
+      await waitUntil(context, faultSchedule.peek()?.timeNs ?? nsOf(end.healedMs));
+    }
+  }
   await nemeses.heal(context.isInterrupted, () => turns.reached(clock, nsOf(end.healedMs), HEALING.ends));
   recovery.begin(clock.now());
   interpreter.wake({ atHome: true });

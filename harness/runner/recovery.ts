@@ -9,9 +9,10 @@
 
 import { functionOf, type KindOptions } from '../../checkers/each-kind.ts';
 import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
-import { isRestartEvent } from '../../histories/faults.ts';
+import { faultEventOf, isRestartEvent } from '../../histories/faults.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
+import { isProbeStep } from '../../nemesis/probe.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { secondsToNs } from '../core/time.ts';
 
@@ -68,6 +69,7 @@ export class Recovery {
     if (isCallEvent(op) || isRestartEvent(op)) return;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
+      if (isProbeStep(faultEventOf(op)?.decision)) this.begin(time);
     } else if (type === 'invoke') this.#invokedAt.set(process, time);
     else {
       const invokedAtNs = this.#invokedAt.get(process) ?? time;

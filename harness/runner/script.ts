@@ -192,7 +192,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
     this.#remaining = faults.toSorted((a, b) => a.atMs - b.atMs);
   }
 
-  peek(): (ScheduledFault & Pick<ScriptedFault, 'f'>) | undefined {
+  peek(): (ScheduledFault & Pick<ScriptedFault, 'f' | 'value'>) | undefined {
     const [fault] = this.#remaining;
     if (fault === undefined) return undefined;
     const { f, value, atMs } = fault;
@@ -201,7 +201,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
         event: `${f} after ${atMs / 1000} s`,
         why: 'the event that it waits for did not happen',
       });
-    return { f, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
+    return { f, value, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
   }
 
   take(): void {
@@ -268,6 +268,8 @@ interface MessageNames {
 class ScriptedMessages implements MessageOverrides {
   readonly latencyNs?: number;
   readonly syncNs?: number;
+  /** Until when the events have lost or held a message so far. */
+  disturbedNs = 0;
   readonly #names: MessageNames;
   readonly #copies: CuedCopies;
   /** Events that have not found their message, by link and in the order of their times. */
@@ -306,6 +308,7 @@ class ScriptedMessages implements MessageOverrides {
     const event = pending[index];
     if (event === undefined) return undefined;
     pending.splice(index, 1);
+    this.disturbedNs = Math.max(this.disturbedNs, timeNs + nsOf(event.delayMs ?? 0));
     return toFate(event);
   }
 

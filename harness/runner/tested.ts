@@ -9,7 +9,7 @@ import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
-import { probeOf } from '../../nemesis/probe.ts';
+import { probePause } from '../../nemesis/probe.ts';
 import { rolesIn } from '../../nemesis/roles.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
@@ -174,12 +174,9 @@ function warningOf(served: Served | undefined, trials: TrialCounts | undefined):
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
 /** A reproduction may have other nemeses than its plan. Those of reactions and trials are listed only if they were used. */
-function injectedFaults(history: readonly Op[], { plan, nemeses }: Test): Tested['faults'] {
+function injectedFaults(history: readonly Op[], { nemeses }: Test): Tested['faults'] {
   const units = new Map(
-    withSteps([...nemeses, ...(plan.finalProbe ? [probeOf([])] : [])]).map((one) => [
-      one.name,
-      one.bitesBesidePower ?? one.bites,
-    ]),
+    withSteps([...nemeses, probePause()]).map((one) => [one.name, one.bitesBesidePower ?? one.bites]),
   );
   const planned = nemeses.flatMap((one) => (one.scenario?.without ? [] : [...(one.scenario?.steps ?? []), one]));
   const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));

@@ -103,7 +103,7 @@ export class Search {
       const candidate = { ...this.best, ...plan, seed, reproduction: varied ?? reproduction };
       if (cutsFinalReads(this.best, candidate.reproduction)) return false;
       const result = await this.#run(candidate);
-      if (result.reproduction?.failed !== true) continue;
+      if (result.reproduction?.failed !== true || askedShareOf(result) < askedShareOf(this.result)) continue;
       if (this.mustPassWithoutBug && !(await this.#passesWithoutBug(candidate))) continue;
       this.restore({ best: candidate, result });
       return true;
@@ -159,6 +159,11 @@ export function isRefused(plan: ReproductionPlan, target: Target): boolean {
     if (error instanceof UserError) return true;
     throw error;
   }
+}
+
+/** A standstill keeps the last requests to each node of its majority. A correct system may fail one, or have another leader. */
+function askedShareOf({ checkers: { majority } }: Repeated): number {
+  return majority?.valid === false ? Number(majority.finding?.facts.askedShare ?? 0) : 0;
 }
 
 const MAX_AIMED_EVENTS = 8;

@@ -12,7 +12,7 @@ import { decode, messageName } from './codec.ts';
 import { QuorumMonitor } from './monitor.ts';
 import { QuorumNode } from './node.ts';
 import { QUORUM_RULES, type Rules } from './rules.ts';
-import { configOf, quorumVariants, refuse, settings } from './settings.ts';
+import { configOf, quorumVariants, refuse, settings, waivesMajority } from './settings.ts';
 import { quorumSituations } from './situations.ts';
 
 export const quorum = defineTarget({
@@ -25,6 +25,8 @@ export const quorum = defineTarget({
   situations: quorumSituations,
   variants: quorumVariants,
   refuse,
+  promises: { majorityServes: true, risingTerms: false, oneLeaderPerTerm: false },
+  waivesMajority,
   start(runtime, { bug, settings: chosen, zones }) {
     const rules: Rules = { ...QUORUM_RULES, ...quorumBugs.find((planted) => planted.name === bug)?.overrides };
     return new QuorumNode(runtime, configOf(chosen, rules, zones), rules);

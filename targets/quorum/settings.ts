@@ -9,7 +9,7 @@ import type { Zone } from '../runtime.ts';
 import type { Setting, Settings } from '../settings.ts';
 import type { RefusedPlan, Variant } from '../target.ts';
 import { type Need, ZONE_LEVELS } from './quorums.ts';
-import type { Rules } from './rules.ts';
+import { QUORUM_RULES, type Rules } from './rules.ts';
 
 export interface StoreConfig {
   /** The number of replicas of a key, and which of them a read and a write wait for. */
@@ -202,6 +202,14 @@ export function refuse(chosen: Settings, { nodes, workload, zones = [] }: Refuse
   if (sloppy && !hints)
     return 'a sloppy quorum stores writes as hints, but hints are off: choose --hints on or --sloppy off';
   return undefined;
+}
+
+/** A majority of the nodes serves only if the others, whichever they are, leave each key enough replicas. */
+export function waivesMajority(chosen: Settings, { nodes, workload }: RefusedPlan): boolean {
+  // The other workloads also ask single replicas, or all of them.
+  if (!['rw-register', 'exists'].includes(workload) || numberOf(chosen, 'replicas-per-zone') > 0) return true;
+  const { n, r, w, pr, pw } = configOf(chosen, QUORUM_RULES);
+  return [r, w, pr, pw].some((need) => typeof need !== 'number' || need > n - Math.floor((nodes - 1) / 2));
 }
 
 function refuseZones(

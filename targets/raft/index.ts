@@ -27,6 +27,9 @@ export const raft = defineTarget({
   situations: raftSituations,
   settings: raftSettings,
   refuse,
+  promises: { majorityServes: true, risingTerms: false, oneLeaderPerTerm: false },
+  // Each node answers the questions of these workloads by itself.
+  waivesMajority: (_settings, { workload }) => workload === 'terms' || workload === 'leadership',
   operator: operatorOf<RegisterTypes>(codec),
   variants: [
     // Raft is safe with all settings. Without pre-votes, a cluster can lose its leader again and again.

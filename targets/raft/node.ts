@@ -168,7 +168,15 @@ export class RaftNode<O extends ServiceTypes, M extends StateMachine<O> = StateM
   status(): NodeStatus {
     const { role, currentTerm: term, log, commitIndex, leader, members } = this.core;
     const detail = { lastIndex: log.lastIndex, commitIndex, leader };
-    return { role, primary: role === 'leader', term, logLength: log.lastIndex, members: members.voters, detail };
+    const status = {
+      role,
+      primary: role === 'leader',
+      term,
+      logLength: log.lastIndex,
+      members: members.voters,
+      detail,
+    };
+    return this.core.witness === undefined ? status : { ...status, witness: true };
   }
 
   get #nowMs(): number {

@@ -50,10 +50,14 @@ export interface Facts {
   readonly situations: readonly string[];
 }
 
-export const ruleOf = ({ checker, kind }: Symptom): string => `${checker}: ${kind}`;
+export const ruleOf = ({ checker, kind, standstill }: Symptom): string =>
+  `${checker}: ${kind}${standstill === undefined ? '' : ` (${standstill})`}`;
 export const placeOf = ({ site, race }: Symptom): string | undefined => race ?? site;
 
-export function hasRule({ rule }: Condition, { checker, kind }: Symptom): boolean {
+/** A rule that names no kind of standstill covers all. */
+export function hasRule({ rule }: Condition, symptom: Symptom): boolean {
+  if (rule === ruleOf(symptom)) return true;
+  const { checker, kind } = symptom;
   const named = rule.slice(`${checker}: `.length);
   return rule.startsWith(`${checker}: `) && symptomKey({ checker, kind: named }) === symptomKey({ checker, kind });
 }

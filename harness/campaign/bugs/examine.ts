@@ -47,7 +47,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
     if (sighting.run === null) return;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const measuring = { target, signal, budget: budgetOf({ effort }), runCost: RUN_COST };
-    if (!hasCause(failure.checker, plan.env)) {
+    if (!hasCause(failure.checker)) {
       if (isSimulated(plan) && plan.bug === null && !proves?.hitRate?.runs)
         sighting.hitRate = await hitRateNear(plan, failure, measuring);
       return;

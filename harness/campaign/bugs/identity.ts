@@ -29,6 +29,8 @@ export interface Symptom {
   readonly site?: string;
   /** The identity of a race that no serial order explains. It names the requests, so the needs add nothing to it. */
   readonly race?: string;
+  /** The kind of a standstill, such as `no-leader`. */
+  readonly standstill?: string;
 }
 
 /** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
@@ -42,9 +44,10 @@ export interface Identity extends Symptom {
 }
 
 export function symptomOf(failure: Failure): Symptom {
-  const { checker, race } = failure;
+  const { checker, race, standstill } = failure;
   const kind = preciseKindOf(failure) ?? (checker === 'linearizable' ? GENERAL_KIND : UNNAMED_KIND);
   if (race !== undefined) return { checker, kind, race };
+  if (standstill !== undefined) return { checker, kind, standstill };
   const { error, frames = [] } = errorSiteOf(failure) ?? {};
   if (error === undefined) return { checker, kind };
   return { checker, kind, site: frames.length === 0 ? error : `${error} (${frames.join(', ')})` };
@@ -53,11 +56,11 @@ export function symptomOf(failure: Failure): Symptom {
 /** If a node lacks a write, chance decides whether a read or an update notices it first. */
 const MISSED_WRITE = ['stale-read', 'lost-update', GENERAL_KIND];
 
-export function symptomKey({ checker, kind, site, race }: Symptom): string {
+export function symptomKey({ checker, kind, site, race, standstill }: Symptom): string {
   return JSON.stringify([
     checker,
     checker === 'linearizable' && MISSED_WRITE.includes(kind) ? GENERAL_KIND : kind,
-    race ?? site,
+    race ?? site ?? standstill,
   ]);
 }
 
@@ -65,10 +68,13 @@ export function symptomKey({ checker, kind, site, race }: Symptom): string {
 export const withoutLines = <T extends Symptom>(symptom: T): T =>
   symptom.site === undefined ? symptom : { ...symptom, site: symptom.site.replaceAll(/:\d+/g, '') };
 
-/** A race of 0.3.0 has no identity, so any race may be it. */
+/** A race of 0.3.0 has no identity, so any race may be it. The same holds for a standstill without a kind. */
 export function isSameSymptom(earlier: Symptom, now: Symptom): boolean {
-  const { race: _, ...anyRace } = now;
-  return symptomKey(withoutLines(earlier)) === symptomKey(withoutLines(earlier.race === undefined ? anyRace : now));
+  const { race: _race, standstill: _standstill, ...general } = now;
+  return (
+    symptomKey(withoutLines(earlier)) ===
+    symptomKey(withoutLines((earlier.race ?? earlier.standstill) === undefined ? general : now))
+  );
 }
 
 /** Whether the reproduction of a bug fails where its drawn runs do. */
@@ -114,7 +120,7 @@ export function nameOf(target: string, system: string, identity: Symptom): strin
   const hash = createHash('sha256')
     .update(`${system} ${symptomKey(identity)}`)
     .digest('hex');
-  return `${kindNamed(`${target} ${identity.kind}`.slice(0, 60))}-${hash.slice(0, 6)}`;
+  return `${kindNamed(`${target} ${identity.standstill ?? identity.kind}`.slice(0, 60))}-${hash.slice(0, 6)}`;
 }
 
 /** The entries of a campaign. */

@@ -38,6 +38,7 @@ const isFinding = object({
     checker: text,
     kind: text,
     site: optional(text),
+    standstill: optional(text),
     race: optional(text),
     needs: optional(listOf(text)),
     settings: optional((value) => isObject(value) && Object.values(value).every((one) => text(one) || number(one))),

@@ -22,6 +22,7 @@ interface Fields {
     primary: boolean;
     term?: number | bigint | null;
     members?: readonly NodeId[] | null;
+    witness?: boolean | null;
     logLength?: number | bigint | null;
     detail?: JsonObject | null;
   };
@@ -58,6 +59,7 @@ const FIELDS: { readonly [N in keyof Fields]: { readonly [field in keyof Fields[
     primary: boolean,
     term: maybe(number),
     members: maybe(listOf(text)),
+    witness: maybe(boolean),
     logLength: maybe(number),
     detail: maybe(isObject),
   },

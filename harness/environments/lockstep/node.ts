@@ -249,10 +249,11 @@ function panicOf([message = '', ...stack]: readonly string[]): Error {
   return Object.assign(new Error(message), { stack: lines.join('\n') });
 }
 
-const statusOf = ({ role, primary, term, members, logLength, detail }: Effect<'status'>): NodeStatus => ({
+const statusOf = ({ role, primary, term, members, witness, logLength, detail }: Effect<'status'>): NodeStatus => ({
   role,
   primary,
   ...(term !== undefined && term !== null && termFields(term)),
+  ...(witness && { witness }),
   ...(logLength !== undefined && logLength !== null && { logLength: Number(logLength) }),
   ...(members && { members }),
   ...(detail && { detail }),

@@ -19,7 +19,7 @@ import { type Picture, pictureOf } from './picture.ts';
 import { type Suspicion, suspicionOf } from './ranking.ts';
 import { type Candidate, candidateOfEvent, candidateOfTurn, choose } from './selection.ts';
 import { type Interleaving, interleavingOf } from './services/interleaving.ts';
-import { standstill, titleOf, type WrongState } from './title.ts';
+import { standstill, standstillOfMajority, titleOf, type WrongState } from './title.ts';
 import { type Trace, type TracedMessage, trace } from './trace.ts';
 import { TurnWords } from './turn-text.ts';
 import { isBlank, type Turn, Turns } from './turns.ts';
@@ -241,7 +241,7 @@ function endingOf(
   const { checker } = traced.plan.reproduction.failure;
   // If some clients are served, the states of the nodes do not show what is stuck.
   const isStuck = checker === 'liveness' && traced.result.checkers[checker]?.evidence?.succeeded === 0;
-  const state = isStuck ? standstill(traced) : undefined;
+  const state = isStuck ? standstill(traced) : standstillOfMajority(traced);
   if (state !== undefined) {
     // The last step, because it lasts until the end.
     const timeNs = Math.max(state.timeNs, traced.events.at(-1)?.timeNs ?? 0, traced.history.at(-1)?.time ?? 0);

@@ -119,3 +119,16 @@ export function standstill({ states, history }: Trace): WrongState | undefined {
 }
 
 const MANY_CHANGES = 5;
+
+/** Undefined for any other failure. */
+export function standstillOfMajority({
+  plan,
+  result: {
+    checkers: { majority },
+  },
+}: Trace): WrongState | undefined {
+  if (plan.reproduction.failure.checker !== 'majority' || majority?.valid !== false || !majority.finding)
+    return undefined;
+  const { nodes, timeNs = 0 } = majority.finding;
+  return { timeNs, clause: `the connected majority of ${joinNames(nodes)} accepts no write` };
+}

@@ -101,12 +101,13 @@ function recordedEndIn(fields: JsonReader): RecordedEnd {
 }
 
 const failureIn = (fields: JsonReader): Failure => {
-  fields.allowOnly('checker', 'shape', 'because', 'race', 'site');
+  fields.allowOnly('checker', 'shape', 'because', 'race', 'site', 'standstill');
   return {
     checker: fields.text('checker'),
     shape: fields.text('shape'),
     because: fields.text('because'),
     ...(fields.has('race') && { race: fields.text('race') }),
+    ...(fields.has('standstill') && { standstill: fields.text('standstill') }),
     ...(fields.has('site') && { site: errorSiteIn(fields.field('site')) }),
   };
 };

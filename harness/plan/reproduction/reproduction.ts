@@ -117,6 +117,8 @@ export interface Failure {
   readonly race?: string;
   /** The error of a node that has failed or logged a defect, and its place. Missing in files up to 0.4.0. */
   readonly site?: ErrorSite;
+  /** The kind of a standstill. Missing if the nodes report no state, and in files up to 0.4.0: it can then be any. */
+  readonly standstill?: string;
 }
 
 /** An error of a node, without what differs from run to run. */

@@ -258,7 +258,7 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
     labelledCommand('  Replay', replay, canvas),
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
     ...(shrunk === null
-      ? outcome === 'invalid' && hasCause(checker, best.env) && run !== null && best.lane === 'simulated'
+      ? outcome === 'invalid' && hasCause(checker) && run !== null && best.lane === 'simulated'
         ? [labelledCommand('  Shrink', `npx harness shrink ${shellWord(run)}`, canvas)]
         : []
       : [labelled('  Shrunk', shrunk, canvas)]),

@@ -58,8 +58,7 @@ export const formats = {
       // The story says which files are damaged.
       const ifReadable = <T>(read: () => T) =>
         story.verdict === false ? warnIfRefused(read, () => undefined) : undefined;
-      const recorded = () =>
-        hasCause(story.checker, String(run.plan.env)) ? recordedCause(run, story.checker) : undefined;
+      const recorded = () => (hasCause(story.checker) ? recordedCause(run, story.checker) : undefined);
       const reproduction = ifReadable(() => reproductionOf(run));
       return markdownOf({
         story,

@@ -3,36 +3,49 @@
  * recovery. It blames the system only if the faults left that majority alone, and each of its nodes was asked late enough.
  */
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
-import { FaultTimeline, faultEventOf } from '../../../histories/faults.ts';
+import { FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { waitOf } from '../../../histories/trials.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
-import { PROBE_FAULT } from '../../../nemesis/probe.ts';
+import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
+import { isService } from '../../../targets/target.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { duration, joinNames } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
+import { longestRttMs } from '../../environments/zones.ts';
+import { DEFAULTS } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
+import { clientsFindLeader, contactsOf } from '../contacts.ts';
 import type { ClusterProgress } from '../progress.ts';
+import { type RecentStates, withStandstill } from '../standstill.ts';
+import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
 import type { PromiseFindings } from './verdict.ts';
-import { cleanlyOut, type WriteGap, WriteGaps } from './write-gaps.ts';
+import { cleanlyOut, REPEATED_FAILURES, type WriteGap, WriteGaps } from './write-gaps.ts';
 
 /** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
 const MOST_LATENESS_MS = 1_000;
 /** A shorter time without a write is no reason to go on after the time limit. */
 const SILENCE_MS = 1_000;
+/** A bare majority may need so many times as long as the fastest write, because it waits for its slowest node. */
+const SLOWDOWN = 4;
 
 interface MajorityOptions {
   readonly findings: PromiseFindings;
-  readonly cluster: Pick<Cluster, 'view' | 'nodes'>;
+  readonly cluster: Pick<Cluster, 'view' | 'nodes' | 'status'>;
   /** Set if the whole history is judged, and not only the waits. */
   readonly history: ClusterProgress | undefined;
-  readonly contacts: readonly NodeId[];
-  /** False if the status is polled, and may name a former leader. */
-  readonly knowsLeaders: boolean;
+  readonly test: Test;
+  readonly states: RecentStates;
+  /** The run repeats the faults of a scenario, so each time between two of them counts as a wait. */
+  readonly repeatsWaits: boolean;
+  /** That of the clients which are opened now. */
+  timeoutMs(): number;
+  /** Until when a reproduction has lost or held single messages, which the history does not show. */
+  disturbedMs(): number;
   latenessMs(): number;
   hadStorm(): boolean;
 }
@@ -52,6 +65,12 @@ export class MajorityService {
   /** The nodes that a fault has taken out, and that have not been needed since. */
   readonly unproven = new Set<NodeId>();
   readonly #gaps: WriteGaps | undefined;
+  readonly quorums: Quorums;
+  readonly #contacts: readonly NodeId[];
+  /** Whether each status is that of this instant. */
+  readonly #seesStates: boolean;
+  #isProbing = false;
+  #fastestWriteMs: number | undefined;
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
   #mostLatenessMs = 0;
@@ -61,13 +80,17 @@ export class MajorityService {
 
   constructor(options: MajorityOptions) {
     this.#options = options;
-    const { history, cluster, findings } = options;
+    const { history, cluster, findings, test } = options;
+    this.quorums = new Quorums(cluster);
+    this.#contacts = contactsOf(test);
+    this.#seesStates = test.plan.env === DEFAULTS.env && !isService(test.target);
     this.#gaps =
       history &&
       new WriteGaps({
         nodes: cluster.nodes,
         timeline: this.#timeline,
         progress: history,
+        clientsFindLeader: clientsFindLeader(test),
         onServed: (out) => {
           if (out.length > 0 && this.#majorityWithout(out) !== undefined) findings.checked('majorityServes');
         },
@@ -78,12 +101,18 @@ export class MajorityService {
   /** Call this for each event of the history. `progress` is set in runs with scenarios. */
   record(op: Op, progress: Silence['progress'] | undefined): void {
     this.#hasServed ||= op.type === 'ok';
+    const [event, answer] = [faultEventOf(op), this.#options.history?.latestAnswer];
+    const write = op.type === 'ok' && answer?.isWrite ? answer : undefined;
+    if (write) this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? Infinity, write.endedMs - write.invokedMs);
+    this.quorums.record(op, write?.invokedMs);
+    if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
+      this.#judgeWait(progress, progress.nowMs);
+    this.#isProbing ||= isProbeStep(event?.decision);
     if (op.process === 'nemesis') this.#timeline.record(op);
     this.#mostLatenessMs = Math.max(this.#mostLatenessMs, this.#options.latenessMs());
     this.#gaps?.record(op);
     if (op.process !== 'nemesis') return;
-    const event = faultEventOf(op);
-    if (event !== undefined) this.#faultMs = nsToMs(op.time);
+    if (event !== undefined || isHealing(op)) this.#faultMs = nsToMs(op.time);
     if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
       const fault = { f: event.f, value: event.decision };
       if (isChangeOfMembers(fault)) this.#membersChangedMs = this.#faultMs;
@@ -102,8 +131,32 @@ export class MajorityService {
     return writtenMs === undefined || progress.nowMs - writtenMs > SILENCE_MS;
   }
 
+  /** Whether a write has succeeded since the faults last changed. */
+  get isServed(): boolean {
+    return this.#gaps?.isServed === true;
+  }
+
+  /** Whether a further standstill could change the verdict. */
+  get canJudge(): boolean {
+    return this.#fastestWriteMs !== undefined && !this.#hasDamage && !this.#options.findings.isBroken('majorityServes');
+  }
+
+  /** Why the other nodes do not have to serve. */
+  doubtWithout(out: readonly NodeId[]): string | undefined {
+    if (this.#majorityWithout(out) === undefined) return 'too few members were up';
+    return this.quorums.doubtAbout(this.#options.cluster.view().up.filter((node) => !out.includes(node)));
+  }
+
+  /** A probe stops waiting for a write. */
+  giveUp(out: readonly NodeId[]): void {
+    this.#options.findings.passOver(
+      'majorityServes',
+      this.doubtWithout(out) ?? 'the probe could not send enough writes',
+    );
+  }
+
   #majorityWithout(out: readonly NodeId[]): readonly NodeId[] | undefined {
-    const { nodes, members = nodes, up } = this.#options.cluster.view();
+    const { nodes, members = this.#seesStates ? this.quorums.members : nodes, up } = this.#options.cluster.view();
     const left = members.filter((node) => up.includes(node) && !out.includes(node));
     return this.#hasServed && left.length >= majorityOf(members.length) ? left : undefined;
   }
@@ -120,7 +173,7 @@ export class MajorityService {
   }
 
   #judge({ progress, out, ...wait }: Silence): void {
-    const { findings, cluster, contacts } = this.#options;
+    const [{ findings, cluster, repeatsWaits }, contacts] = [this.#options, this.#contacts];
     const [{ nodes, members }, majority] = [cluster.view(), this.#majorityWithout(out)];
     if (majority === undefined) return;
     const writtenMs = progress.writesSince(wait.sinceMs, out);
@@ -137,39 +190,58 @@ export class MajorityService {
     }
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
-    const violation = violationOf({ sinceMs, untilMs }, { majority, out, probed });
+    const violation = this.#withKind(violationOf({ sinceMs, untilMs }, { majority, out, probed }), out);
     const unasked = asked.find((node) => !progress.hasFailedBetween((sinceMs + untilMs) / 2, untilMs, node));
     const because =
       this.#disturbance(this.#options.latenessMs()) ??
-      this.#excuse(sinceMs, progress.limitMs) ??
+      this.#excuse(out, sinceMs, progress.limitMs) ??
       (unasked &&
         `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`);
     if (because === undefined) findings.broken('majorityServes', violation);
+    else if (repeatsWaits) return;
     else findings.undecided('majorityServes', violation, { doubt: noProof(because), nothingToJudge: false });
     this.unproven.clear();
   }
 
   /** Outside of a wait, no visitor asks idle nodes. All clients may still wait for requests that the fault has lost. */
-  #judgeGap({ out, failedAfterMs, isOver, ...gap }: WriteGap, limitMs: number): void {
-    const [{ findings, cluster, contacts }, majority] = [this.#options, this.#majorityWithout(out)];
+  #judgeGap({ out, failedAfterMs, lateFailures, isOver, ...gap }: WriteGap, limitMs: number): void {
+    const [{ findings, cluster, test }, contacts, majority] = [
+      this.#options,
+      this.#contacts,
+      this.#majorityWithout(out),
+    ];
     if (!majority?.some((node) => contacts.includes(node))) return;
     const overdue = majority.filter((node) => (failedAfterMs.get(node) ?? 0) >= limitMs);
     // Followers may refuse by design. Unless the leader has failed, any node that was not asked may have served.
     const leaders = cluster.view().primaries.filter((node) => majority.includes(node));
-    const hasLeaderFailed =
-      this.#options.knowsLeaders && leaders.length > 0 && leaders.every((node) => overdue.includes(node));
+    // A polled status may name a former leader.
+    const hasLeaderFailed = clientsFindLeader(test)
+      ? overdue.length > 0
+      : !isService(test.target) && leaders.length > 0 && leaders.every((node) => overdue.includes(node));
     const isUnasked = (node: NodeId): boolean => overdue.length === 0 || (failedAfterMs.get(node) ?? 0) < limitMs / 2;
     const unasked = hasLeaderFailed ? undefined : majority.find((node) => contacts.includes(node) && isUnasked(node));
     const disturbance = this.#disturbance(this.#mostLatenessMs);
     const because =
       disturbance ??
-      this.#excuse(gap.sinceMs, limitMs) ??
+      this.#excuse(out, gap.sinceMs, limitMs) ??
       (unasked &&
         `no write to ${unasked} began and failed late enough: raise --rate or --concurrency, or lower --op-timeout`);
     if (because !== undefined && !isOver) return;
-    const [violation, doubt] = [violationOf(gap, { majority, out, probed: [] }), because && noProof(because)];
-    if (doubt === undefined || overdue.length === 0) findings.broken('majorityServes', violation, doubt);
+    const facts = {
+      askedShare: lateFailures.filter((node) => majority.includes(node)).length / (REPEATED_FAILURES * majority.length),
+      isOfProbe: this.#isProbing,
+    };
+    const violation = this.#withKind(violationOf(gap, { majority, out, probed: [] }, facts), out);
+    const doubt = because && noProof(because);
+    // The user has asked for neither a probe nor the promise of a built-in protocol, so a doubt leaves the run valid.
+    if (because !== undefined && (this.#isProbing || clientsFindLeader(test)))
+      findings.passOver('majorityServes', because);
+    else if (doubt === undefined || overdue.length === 0) findings.broken('majorityServes', violation, doubt);
     else findings.undecided('majorityServes', violation, { doubt, nothingToJudge: disturbance === undefined });
+  }
+
+  #withKind(violation: Violation, out: readonly NodeId[]): Violation {
+    return withStandstill(violation, this.#options.states.standstill({ out }));
   }
 
   /** What has happened to the run outside of its plan. */
@@ -178,13 +250,19 @@ export class MajorityService {
     return latenessMs > MOST_LATENESS_MS ? 'this machine was too busy' : undefined;
   }
 
-  /** An earlier fault after which a correct system may stand still. */
-  #excuse(sinceMs: number, limitMs: number): string | undefined {
-    const [{ cluster }, changedMs] = [this.#options, this.#membersChangedMs];
+  /** Why a correct system may stand still, too. */
+  #excuse(out: readonly NodeId[], sinceMs: number, limitMs: number): string | undefined {
+    const [{ cluster, test, timeoutMs, disturbedMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
+    if (Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN >= timeoutMs())
+      return 'a write may need longer than its client waits: raise --op-timeout';
+    // An election may still change the members, and the last faults may still hit their messages.
+    const earlyMs = sinceMs + limitMs / 4;
+    if (disturbedMs() > earlyMs) return 'the reproduction has lost or held a message meanwhile';
+    if (this.#seesStates) return this.quorums.changedMs > earlyMs ? UNFINISHED_CHANGE : this.doubtWithout(out);
     const isChanging =
       changedMs !== undefined && (cluster.view().members === undefined || sinceMs - changedMs < limitMs);
-    return isChanging ? 'a change of members may not have been finished' : undefined;
+    return isChanging ? UNFINISHED_CHANGE : undefined;
   }
 }
 
@@ -200,10 +278,11 @@ const noProof = (because: string): string => `That proves nothing, because ${bec
 function violationOf(
   { sinceMs, untilMs }: Gap,
   { majority, out, probed }: Pick<Silence, 'out' | 'probed'> & { readonly majority: readonly NodeId[] },
+  facts: Violation['finding']['facts'] = {},
 ): Violation {
   const silence = `${joinNames(majority)} accepted no write for ${duration(Math.round(untilMs - sinceMs))} from ${at(msToNs(sinceMs))} on`;
   // The next fault of a scenario can begin at the very end of the silence.
-  const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(untilMs - 1)) };
+  const parts = { nodes: probed.length > 0 ? probed : majority, timeNs: Math.round(msToNs(untilMs - 1)), facts };
   const without = out.length === 0 ? 'no fault was active' : `they were a connected majority without ${joinNames(out)}`;
   return probed.length > 0
     ? invalid(

@@ -40,6 +40,7 @@ export class PromiseFindings {
   readonly #checked = new Set<Checked>();
   readonly #violations = new Map<Checked, Violation>();
   readonly #unknown = new Map<Checked, Verdict & { readonly valid: 'unknown' }>();
+  readonly #passedOver = new Map<Checked, string>();
   readonly #warnings = new Map<string, string>();
   /** When each violation was complete, by its checker. The time of a finding is that of its beginning. */
   readonly #foundNs = new Map<string, number>();
@@ -86,6 +87,15 @@ export class PromiseFindings {
       this.#unknown.set(promise, { valid: 'unknown', because: `${violation.because} ${doubt}`, nothingToJudge });
   }
 
+  /** The run met an occasion that it could not judge. The promise is then not tried, whatever other occasions have shown. */
+  passOver(promise: Checked, because: string): void {
+    this.#passedOver.set(promise, because);
+  }
+
+  isBroken(promise: Checked): boolean {
+    return this.#violations.has(promise);
+  }
+
   /** A status has a term that is no number, so the other terms do not show that the promises were kept. */
   unreadable(term: unknown): void {
     this.#oddTerm ??= `a node reported ${excerptOf(term)} as its term: let the status return a number`;
@@ -130,7 +140,7 @@ export class PromiseFindings {
   get untried(): NonNullable<ClusterReport['untriedPromises']> {
     return this.#made
       .filter((promise) => !this.#isJudged(promise))
-      .map((promise) => ({ promise, because: NO_OCCASION[promise] }));
+      .map((promise) => ({ promise, because: this.#passedOver.get(promise) ?? NO_OCCASION[promise] }));
   }
 
   get #made(): readonly Checked[] {
@@ -138,7 +148,11 @@ export class PromiseFindings {
   }
 
   #isJudged(promise: Checked): boolean {
-    return this.#checked.has(promise) || this.#violations.has(promise) || this.#unknown.has(promise);
+    return (
+      (this.#checked.has(promise) && !this.#passedOver.has(promise)) ||
+      this.#violations.has(promise) ||
+      this.#unknown.has(promise)
+    );
   }
 }
 

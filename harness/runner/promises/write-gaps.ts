@@ -5,14 +5,17 @@
 import { type FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { isOperatorRequest } from '../../../nemesis/operator.ts';
-import { outageOf } from '../../../nemesis/outage.ts';
-import { PROBE_FAULT } from '../../../nemesis/probe.ts';
+import { outageOf, sparesOthers } from '../../../nemesis/outage.ts';
+import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { ClusterProgress } from '../progress.ts';
 
 /** A write that has been open for a shorter time may be about to succeed. */
 const UNANSWERED_MS = 1_000;
+
+/** So many failures of a node are no accident. */
+export const REPEATED_FAILURES = 3;
 
 export interface WriteGap {
   readonly out: readonly NodeId[];
@@ -21,6 +24,8 @@ export interface WriteGap {
   readonly untilMs: number;
   /** How long after that the last write began that each node did not accept. */
   readonly failedAfterMs: ReadonlyMap<NodeId, number>;
+  /** The nodes of the failed writes that began after half of the time for recovery, once for each write. */
+  readonly lateFailures: readonly NodeId[];
   readonly isOver: boolean;
 }
 
@@ -28,6 +33,8 @@ interface GapOptions {
   readonly nodes: readonly NodeId[];
   readonly timeline: Pick<FaultTimeline, 'active'>;
   readonly progress: Pick<ClusterProgress, 'limitMs' | 'latestAnswer' | 'openWrites'>;
+  /** If so, the success of a client whose first contact is out ends a gap, too. */
+  readonly clientsFindLeader: boolean;
   /** The first write has succeeded since these nodes are out. */
   onServed(out: readonly NodeId[]): void;
   /** For gaps of at least the time for recovery: at each further write that fails, and at their end. */
@@ -42,8 +49,8 @@ export class WriteGaps {
   /** Undefined until the first success: a client whose writes never work shows no standstill. */
   #writtenMs: number | undefined;
   #isServed = false;
-  /** When the first and the last failed write of this gap began, by node. */
-  readonly #failed = new Map<NodeId, { readonly firstMs: number; readonly lastMs: number }>();
+  /** When the first failed write of this gap began, and the last ones, by node. */
+  readonly #failed = new Map<NodeId, { readonly firstMs: number; readonly lastMs: readonly number[] }>();
   /** Nemeses whose decision has no outcome yet. */
   readonly #acting = new Set<string>();
   #hasEnded = false;
@@ -52,8 +59,18 @@ export class WriteGaps {
     this.#options = options;
   }
 
+  /** Whether a write has succeeded that began after the faults last changed. */
+  get isServed(): boolean {
+    return this.#isServed;
+  }
+
   /** Call this for each event of the history, after the timeline and the progress have got it. */
   record(op: Op): void {
+    if (this.#hasEnded && isProbeStep(faultEventOf(op)?.decision)) {
+      this.#hasEnded = false;
+      this.#out = undefined;
+      this.#acting.clear();
+    }
     if (this.#hasEnded) return;
     if (op.process === 'nemesis') this.#followFaults(op);
     else if (op.type !== 'invoke') this.#followWrites();
@@ -64,7 +81,9 @@ export class WriteGaps {
     if (event === undefined && !isHealing(op)) return;
     // `liveness` judges the time after the healing. A user's fault that has no end may last until then.
     this.#hasEnded = event === undefined || (event.phase === 'once' && !isOperatorRequest(event));
-    const isProbe = timeline.active.some((fault) => fault.event.nemesis === PROBE_FAULT);
+    const isProbe = timeline.active.some(
+      ({ event: { nemesis, decision } }) => nemesis === PROBE_FAULT && !isProbeStep(decision),
+    );
     // The wait of a probe is judged instead, which names the former victim.
     const out = isProbe ? undefined : cleanlyOut(timeline, nodes);
     // Another fault of a node that is out already changes nothing for the others.
@@ -82,13 +101,13 @@ export class WriteGaps {
     const answer = this.#options.progress.latestAnswer;
     if (!answer?.isWrite) return;
     const [{ node, server = node, invokedMs, endedMs, isOk }, out] = [answer, this.#out];
-    if (isOk && !out?.includes(server)) {
+    if (isOk && (this.#options.clientsFindLeader || !out?.includes(server))) {
       this.#report(endedMs, true);
       this.#writtenMs = endedMs;
       if (out === undefined || this.#isServed || invokedMs < this.#changedMs) return;
       this.#isServed = true;
       this.#options.onServed(out);
-    } else if (!isOk) {
+    } else if (!isOk && !answer.mayBeService) {
       this.#noteFailure(answer);
       this.#report(endedMs, false);
     }
@@ -101,8 +120,9 @@ export class WriteGaps {
   #noteFailure({ node, invokedMs }: { readonly node: NodeId; readonly invokedMs: number }): void {
     if (this.#out?.includes(node)) return;
     const atMs = Math.max(invokedMs, this.#beganMs);
-    const { firstMs = atMs, lastMs = atMs } = this.#failed.get(node) ?? {};
-    this.#failed.set(node, { firstMs: Math.min(firstMs, atMs), lastMs: Math.max(lastMs, atMs) });
+    const { firstMs = atMs, lastMs = [] } = this.#failed.get(node) ?? {};
+    const latest = [...new Set([...lastMs, atMs])].sort((a, b) => b - a).slice(0, REPEATED_FAILURES);
+    this.#failed.set(node, { firstMs: Math.min(firstMs, atMs), lastMs: latest });
   }
 
   #report(untilMs: number, isOver: boolean): void {
@@ -111,8 +131,10 @@ export class WriteGaps {
       for (const write of progress.openWrites) if (untilMs - write.invokedMs >= UNANSWERED_MS) this.#noteFailure(write);
       const failed = [...this.#failed];
       const sinceMs = Math.min(...failed.map(([, { firstMs }]) => firstMs));
-      const failedAfterMs = new Map(failed.map(([node, { lastMs }]) => [node, lastMs - sinceMs]));
-      if (untilMs - sinceMs >= progress.limitMs) onGap({ out, sinceMs, untilMs, failedAfterMs, isOver });
+      const failedAfterMs = new Map(failed.map(([node, { lastMs }]) => [node, Math.max(...lastMs) - sinceMs]));
+      const isLate = (ms: number): boolean => ms - sinceMs >= progress.limitMs / 2;
+      const lateFailures = failed.flatMap(([node, { lastMs }]) => lastMs.filter(isLate).map(() => node));
+      if (untilMs - sinceMs >= progress.limitMs) onGap({ out, sinceMs, untilMs, failedAfterMs, lateFailures, isOver });
     }
     if (isOver) this.#failed.clear();
   }
@@ -123,7 +145,8 @@ export function cleanlyOut(
   { active }: GapOptions['timeline'],
   nodes: readonly NodeId[],
 ): readonly NodeId[] | undefined {
-  const outages = active.map(({ event: { f, decision = null } }) => outageOf({ f, value: decision }, nodes));
-  if (!outages.every(({ isClean }) => isClean)) return undefined;
-  return nodes.filter((node) => outages.some(({ out }) => out.includes(node)));
+  const faults = active.map(({ event: { f, decision = null } }) => ({ f, value: decision }));
+  const outages = faults.map((fault) => outageOf(fault, nodes));
+  const out = nodes.filter((node) => outages.some((outage) => outage.isClean && outage.out.includes(node)));
+  return faults.every((fault, at) => outages[at]?.isClean || sparesOthers(fault, out)) ? out : undefined;
 }

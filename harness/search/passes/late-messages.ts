@@ -5,6 +5,7 @@
 
 import { stepOf } from '../../../histories/faults.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
+import { isProbeStep } from '../../../nemesis/probe.ts';
 import type { MessageFate } from '../../environments/environment.ts';
 import { messageKindOf } from '../../environments/sim/message-kind.ts';
 import {
@@ -36,7 +37,8 @@ type Address = Pick<MessageEvent, 'afterMs' | 'from' | 'to' | 'name'>;
 async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
   const { best, target, reproduction } = search;
   const kindOf = messageKindOf(target.run({ bug: best.bug ?? undefined, settings: best.settings }));
-  const { healAtMs = Number.POSITIVE_INFINITY } = reproduction;
+  const healAtMs =
+    reproduction.faults.find(({ value }) => isProbeStep(value))?.atMs ?? reproduction.healAtMs ?? Infinity;
   const events: MessageEvent[] = [];
   /** The messages of the present instant that have no event. */
   let sent: Address[] = [];

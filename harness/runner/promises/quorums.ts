@@ -1,0 +1,94 @@
+/**
+ * Tells from the reports of a simulated protocol whether some nodes are certainly enough to commit. A status has one list
+ * of members, and does not show that it is joint or uncommitted. So they must be a majority of each list that may be in force.
+ */
+import { faultEventOf } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { nodesOf } from '../../../nemesis/decision.ts';
+import { isChangeOfMembers } from '../../../nemesis/operator.ts';
+import { majorityOf } from '../../../nemesis/victims.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+import { membersIn } from '../../../targets/target.ts';
+import { nsToMs } from '../../core/time.ts';
+import type { Cluster } from '../../environments/environment.ts';
+
+/** One after the other, they commit the joint members, commit the new ones, and tell the followers so. */
+const WRITES_TO_SETTLE = 3;
+
+const keyOf = (members: readonly NodeId[]): string => members.toSorted().join();
+
+export class Quorums {
+  readonly #cluster: Pick<Cluster, 'nodes' | 'status'>;
+  /** What leaders have reported and operators have asked for, since the members were last settled. */
+  readonly #possible = new Map<string, readonly NodeId[]>();
+  #reported: readonly NodeId[] | undefined;
+  #settling: { readonly sinceMs: number; readonly writes: number } | undefined;
+  /** When a leader last reported other members. */
+  changedMs = 0;
+
+  constructor(cluster: Pick<Cluster, 'nodes' | 'status'>) {
+    this.#cluster = cluster;
+  }
+
+  /** As the latest leader has reported them, also if it is down now. */
+  get members(): readonly NodeId[] {
+    return this.#reported ?? this.#cluster.nodes;
+  }
+
+  /** Call this for each event of the history. `writtenMs` is the start of the write that has succeeded with it. */
+  record(op: Op, writtenMs?: number): void {
+    if (op.type === 'invoke' || (op.type === 'ok' && this.#settling === undefined)) return;
+    const nowMs = nsToMs(op.time);
+    this.#look(nowMs);
+    const request = { f: op.f, value: faultEventOf(op)?.decision ?? null };
+    if (isChangeOfMembers(request)) this.#unsettle(nodesOf(request), nowMs);
+    if (this.#settling === undefined || this.#reported === undefined || (writtenMs ?? -1) < this.#settling.sinceMs)
+      return;
+    this.#settling = { sinceMs: nowMs, writes: this.#settling.writes + 1 };
+    if (this.#settling.writes < WRITES_TO_SETTLE) return;
+    this.#settling = undefined;
+    this.#possible.clear();
+  }
+
+  #look(nowMs: number): void {
+    const statuses = this.#cluster.nodes.map((node) => this.#cluster.status(node));
+    const members =
+      membersIn(statuses).members ?? this.#reported ?? statuses.find((one) => one?.members?.length)?.members;
+    if (members === undefined) return;
+    if (this.#reported !== undefined && keyOf(members) !== keyOf(this.#reported)) {
+      this.#unsettle(this.#reported, nowMs);
+      this.changedMs = nowMs;
+    }
+    this.#reported = [...members];
+  }
+
+  #unsettle(members: readonly NodeId[], sinceMs: number): void {
+    this.#possible.set(keyOf(members), members);
+    this.#settling = { sinceMs, writes: 0 };
+  }
+
+  areMajority(nodes: readonly NodeId[]): boolean {
+    if (this.#reported === undefined && this.#settling !== undefined) return false;
+    return [this.members, ...this.#possible.values()].every(
+      (members) => members.filter((node) => nodes.includes(node)).length >= majorityOf(members.length),
+    );
+  }
+
+  /** Why these nodes may be unable to serve, although they run and reach each other. */
+  doubtAbout(nodes: readonly NodeId[]): string | undefined {
+    const [{ members }, statusOf] = [this, (node: NodeId) => this.#cluster.status(node)];
+    const hasLeader = nodes.some(
+      (node) => members.includes(node) && statusOf(node)?.primary && !statusOf(node)?.witness,
+    );
+    // A leader has to bring its members up to date. But a removed node that does not know it may disturb each election.
+    const disagrees = (node: NodeId): boolean => {
+      const own = statusOf(node)?.members ?? members;
+      return keyOf(own) !== keyOf(members) && (members.includes(node) ? !hasLeader : own.includes(node));
+    };
+    if (!this.areMajority(nodes) || nodes.some(disagrees)) return UNFINISHED_CHANGE;
+    const needsWitness = !this.areMajority(nodes.filter((node) => !statusOf(node)?.witness));
+    return needsWitness && !hasLeader ? 'only a witness may have had the newest entry' : undefined;
+  }
+}
+
+export const UNFINISHED_CHANGE = 'a change of members may not have been finished';
