@@ -205,6 +205,18 @@ const inMemory = (workload: string, answer: string, data: System['data'] = {}) =
 });
 
 /** A protocol of one node with registers on its disk. It states that the number of its writes never falls. */
+const MESSAGE_CLIENT = `open: ({ runtime: { network, timers, random }, node }) => ({
+    invoke: (operation) => new Promise((resolve, reject) => {
+      const sent = random.int(2 ** 40);
+      timers.after(300, () => reject(new Error('no answer')));
+      network.receive((_from, bytes) => {
+        const { id, ...answer } = JSON.parse(Buffer.from(bytes));
+        if (id === sent) resolve(answer);
+      });
+      network.send(node, Buffer.from(JSON.stringify({ id: sent, ...operation })));
+    }),
+  }),`;
+
 const notebook = (answer: string, count: string, workload = "'rw-register'") => ({
   seconds: 3,
   hasMessages: true as const,
@@ -221,17 +233,36 @@ const notebook = (answer: string, count: string, workload = "'rw-register'") => 
       disk.sync('state', () => network.send(client, Buffer.from(JSON.stringify({ id, ...value, value: ${answer} }))));
     });
   },
-  open: ({ runtime: { network, timers, random }, node }) => ({
-    invoke: (operation) => new Promise((resolve, reject) => {
-      const sent = random.int(2 ** 40);
-      timers.after(300, () => reject(new Error('no answer')));
-      network.receive((_from, bytes) => {
-        const { id, ...answer } = JSON.parse(Buffer.from(bytes));
-        if (id === sent) resolve(answer);
+  ${MESSAGE_CLIENT}`,
+});
+
+/** The registers of Attiya, Bar-Noy and Dolev, in memory. `answers` says whether a node answers this peer. */
+const majorities = (answers: string) => ({
+  seconds: 2,
+  flags: ['--nemesis', 'adversary:pause', '--rate', '30', '--recovery', '4'],
+  data: { nodes: [3, 3], contacts: ['n1', 'n2'], promises: { majorityServes: true } },
+  code: `workloads: ['rw-register'],
+  start({ network, self, peers }) {
+    const [held, waiting] = [{}, []];
+    const send = (to, message) => network.send(to, Buffer.from(JSON.stringify(message)));
+    const keep = (key, copy = { version: 0, value: null }) => (held[key] = held[key]?.version > copy.version ? held[key] : copy);
+    const exchange = (key, then) => {
+      const asks = waiting.push(then);
+      for (const peer of peers) send(peer, { asks, key, copy: keep(key) });
+    };
+    network.receive((from, bytes) => {
+      const { id, f, value, asks, answers, key = value.key, copy } = JSON.parse(Buffer.from(bytes));
+      keep(key, copy);
+      if (asks && ${answers}) send(from, { answers: asks, key, copy: held[key] });
+      if (answers) waiting.splice(answers - 1, 1, undefined)[0]?.();
+      if (f) exchange(key, () => {
+        const version = Math.floor(held[key].version) + 1 + self.slice(1) / 10;
+        const latest = f === 'write' ? keep(key, { version, value: value.value }) : held[key];
+        exchange(key, () => send(from, { id, key, value: latest.value }));
       });
-      network.send(node, Buffer.from(JSON.stringify({ id: sent, ...operation })));
-    }),
-  }),`,
+    });
+  },
+  ${MESSAGE_CLIENT}`,
 });
 
 const withChecker = (name: string, result: string, count = 'writes') => ({
@@ -543,6 +574,8 @@ export const SYSTEMS: readonly System[] = [
     flags: KILLS_OF_N3,
     ...replicas('stays-behind', { majorityServes: true }),
   },
+  { name: 'protocol-whose-majorities-serve', ...majorities('true') },
+  { name: 'protocol-whose-third-node-never-counts', fails: 'majority', ...majorities("self !== 'n3'") },
   { name: 'lockstep-with-64-bit-terms', ...inLockstep('64-bit', { promises: { risingTerms: true } }) },
   {
     name: 'lockstep-whose-64-bit-term-falls',

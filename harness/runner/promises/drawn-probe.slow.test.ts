@@ -1,0 +1,94 @@
+/** The probe at the end of simulated runs, and the kinds of standstill, on a Raft whose nodes miss some messages. */
+import { expect, test } from 'vitest';
+import { decisionsIn, isHealing } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { isProbeStep } from '../../../nemesis/probe.ts';
+import { raft } from '../../../targets/raft/index.ts';
+import type { Runtime } from '../../../targets/runtime.ts';
+import type { RunOptions } from '../../../targets/target.ts';
+import type { PlanOptions } from '../../plan/plan.ts';
+import { shrink, toReproductionPlan } from '../../search/shrink.ts';
+import { follow, tinyRun } from '../../testing/search/event-faults.ts';
+import { failureOf } from '../failure.ts';
+
+const { claims, variants, monitor, bugs, ...plain } = raft;
+const SHORT = {
+  nodes: 3,
+  nemesis: 'adversary:kill+partition+steps=400',
+  rate: 20,
+  concurrency: '3',
+  opTimeoutSeconds: 1,
+  recoverySeconds: 6,
+};
+const QUIET = { ...SHORT, nemesis: 'adversary:clock', timeLimitSeconds: 2, seed: 1, failFast: true };
+
+/** After a second, these nodes hear nothing of their peers. */
+const withDeaf = (...deaf: string[]) => ({
+  ...plain,
+  name: 'own',
+  start(runtime: Runtime, options: RunOptions) {
+    const { network, timers, self, peers } = runtime;
+    let isDeaf = false;
+    timers.after(1_000, () => (isDeaf = deaf.includes(self)));
+    const hearing: Runtime['network'] = {
+      send: (to, bytes) => network.send(to, bytes),
+      receive: (handle) =>
+        network.receive((from, bytes) => void ((isDeaf && peers.includes(from)) || handle(from, bytes))),
+    };
+    return raft.start?.({ ...runtime, network: hearing }, options);
+  },
+});
+
+const pausesIn = (history: readonly Op[]) =>
+  decisionsIn(history).filter(({ phase, decision }) => phase === 'start' && isProbeStep(decision));
+
+test.each<[string, Partial<PlanOptions>]>([
+  ['raft', {}],
+  ['raft', { nodes: 5, failoverSeconds: 0.1, readBack: true }],
+  ['locks', { concurrency: '6' }],
+  ['quorum', {}],
+])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
+  const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });
+  const { result, history } = played;
+  expect(result).toMatchObject({ valid: true, checkers: { majority: { valid: true } } });
+  expect(pausesIn(history)[0]?.time).toBe(history.find((op) => isHealing(op, 'start'))?.time);
+  const paused: string[][] = pausesIn(history).map(({ decision }) => Object(decision).nodes);
+  expect(paused[0]).toHaveLength((played.plan.nodes - 1) / 2);
+  expect(paused.flat().filter((node) => paused.every((out) => out.includes(node)))).toEqual([]);
+  const plan = toReproductionPlan(played, history, { checker: 'majority', shape: 'standstill', because: '' });
+  const answers = (ops: readonly Op[]) =>
+    ops.filter(({ type }) => type === 'ok').map(({ time, value }) => [time, value]);
+  expect(answers((await follow(plan, played.target)).history)).toEqual(answers(history));
+});
+
+test.each([{ nodes: 5 }, { settings: { w: 3 } }])('quorum with %j promises nothing', async (options) => {
+  const { result, history } = await tinyRun('quorum', { ...SHORT, ...options });
+  expect([result.checkers.majority, pausesIn(history)]).toEqual([undefined, []]);
+});
+
+test('a replica that no longer counts is found and shrunk, and the repaired system passes', async () => {
+  const played = await tinyRun(withDeaf('n3'), QUIET);
+  const failure = failureOf(played.result.checkers);
+  expect(failure).toMatchObject({ checker: 'majority', shape: 'standstill', standstill: 'no-leader' });
+  expect(played.result.checkers.liveness?.valid).toBe(true);
+  const shrunk = failure && (await shrink({ ...played, failure }, { budget: 60_000 }));
+  if (shrunk === undefined) throw new Error('the failure did not repeat');
+  expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations);
+  expect((await follow(shrunk.plan, played.target)).result.reproduction?.failed).toBe(true);
+  const { target: repaired } = await tinyRun(withDeaf(), QUIET);
+  expect((await follow(shrunk.plan, repaired)).result).toMatchObject({
+    valid: true,
+    checkers: { majority: { valid: true } },
+  });
+});
+
+test('a cluster that does not recover after its probe either has one finding', async () => {
+  const { result, history } = await tinyRun(withDeaf('n1', 'n2', 'n3'), QUIET);
+  expect(pausesIn(history)).toHaveLength(1);
+  expect(failureOf(result.checkers)).toMatchObject({
+    checker: 'liveness',
+    shape: 'no-recovery',
+    standstill: 'no-leader',
+    because: expect.stringContaining('no leader'),
+  });
+});

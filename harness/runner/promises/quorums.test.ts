@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import type { NodeStatus } from '../../../targets/target.ts';
+import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
+
+const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
+const [OLD, NEW] = [
+  ['n1', 'n2', 'n3'],
+  ['n1', 'n4', 'n5'],
+];
+
+function quorumsOf(statusOf: (node: string) => Partial<NodeStatus>): Quorums {
+  const quorums = new Quorums({
+    nodes,
+    status: (node) => ({ role: 'node', primary: false, members: OLD, ...statusOf(node) }),
+  });
+  quorums.record({ index: 0, time: 0, process: 0, type: 'fail', f: 'write', value: null });
+  return quorums;
+}
+
+test('former members count until three writes have followed each other', () => {
+  let members = OLD;
+  const quorums = quorumsOf((node) => ({ primary: node === 'n1', members }));
+  const value = { nemesis: 'operator', decision: { task: 'exchange', nodes: NEW } };
+  quorums.record({ index: 1, time: 0, process: 'nemesis', type: 'info', f: 'operator', value });
+  expect(quorums.areMajority(['n1', 'n2'])).toBe(false);
+  members = NEW;
+  // The first write began before the leader reported the change.
+  for (const ms of [10, 20, 30, 40]) {
+    expect([quorums.areMajority(['n1', 'n4']), quorums.areMajority(['n1', 'n2', 'n4'])]).toEqual([false, true]);
+    quorums.record({ index: ms, time: ms * 1e6, process: 0, type: 'ok', f: 'write', value: null }, ms - 5);
+  }
+  expect(quorums.areMajority(['n1', 'n4'])).toBe(true);
+});
+
+test.each<[string[], { [node: string]: Partial<NodeStatus> }, unknown]>([
+  [['n1', 'n2'], {}, undefined],
+  [['n1', 'n4', 'n5'], {}, UNFINISHED_CHANGE],
+  [['n1', 'n2'], { n2: { members: nodes } }, UNFINISHED_CHANGE],
+  [['n1', 'n2', 'n4'], { n4: { members: nodes } }, UNFINISHED_CHANGE],
+  [['n1', 'n3'], { n3: { witness: true } }, expect.stringContaining('witness')],
+  [['n1', 'n3'], { n1: { primary: true }, n3: { witness: true } }, undefined],
+])('the doubt about %j with the statuses %j', (connected, statuses, doubt) => {
+  expect(quorumsOf((node) => statuses[node] ?? {}).doubtAbout(connected)).toEqual(doubt);
+});
