@@ -37,7 +37,9 @@ export function titleOf(
   const after = afterText(trigger);
   const { checker } = traced.plan.reproduction.failure;
   if (state !== undefined)
-    return after === '' && checker !== 'liveness' ? undefined : capitalize(`${after}${state.clause}.`);
+    return after === '' && checker !== 'liveness' && checker !== 'majority'
+      ? undefined
+      : capitalize(`${after}${state.clause}.`);
   // These are not about a single answer.
   if (culprit?.answer === undefined || checker === 'limits' || checker === 'liveness') return undefined;
   const { answer, phrase, attempt } = culprit;

@@ -3,6 +3,7 @@
  * has ended, and what the workers did while their work was left undone. Then it words each step briefly.
  */
 import { isHealing } from '../../../histories/faults.ts';
+import { isProbeStep } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { attemptsOf } from '../attempts.ts';
@@ -50,7 +51,8 @@ export function completed(
   const isTold = (event: Event): boolean => chosen.some(({ tells }) => tells.get(event) === 1);
   const faults = events.filter(isTold).flatMap(({ fault }) => (fault?.lasts ? fault : []));
   const ends = events.filter((event) => !isTold(event) && faults.some((fault) => event.ends === fault.event.index));
-  const healing = telling.traced.history.find((op) => isHealing(op, 'done'));
+  const hasProbe = telling.traced.plan.reproduction.faults.some(({ value }) => isProbeStep(value));
+  const healing = telling.traced.history.find((op) => isHealing(op, hasProbe ? 'start' : 'done'));
   const isHealed = faults.some(({ event }) => !events.some(({ ends }) => ends === event.index));
   const heal = healing && { timeNs: healing.time, place: placeOf(healing.index, telling.traced), text: HEALED };
   const added = [
