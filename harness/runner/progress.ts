@@ -1,4 +1,6 @@
 /** Keeps what the waits of scenarios ask for: the answers that clients got from each node, and the log lines that came. */
+
+import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Progress } from '../../nemesis/waits.ts';
 import type { NodeId } from '../../targets/runtime.ts';
@@ -84,7 +86,7 @@ export class ClusterProgress implements Progress {
     const mayBeService =
       type === 'fail' &&
       !test.workload.independent &&
-      Math.ceil(endedMs - invokedMs) < test.plan.opTimeoutSeconds * 1_000;
+      Math.ceil(endedMs - invokedMs) < recoveryTimeoutSeconds(test.plan.opTimeoutSeconds) * 1_000;
     if (!this.#sources.hasWaits) this.#answers.pop();
     this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite, mayBeService });
     if (type === 'ok' && isWrite) this.#sources.onWritten(process, server, invokedMs);

@@ -208,7 +208,9 @@ export function refuse(chosen: Settings, { nodes, workload, zones = [] }: Refuse
 export function waivesMajority(chosen: Settings, { nodes, workload }: RefusedPlan): boolean {
   // The other workloads also ask single replicas, or all of them.
   if (!['rw-register', 'exists'].includes(workload) || numberOf(chosen, 'replicas-per-zone') > 0) return true;
-  const { n, r, w, pr, pw } = configOf(chosen, QUORUM_RULES);
+  const { n, r, w, pr, pw, fanOut } = configOf(chosen, QUORUM_RULES);
+  // Such a coordinator asks no other replica if one is silent.
+  if (fanOut === 'quorum') return true;
   return [r, w, pr, pw].some((need) => typeof need !== 'number' || need > n - Math.floor((nodes - 1) / 2));
 }
 

@@ -45,7 +45,7 @@ const pausesIn = (history: readonly Op[]) =>
 test.each<[string, Partial<PlanOptions>]>([
   ['raft', {}],
   ['raft', { nodes: 5, failoverSeconds: 0.1, readBack: true }],
-  ['locks', { concurrency: '6' }],
+  ['locks', { concurrency: '6', seed: 1 }],
   ['quorum', {}],
 ])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
   const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });
@@ -61,10 +61,13 @@ test.each<[string, Partial<PlanOptions>]>([
   expect(answers((await follow(plan, played.target)).history)).toEqual(answers(history));
 });
 
-test.each([{ nodes: 5 }, { settings: { w: 3 } }])('quorum with %j promises nothing', async (options) => {
-  const { result, history } = await tinyRun('quorum', { ...SHORT, ...options });
-  expect([result.checkers.majority, pausesIn(history)]).toEqual([undefined, []]);
-});
+test.each<Partial<PlanOptions>>([{ nodes: 5 }, { settings: { w: 3 } }, { settings: { 'fan-out': 'quorum' } }])(
+  'quorum with %j promises nothing',
+  async (options) => {
+    const { result, history } = await tinyRun('quorum', { ...SHORT, ...options });
+    expect([result.checkers.majority, pausesIn(history)]).toEqual([undefined, []]);
+  },
+);
 
 test('a replica that no longer counts is found and shrunk, and the repaired system passes', async () => {
   const played = await tinyRun(withDeaf('n3'), QUIET);

@@ -15,7 +15,7 @@ import { clientsFindLeader, contactOf } from '../contacts.ts';
 import { type RunContext, waitUntil } from '../phases.ts';
 import type { MajorityService } from './majority.ts';
 
-/** The runs of the adversary end in the oddest states, so each of them has the probe. */
+/** The runs of the adversary end in the oddest states, so each has the probe, unless it may wait for locks for seconds. */
 const SHARE_OF_OTHER_RUNS = 0.25;
 /** These probes never pause the leader, because an election can also end a standstill, and costs most of the steps. */
 const SHARE_WITH_LEADER = 0.5;
@@ -26,10 +26,11 @@ const RETRY_MS = 100;
 const PATIENCE = 1 / 8;
 
 /** Whether the seed of this run gives it the probe. Limits are about the plain run. */
-export function drawsProbe({ plan, target, nemeses, environment: { offers } }: Test): boolean {
+export function drawsProbe({ plan, target, workload, nemeses, environment: { offers } }: Test): boolean {
   if (plan.env !== DEFAULTS.env || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause'))
     return false;
-  const share = nemeses.some(({ name }) => isAdversary(name, target.nemeses)) ? 1 : SHARE_OF_OTHER_RUNS;
+  const share =
+    workload.independent && nemeses.some(({ name }) => isAdversary(name, target.nemeses)) ? 1 : SHARE_OF_OTHER_RUNS;
   return (
     randomOf(plan.seed).fork('probe').float() < share && asksForFinalProbe(plan.nemesis, target, { ...plan, offers })
   );
