@@ -15,7 +15,7 @@ import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
 import { SideBySide } from './side-by-side.ts';
 
-const { claims, variants, monitor, ...plain } = raft;
+const { claims, variants, monitor, promises, ...plain } = raft;
 const bugs = [{ name: 'leader-not-counted', rule: 'A leader counts its own copy.' }];
 const run = (fields: object, nemesis: string, options = {}) =>
   tinyRun(

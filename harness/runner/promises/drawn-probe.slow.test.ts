@@ -45,7 +45,7 @@ const pausesIn = (history: readonly Op[]) =>
 test.each<[string, Partial<PlanOptions>]>([
   ['raft', {}],
   ['raft', { nodes: 5, failoverSeconds: 0.1, readBack: true }],
-  ['locks', { concurrency: '6', seed: 1 }],
+  ['locks', { concurrency: '6', settings: { 'ttl-ms': 500 } }],
   ['quorum', {}],
 ])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
   const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });
@@ -74,7 +74,7 @@ test('a replica that no longer counts is found and shrunk, and the repaired syst
   const failure = failureOf(played.result.checkers);
   expect(failure).toMatchObject({ checker: 'majority', shape: 'standstill', standstill: 'no-leader' });
   expect(played.result.checkers.liveness?.valid).toBe(true);
-  const shrunk = failure && (await shrink({ ...played, failure }, { budget: 60_000 }));
+  const shrunk = failure && (await shrink({ ...played, failure }, { budget: 15_000 }));
   if (shrunk === undefined) throw new Error('the failure did not repeat');
   expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations);
   expect((await follow(shrunk.plan, played.target)).result.reproduction?.failed).toBe(true);

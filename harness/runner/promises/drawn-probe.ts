@@ -29,10 +29,12 @@ const PATIENCE = 1 / 8;
 export function drawsProbe({ plan, target, workload, nemeses, environment: { offers } }: Test): boolean {
   if (plan.env !== DEFAULTS.env || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause'))
     return false;
+  // The variants of the built-in protocols list faults to aim a search. All of them survive a pause.
+  const promising = clientsFindLeader({ target }) ? { ...target, variants: [] } : target;
   const share =
     workload.independent && nemeses.some(({ name }) => isAdversary(name, target.nemeses)) ? 1 : SHARE_OF_OTHER_RUNS;
   return (
-    randomOf(plan.seed).fork('probe').float() < share && asksForFinalProbe(plan.nemesis, target, { ...plan, offers })
+    randomOf(plan.seed).fork('probe').float() < share && asksForFinalProbe(plan.nemesis, promising, { ...plan, offers })
   );
 }
 

@@ -131,7 +131,11 @@ test.each(['partition:n3@6', 'kill:n3@6', 'pause:n3@6', 'partition:n3@6,pause:n3
 test.each([
   ['no promise', { promises: {} }, { ...NEEDS_ALL, nemesis: 'kill:n3@6' }],
   ['no majority', {}, { ...LONG_FAULTS, nemesis: 'kill:majority@6' }],
-  ['short faults', {}, { ...NEEDS_ALL, nemesis: 'partition:n3@0.5' }],
+  [
+    'short faults and no probe',
+    { variants: [{ workloads: ['register'], settings: {}, faults: ['partition'] }] },
+    { ...NEEDS_ALL, nemesis: 'partition:n3@0.5' },
+  ],
   ['few writes', {}, { ...LONG_FAULTS, nemesis: 'kill:primaries@6', rate: 0.5, timeLimitSeconds: 60 }],
 ])('no standstill is blamed with %s', async (_name, fields, options) => {
   expect((await run(fields, options)).result.valid).toBe(true);
