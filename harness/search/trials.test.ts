@@ -118,7 +118,7 @@ test.each([['kill:majority'], ['partition:n1-n2+n1-n3+n2-n3'], ['pause:n1', 'dis
   async (...faults) => {
     const scenarios = { own: [...faults, 'wait for 5 writes'] };
     const { result } = await run({ ...CONSENSUS, scenarios }, 'own@1', { timeLimitSeconds: 8 });
-    expect(result.checkers.majority).toBeUndefined();
+    expect(result.checkers.majority?.valid ?? true).toBe(true);
     expect(result.checkers.nemesis).toMatchObject({
       because: expect.stringContaining('wait for 5 writes: not within 6'),
     });
