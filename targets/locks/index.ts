@@ -30,7 +30,7 @@ export const locks = defineTarget({
   claims: lockClaims,
   settings: lockSettings,
   refuse,
-  promises: { majorityServes: true, risingTerms: false, oneLeaderPerTerm: false },
+  promises: { majorityServes: true, survivesFailedSync: true, risingTerms: false, oneLeaderPerTerm: false },
   operator: operatorOf<LockTypes>(codec),
   situations,
   variants: lockVariants,

@@ -25,7 +25,7 @@ export const quorum = defineTarget({
   situations: quorumSituations,
   variants: quorumVariants,
   refuse,
-  promises: { majorityServes: true, risingTerms: false, oneLeaderPerTerm: false },
+  promises: { majorityServes: true, survivesFailedSync: true, risingTerms: false, oneLeaderPerTerm: false },
   waivesMajority,
   start(runtime, { bug, settings: chosen, zones }) {
     const rules: Rules = { ...QUORUM_RULES, ...quorumBugs.find((planted) => planted.name === bug)?.overrides };

@@ -27,7 +27,7 @@ export const raft = defineTarget({
   situations: raftSituations,
   settings: raftSettings,
   refuse,
-  promises: { majorityServes: true, risingTerms: false, oneLeaderPerTerm: false },
+  promises: { majorityServes: true, survivesFailedSync: true, risingTerms: false, oneLeaderPerTerm: false },
   // Each node answers the questions of these workloads by itself.
   waivesMajority: (_settings, { workload }) => workload === 'terms' || workload === 'leadership',
   operator: operatorOf<RegisterTypes>(codec),
