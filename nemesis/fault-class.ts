@@ -2,7 +2,9 @@
  * Sorts faults by what a node can notice of them. A partition, a pause and a lost message all look like a delay, so one bug
  * shows under each of them. A bug that needs a restart is another one.
  */
+
 import { fieldsIn, stepOf } from '../histories/faults.ts';
+import { repeatsMessages } from './adversary/messages.ts';
 import type { FaultOp } from './nemesis.ts';
 
 export const [DELAY, DUPLICATE] = ['a delay or loss', 'a duplicate'];
@@ -35,9 +37,10 @@ const CLASSES = new Map(Object.entries(MEMBERS).flatMap(([name, members]) => mem
 
 export function classOf({ f, value }: FaultOp): string {
   const { family } = stepOf(f);
-  const { task, fault = task, fates, answers, requests, floods } = fieldsIn(value) ?? {};
+  const fields = fieldsIn(value) ?? {};
+  const { task, fault = task, fates } = fields;
   if (family === 'late' && [fates].flat().includes('twice')) return DUPLICATE;
-  if (family === 'adversary' && (answers || requests || floods)) return DUPLICATE;
+  if (family === 'adversary' && repeatsMessages(fields)) return DUPLICATE;
   return classNamed(family, String(fault).split('+')[0]);
 }
 

@@ -162,8 +162,12 @@ function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: 
   const { offers } = environmentOf(target, entry.env, entry.options);
   // Plain `trials` names no fault, so the promise decides, as in a single test.
   const isPlain = isFixed(entry, 'nemeses') && entry.nemeses.includes(TRIALS);
-  const words = trialsWithin(target, { nodes, offers }, (name) =>
-    isPlain ? survives(variant, name) : mayDraw(entry, variant, name),
+  // Up to 0.4.0, the built-in protocols promised no majority, so their journals have no probes.
+  const hasNoProbe = !drawsFeatures(entry) && target.file === undefined && !isService(target);
+  const words = trialsWithin(
+    hasNoProbe ? { ...target, promises: { majorityServes: false } } : target,
+    { nodes, offers },
+    (name) => (isPlain ? survives(variant, name) : mayDraw(entry, variant, name)),
   );
   if (words.length === 0) throw new UserError('no trial is allowed');
   return trialsWith(way.trials === 'shuffled' ? random.shuffle(words) : words);

@@ -164,7 +164,13 @@ function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport 
 const repeatsLiveness = ({ verdict }: NamedVerdict, others: readonly NamedVerdict[]): boolean =>
   verdict.valid === false &&
   verdict.finding?.facts.isOfProbe === true &&
-  others.some((other) => other.kind === 'check' && other.name === 'liveness' && other.verdict.valid === false);
+  others.some(
+    (other) =>
+      other.kind === 'check' &&
+      other.name === 'liveness' &&
+      other.verdict.valid === false &&
+      other.verdict.finding?.standstill !== 'request-hangs',
+  );
 
 /** The harness always watches these, and lists them only if it has seen something. */
 const UNLISTED = ['logs', 'assertions', START];

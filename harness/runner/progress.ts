@@ -88,7 +88,17 @@ export class ClusterProgress implements Progress {
       !test.workload.independent &&
       Math.ceil(endedMs - invokedMs) < recoveryTimeoutSeconds(test.plan.opTimeoutSeconds) * 1_000;
     if (!this.#sources.hasWaits) this.#answers.pop();
-    this.#answers.push({ node, server, invokedMs, endedMs, isOk: type === 'ok', isWrite, mayBeService });
+    // What takes no time has not left its client, such as the crash of a lock's holder.
+    const isLocal = !test.workload.independent && endedMs === invokedMs;
+    this.#answers.push({
+      node,
+      server,
+      invokedMs,
+      endedMs,
+      isOk: type === 'ok',
+      isWrite: isWrite && !isLocal,
+      mayBeService,
+    });
     if (type === 'ok' && isWrite) this.#sources.onWritten(process, server, invokedMs);
   }
 

@@ -44,7 +44,7 @@ export class RecentStates {
   }): Standstill | undefined {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)];
     const nodes = [...(last?.keys() ?? [])].filter((node) => !out.includes(node));
-    if (!this.#hasLeaders || first === undefined || last === undefined || nodes.length === 0) return undefined;
+    if (!this.#hasLeaders || first === undefined || last === undefined) return undefined;
     const termOf = (node: NodeId, sample = last): number => sample.get(node)?.term ?? 0;
     const [leader] = nodes
       .filter((node) => this.#samples.every((one) => one.get(node)?.primary && termOf(node, one) === termOf(node)))

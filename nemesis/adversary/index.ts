@@ -14,7 +14,7 @@ import type { Nemesis, ReactionContext } from '../nemesis.ts';
 import { namedOrAll, parseShape } from '../parameters.ts';
 import type { BuiltInFamily } from '../traits.ts';
 import { BEYOND_NODES, MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
-import { AimedMessages, MESSAGE_RATES, messageStrategyOf } from './messages.ts';
+import { AimedMessages, MESSAGE_RATES, messageStrategyOf, repeatsMessages } from './messages.ts';
 import { AimedFaults } from './reactions.ts';
 import { strategyOf } from './strategy.ts';
 import { instantMs } from './time-scale.ts';
@@ -65,9 +65,9 @@ export const adversary: BuiltInFamily<Needs> = {
     'partition+twice': 'several of these; without a shape, all that the target promises to survive',
   },
   describe(op) {
-    const { answers, requests, floods, holds, deadlines, lags, rareHolds, rareCopies } = fieldsOf(op);
+    const { holds, deadlines, lags, rareHolds } = fieldsOf(op);
     const fates = [
-      ...(answers || requests || floods || rareCopies ? ['repeats old messages'] : []),
+      ...(repeatsMessages(fieldsOf(op)) ? ['repeats old messages'] : []),
       ...(holds || deadlines || lags || rareHolds ? ['holds messages'] : []),
     ];
     return {

@@ -29,6 +29,15 @@ export const MESSAGE_RATES = [
 
 type Strategy = { readonly [field in (typeof MESSAGE_RATES)[number] | 'seed']: number };
 
+export const repeatsMessages = ({
+  answers,
+  requests,
+  floods,
+  rareCopies,
+}: {
+  readonly [rate: string]: unknown;
+}): boolean => Boolean(answers || requests || floods || rareCopies);
+
 /** Reproductions of 0.4.0 have no rates for rare messages. */
 export const messageStrategyOf = (op: FaultOp): Strategy =>
   Object.fromEntries(
@@ -100,9 +109,7 @@ export class AimedMessages implements MessageAim {
     this.#copyRules = new Rules(this.#random.fork('copies'));
     this.#holdRules = new Rules(this.#random.fork('holds'));
     this.#unanswered = new Map(steps.nodes.map((node) => [node, new Map<NodeId, string>()]));
-    const { answers, requests, floods, rareCopies } = strategy;
-    this.keep =
-      answers + requests + floods + rareCopies > 0 ? (message, repeat) => this.#keep(message, repeat) : undefined;
+    this.keep = repeatsMessages(strategy) ? (message, repeat) => this.#keep(message, repeat) : undefined;
   }
 
   delayMs(message: SentMessage): number {

@@ -2,10 +2,12 @@
  * Judges the waits of scenarios and the gaps of a history: a connected majority must accept a write within the time for
  * recovery. It blames the system only if the faults left that majority alone, and each of its nodes was asked late enough.
  */
+
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
 import { FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { waitOf } from '../../../histories/trials.ts';
+import { FAILED_SYNC } from '../../../nemesis/disk.ts';
 import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
@@ -71,6 +73,8 @@ export class MajorityService {
   readonly #seesStates: boolean;
   #isProbing = false;
   #fastestWriteMs: number | undefined;
+  /** When the last write ended that its client may have given up. */
+  #timedOutMs = -1;
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
   #mostLatenessMs = 0;
@@ -94,6 +98,8 @@ export class MajorityService {
         onServed: (out) => {
           if (out.length > 0 && this.#majorityWithout(out) !== undefined) findings.checked('majorityServes');
         },
+        onRefusals: () =>
+          findings.passOver('majorityServes', 'all operations were refused, which this workload allows'),
         onGap: (gap) => this.#judgeGap(gap, history.limitMs),
       });
   }
@@ -104,6 +110,8 @@ export class MajorityService {
     const [event, answer] = [faultEventOf(op), this.#options.history?.latestAnswer];
     const write = op.type === 'ok' && answer?.isWrite ? answer : undefined;
     if (write) this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? Infinity, write.endedMs - write.invokedMs);
+    if (answer?.isOk === false && answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2)
+      this.#timedOutMs = answer.endedMs;
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
       this.#judgeWait(progress, progress.nowMs);
@@ -116,7 +124,8 @@ export class MajorityService {
     if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
       const fault = { f: event.f, value: event.decision };
       if (isChangeOfMembers(fault)) this.#membersChangedMs = this.#faultMs;
-      this.#hasDamage ||= classOf(fault) === FAULTY_DISK;
+      const isSurvived = event.nemesis === FAILED_SYNC && this.#options.test.target.promises?.survivesFailedSync;
+      this.#hasDamage ||= classOf(fault) === FAULTY_DISK && !isSurvived;
       const { out } = outageOf(fault, this.#options.cluster.view().nodes);
       for (const node of out) this.unproven.add(node);
     }
@@ -144,7 +153,12 @@ export class MajorityService {
   /** Why the other nodes do not have to serve. */
   doubtWithout(out: readonly NodeId[]): string | undefined {
     if (this.#majorityWithout(out) === undefined) return 'too few members were up';
-    return this.quorums.doubtAbout(this.#options.cluster.view().up.filter((node) => !out.includes(node)));
+    const { cluster, states } = this.#options;
+    const hasLastingLeader = (states.standstill({ out })?.kind ?? 'no-leader') !== 'no-leader';
+    return this.quorums.doubtAbout(
+      cluster.view().up.filter((node) => !out.includes(node)),
+      hasLastingLeader,
+    );
   }
 
   /** A probe stops waiting for a write. */
@@ -198,7 +212,7 @@ export class MajorityService {
       (unasked &&
         `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`);
     if (because === undefined) findings.broken('majorityServes', violation);
-    else if (repeatsWaits) return;
+    else if (repeatsWaits && unasked) return;
     else findings.undecided('majorityServes', violation, { doubt: noProof(because), nothingToJudge: false });
     this.unproven.clear();
   }
@@ -234,7 +248,7 @@ export class MajorityService {
     const violation = this.#withKind(violationOf(gap, { majority, out, probed: [] }, facts), out);
     const doubt = because && noProof(because);
     // The user has asked for neither a probe nor the promise of a built-in protocol, so a doubt leaves the run valid.
-    if (because !== undefined && (this.#isProbing || clientsFindLeader(test)))
+    if (because !== undefined && test.plan.reproduction === undefined && (this.#isProbing || clientsFindLeader(test)))
       findings.passOver('majorityServes', because);
     else if (doubt === undefined || overdue.length === 0) findings.broken('majorityServes', violation, doubt);
     else findings.undecided('majorityServes', violation, { doubt, nothingToJudge: disturbance === undefined });
@@ -254,7 +268,8 @@ export class MajorityService {
   #excuse(out: readonly NodeId[], sinceMs: number, limitMs: number): string | undefined {
     const [{ cluster, test, timeoutMs, disturbedMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
-    if (Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN >= timeoutMs())
+    const writeMs = Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN;
+    if (this.#timedOutMs >= sinceMs && writeMs >= timeoutMs())
       return 'a write may need longer than its client waits: raise --op-timeout';
     // An election may still change the members, and the last faults may still hit their messages.
     const earlyMs = sinceMs + limitMs / 4;

@@ -75,7 +75,7 @@ export class Quorums {
   }
 
   /** Why these nodes may be unable to serve, although they run and reach each other. */
-  doubtAbout(nodes: readonly NodeId[]): string | undefined {
+  doubtAbout(nodes: readonly NodeId[], hasLastingLeader = false): string | undefined {
     const [{ members }, statusOf] = [this, (node: NodeId) => this.#cluster.status(node)];
     const hasLeader = nodes.some(
       (node) => members.includes(node) && statusOf(node)?.primary && !statusOf(node)?.witness,
@@ -83,7 +83,9 @@ export class Quorums {
     // A leader has to bring its members up to date. But a removed node that does not know it may disturb each election.
     const disagrees = (node: NodeId): boolean => {
       const own = statusOf(node)?.members ?? members;
-      return keyOf(own) !== keyOf(members) && (members.includes(node) ? !hasLeader : own.includes(node));
+      return (
+        keyOf(own) !== keyOf(members) && (members.includes(node) ? !hasLeader : own.includes(node) && !hasLastingLeader)
+      );
     };
     if (!this.areMajority(nodes) || nodes.some(disagrees)) return UNFINISHED_CHANGE;
     const needsWitness = !this.areMajority(nodes.filter((node) => !statusOf(node)?.witness));

@@ -37,6 +37,8 @@ interface GapOptions {
   readonly clientsFindLeader: boolean;
   /** The first write has succeeded since these nodes are out. */
   onServed(out: readonly NodeId[]): void;
+  /** For the time for recovery, all operations were refused, as a cluster that works may do, too. */
+  onRefusals(): void;
   /** For gaps of at least the time for recovery: at each further write that fails, and at their end. */
   onGap(gap: WriteGap): void;
 }
@@ -110,6 +112,8 @@ export class WriteGaps {
     } else if (!isOk && !answer.mayBeService) {
       this.#noteFailure(answer);
       this.#report(endedMs, false);
+    } else if (!isOk && out !== undefined && endedMs - this.#beganMs >= this.#options.progress.limitMs) {
+      this.#options.onRefusals();
     }
   }
 
