@@ -1,11 +1,12 @@
 /**
  * `npm run bench lockstep -- speed|repeat|find TARGET [--seeds N] [--seconds N]` measures a built target with `lockstep`.
+ * `speed` has one `--seed`, and compares with the built checkout `--beside FOLDER`, which may get its own `--beside-target`.
  * All times are processor times of the harness and the program together, which only Linux gives.
  */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { blindCampaign } from '../harness/campaign/blind/search.ts';
 import { driveCampaign } from '../harness/campaign/drive.ts';
@@ -14,17 +15,17 @@ import { lookUp } from '../harness/core/input.ts';
 import { stringifyJson } from '../harness/core/json.ts';
 import { loadTarget } from '../harness/definitions/load.ts';
 import { findTarget } from '../harness/definitions/loaded.ts';
-import { targetNamed } from '../harness/definitions/names.ts';
 import { totalProcessorMs } from '../harness/environments/sim/process/thread-time.ts';
 import { defaultsFor } from '../harness/plan/plan.ts';
 import { planOf } from '../harness/plan/plan-of.ts';
 import { runTest } from '../harness/runner/run.ts';
 import { sameThreadPool } from '../harness/search/run-pool.ts';
 import type { Target } from '../targets/target.ts';
+import { compareSpeeds } from './lockstep/speed.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { seeds: { type: 'string' }, seconds: { type: 'string', default: '60' } },
+  options: { seeds: { type: 'string' }, seconds: { type: 'string' }, seed: { type: 'string', default: '1' }, beside: { type: 'string' }, 'beside-target': { type: 'string' } },
 });
 const [mode = 'speed', file = 'examples/lockstep/go/target.yaml'] = positionals;
 const ALL_FAULTS = 'partition,kill,pause,clock,disk,packet,crash,late';
@@ -35,22 +36,11 @@ const seeds = (fallback: number) => Array.from({ length: Number(values.seeds ?? 
 
 await lookUp('mode', { speed, repeat, find }, mode)();
 
-/** The events in a second, in turns with the built-in Raft. Seed 0 only warms up. */
-async function speed(): Promise<void> {
-  const sides = [targetNamed('raft'), await load()].map((target) => ({ target, events: 0, ms: 0 }));
-  for (const seed of [0, ...seeds(5)]) {
-    for (const side of sides) {
-      const { target } = side;
-      const plan = planOf({ ...defaultsFor(target), target, nemesis: 'partition', seed });
-      const beforeMs = totalProcessorMs();
-      const { counts } = await runTest(plan, { store: null, target, isTrial: true });
-      if (seed === 0) continue;
-      side.ms += totalProcessorMs() - beforeMs;
-      side.events += counts.events ?? 0;
-    }
-  }
-  for (const { target, events, ms } of sides)
-    console.log(`${target.name}: ${Math.round((1e3 * events) / ms)} events/s`);
+function speed(): Promise<void> {
+  const { beside, 'beside-target': target = file, seed, seconds = 20 } = values;
+  const other = beside === undefined ? [] : [{ name: beside, root: resolve(beside), target }];
+  const own = { name: 'this version', root: join(import.meta.dirname, '../..'), target: file };
+  return compareSpeeds([...other, own], Number(seed), Number(seconds));
 }
 
 /** Compares the history and all messages of each seed between two sets of processes, which take the seeds in opposite orders. */
@@ -100,7 +90,7 @@ async function find(): Promise<void> {
       onRecord({ outcome, cause }) {
         runs++;
         if (outcome === 'invalid') found = cause?.because.split('\n', 1)[0] ?? outcome;
-        if (outcome === 'invalid' || now() > 1e3 * Number(values.seconds)) stop.abort();
+        if (outcome === 'invalid' || now() > 1e3 * Number(values.seconds ?? 60)) stop.abort();
       },
     });
     console.log(`seed ${seed}: after ${(now() / 1e3).toFixed(1)} s and ${runs} runs: ${found}`);
