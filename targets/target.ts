@@ -94,6 +94,8 @@ export interface Program<N extends RunningNode = RunningNode> {
   attemptOf?(bytes: Uint8Array): Attempt | undefined;
   /** Whether the nemesis `late` may repeat the requests of clients. */
   readonly toleratesDuplicates?: boolean;
+  /** @internal How many steps of a protocol in TypeScript take as long as one of this program. Default: 1. */
+  readonly stepCost?: number;
 }
 
 /** One of several attempts to decide something, such as a ballot of Paxos. */

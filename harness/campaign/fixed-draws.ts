@@ -11,6 +11,7 @@ import { planOf } from '../plan/plan-of.ts';
 import { survives } from '../plan/survived-faults.ts';
 import { drawRun } from './campaign.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
+import { withStepLimit } from './drawn-step-limit.ts';
 import { entriesOf } from './entries.ts';
 import { capAmount, DRAWS_WITHOUT_CLASSICS, drawAmount, type Entry, isRealTime } from './entry.ts';
 import type { MixedPlan } from './mix.ts';
@@ -92,6 +93,7 @@ export class FixedDraws {
       readBack: plan.readBack === true,
       ...(zones !== undefined && { rttMs: undefined }),
       ...(nemesis !== undefined && {
+        stepLimit: undefined,
         nemesisIntervalSeconds: drawAmount(intervals, randomOf(plan.seed).fork('interval')),
       }),
       ...(nemesisIntervalSeconds !== undefined && { nemesis: plan.nemesis.replaceAll(/@[\d.]+(?=,|$)/g, '') }),
@@ -101,7 +103,7 @@ export class FixedDraws {
     const variant = this.#target.variants.length > 0 ? { nodes: [options.nodes] } : {};
     const context = { entry: this.entry, target: this.#target, variant };
     const changed = planOf(nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis });
-    return { plan: changed, ...(way && { way }) };
+    return way ? { plan: withStepLimit(changed, this.entry, this.#target, way), way } : { plan: changed };
   }
 }
 

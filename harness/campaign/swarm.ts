@@ -20,6 +20,7 @@ import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
 import { drawNemeses, type FaultDraw, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
+import { withStepLimit } from './drawn-step-limit.ts';
 import {
   type Amount,
   type Amounts,
@@ -145,7 +146,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     const faults = hasRules && mayDraw(entry, variant, KILL) ? KILL : DEFAULTS.nemesis;
     return planOf({ ...drawn, ...unused, nemesis: faults, episodes: way.episodes });
   }
-  return planOf(withRoomForScenario(drawn, { entry, target, variant }));
+  return withStepLimit(planOf(withRoomForScenario(drawn, { entry, target, variant })), entry, target, way);
 }
 
 function drawVariant(

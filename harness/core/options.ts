@@ -31,6 +31,11 @@ export interface RunValues {
   /** Seconds in which clients begin operations. Faults continue until the last of these operations has ended. */
   readonly timeLimitSeconds: number;
   /**
+   * For simulated protocols: the load also ends after so many steps in which a node receives, sends or writes. With fewer
+   * than ten successes, it gets up to twice as many. Left out: only the time limit ends it.
+   */
+  readonly stepLimit?: number;
+  /**
    * For targets with `requests`: in place of random load and faults, the run tries orders of the statements of two or three
    * requests, and kills between them, in at most this many episodes. Left out: it has none.
    */
@@ -243,6 +248,15 @@ export const RUN_OPTIONS = {
     label: 'Time limit in seconds',
     fixesLoad: true,
     only: ['form', 'hunts'],
+  },
+  stepLimit: {
+    flag: 'step-limit',
+    kind: 'number',
+    range: { ...COUNT, high: Number.MAX_SAFE_INTEGER, expected: 'a whole number above 0' },
+    group: 'Time',
+    describe: 'Also end the load after this many steps of the nodes of a simulated protocol',
+    fixesLoad: true,
+    only: [],
   },
   episodes: {
     flag: 'episodes',

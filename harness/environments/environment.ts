@@ -237,6 +237,8 @@ export interface Cluster {
   readonly membership?: Membership | undefined;
   /** Machines that can no longer be reached, each as a sentence without a full stop. The run then ends early. */
   readonly lostMachines?: readonly string[];
+  /** @internal As in its report. The run then ends early. */
+  readonly stormNs?: number | undefined;
   /** Faults since the last call that did not have their effect, each described in one sentence. */
   takeIneffectiveFaults?(): readonly string[];
   status(node: NodeId): NodeStatus | undefined;
@@ -283,7 +285,7 @@ export interface ClusterReport {
   readonly undecided?: readonly string[];
   /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
   readonly failedPart?: (PartFailure & { readonly timeNs: number }) | undefined;
-  /** When the network began to lose messages that multiplied. Nobody has asked for that, so the later history is not judged. */
+  /** When the simulation cut off a storm of messages or timers. The later history is not judged. */
   readonly stormNs?: number | undefined;
   /**
    * What the run could not test, each as a short clause without a full stop, such as `clock faults do not reach timers

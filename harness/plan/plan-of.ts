@@ -42,7 +42,7 @@ import {
   type TestPlan,
   threadsOf,
 } from './plan.ts';
-import { asksForFinalProbe, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
+import { asksForFinalProbe, showsSteps, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -103,6 +103,7 @@ export function planOf(options: PlanOptions): TestPlan {
     bug,
     ...(Object.keys(limits).length === 0 ? {} : { limits }),
     ...latencyOf(target, environment, options.latencyMs),
+    ...stepLimitOf(target, environment, options.stepLimit),
     ...levelOf(workload, options.level),
     ...episodesOf(workload, { target, environment, options }),
     ...readerShareOf(workload, options.readerShare),
@@ -123,6 +124,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     upgradeTo,
     limits,
     latencyMs,
+    stepLimit,
     level,
     readerShare,
     episodes,
@@ -407,6 +409,18 @@ function latencyOf(target: Target, { name }: Environment, latencyMs: number | un
   if (latencyMs === undefined || (latencyMs === 0 && speaksMaelstrom(target))) return {};
   if (name === DEFAULTS.env || speaksMaelstrom(target)) return { latencyMs };
   throw new UserError(`--latency is for the simulation: in environment ${name}, choose --nemesis packet:delay`);
+}
+
+function stepLimitOf(
+  target: Target,
+  { name }: Environment,
+  stepLimit: number | undefined,
+): Pick<TestPlan, 'stepLimit'> {
+  if (stepLimit === undefined) return {};
+  if (showsSteps(target, name)) return { stepLimit };
+  throw new UserError(
+    `--step-limit counts the steps of a simulated protocol, which ${target.name} does not show in environment ${name}: use --time-limit`,
+  );
 }
 
 /** Returns the plan's field `failoverSeconds`, which is left out if it is the 0 of the simulation. */

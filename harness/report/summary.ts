@@ -218,7 +218,10 @@ function headline(result: TestResult, canvas: Canvas): string {
   const when = `after ${duration(virtualMs)} of ${duration(limitMs)}`;
   const early = interrupted
     ? `, interrupted ${when}; only this part was judged`
-    : plan.failFast && stepsIn(plan.nemesis) === undefined && virtualMs < limitMs && plan.episodes === undefined
+    : plan.failFast &&
+        (plan.stepLimit ?? stepsIn(plan.nemesis)) === undefined &&
+        virtualMs < limitMs &&
+        plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
   return lines(
@@ -250,6 +253,7 @@ const drawnText = ({
   concurrency,
   rate,
   timeLimitSeconds,
+  stepLimit,
   episodes,
   nemesis,
   ...zones
@@ -258,7 +262,7 @@ const drawnText = ({
   ...(episodes === undefined
     ? [
         count(concurrency, 'clients'),
-        `${number(rate)} operations/s for ${stepsIn(nemesis) ? 'at most ' : ''}${number(timeLimitSeconds)} s`,
+        `${number(rate)} operations/s for ${(stepLimit ?? stepsIn(nemesis)) ? 'at most ' : ''}${number(timeLimitSeconds)} s`,
       ]
     : [`at most ${count(episodes, 'episodes')}`]),
 ];

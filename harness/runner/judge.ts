@@ -21,6 +21,7 @@ import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoa
 import { type Outcomes, withOutcomes } from '../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
 import { nothingToJudge } from '../../checkers/unknown.ts';
+import { at } from '../../checkers/violation.ts';
 import { historyBefore } from '../../histories/episodes.ts';
 import { outcomesIn } from '../../histories/faults.ts';
 import type { Finding } from '../../histories/finding.ts';
@@ -186,11 +187,10 @@ function missingChecker({ plan }: Test, found: readonly NamedVerdict[]): Verdict
 
 const NOT_TRIED = { isOptional: true, attempts: 0 } as const;
 
-const STORM: Verdict = {
+const verdictOnStorm = (timeNs: number): Verdict => ({
   valid: 'unknown',
-  because:
-    'More than 200,000 messages were sent within 20 ms, so the network lost all for a second, and only the history before that was judged: look for messages that multiply.',
-};
+  because: `A storm of messages or timers ended the run at ${at(timeNs)}, and only the history before that was judged: look for messages that multiply, or a timer without a delay.`,
+});
 
 /** Releases up to 0.2.0 stored losses without the healing. In such a reproduction, the last reads stay the final ones. */
 function historyToJudge({ plan: { reproduction, protocol } }: Test, history: readonly Op[]): readonly Op[] {
@@ -218,7 +218,7 @@ function firstBreakdown({ plan }: Test, report: ClusterReport): { timeNs: number
     const name = plan.env === DEFAULTS.env ? 'simulation' : OWN_PARTS;
     return { timeNs: failedPart.timeNs, verdicts: { [name]: verdictOnPart(failedPart) } };
   }
-  return stormNs === undefined ? undefined : { timeNs: stormNs, verdicts: { simulation: STORM } };
+  return stormNs === undefined ? undefined : { timeNs: stormNs, verdicts: { simulation: verdictOnStorm(stormNs) } };
 }
 
 /** Set if the simulation was not faithful, or a machine was lost. Nothing is judged, because that could cause a violation. */

@@ -242,6 +242,7 @@ export class LiveRun {
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
       progress: hasScenario || this.#hasProbe ? progress : undefined,
+      stepLimit: plan.stepLimit,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
       startNs: clock.now(),
@@ -524,7 +525,7 @@ export class LiveRun {
 
   get #cannotGoOn(): boolean {
     const hasLostPart = this.#parts.failed !== undefined || Boolean(this.#cluster.lostMachines?.length);
-    return this.#failure !== undefined || this.#isOutOfMemory || hasLostPart;
+    return this.#failure !== undefined || this.#isOutOfMemory || hasLostPart || this.#cluster.stormNs !== undefined;
   }
 
   #hasFailed(): boolean {

@@ -17,8 +17,10 @@ import {
   type RandomScheduleOptions,
   type ScheduledFault,
 } from '../../nemesis/schedule.ts';
+import { endLoadAfter, type LoadContext } from '../../nemesis/step-limit.ts';
 import type { NodeId, Zone } from '../../targets/runtime.ts';
 import type { Json } from '../core/json.ts';
+import type { Random } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
@@ -38,6 +40,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   /** Needed by scenarios that wait for the cluster. */
   readonly progress?: ClusterProgress | undefined;
   endLoad?(): void;
+  readonly stepLimit?: number | undefined;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
 }
@@ -69,6 +72,10 @@ export class NemesisLoop {
 
   /** Runs until it is stopped, or until the schedule is empty. */
   async run(): Promise<void> {
+    const { stepLimit, schedule, random } = this.#options;
+    // The load of a given schedule has its recorded end.
+    if (stepLimit !== undefined && schedule === undefined)
+      endLoadAfter(stepLimit, this.#loadContext(random.fork('step-limit')));
     for (let fault = this.#schedule.peek(); fault !== undefined; fault = this.#schedule.peek()) {
       await this.#wait(fault.timeNs);
       if (this.#stopped) return;
@@ -258,14 +265,10 @@ export class NemesisLoop {
       this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide }));
     };
     const reactor = reactions.begin({
-      steps: offered(cluster.faults.event?.steps),
-      random: own,
+      ...this.#loadContext(own),
       operate: operators.length > 0 ? operate : undefined,
       view: () => cluster.view(),
-      after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
       visit,
-      successes: () => this.#options.recorder.successes,
-      endLoad: () => this.#options.endLoad?.(),
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
         if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);
@@ -275,6 +278,17 @@ export class NemesisLoop {
     });
     this.#reactors.set(name, reactor);
     return reactor;
+  }
+
+  #loadContext(random: Random): LoadContext {
+    const { clock, faults } = this.#options.cluster;
+    return {
+      steps: offered(faults.event?.steps),
+      random,
+      after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
+      successes: () => this.#options.recorder.successes,
+      endLoad: () => this.#options.endLoad?.(),
+    };
   }
 
   #recordDecision(nemesis: Nemesis, op: FaultOp): void {

@@ -10,14 +10,14 @@ import { joinNames } from '../../harness/core/wording.ts';
 import { familyOf, fieldsOf, isStop, numberOf } from '../decision.ts';
 import { offered } from '../faults.ts';
 import { outcomeOf } from '../late.ts';
-import type { Nemesis, ReactionContext } from '../nemesis.ts';
+import type { Nemesis } from '../nemesis.ts';
 import { namedOrAll, parseShape } from '../parameters.ts';
+import { endLoadAfter } from '../step-limit.ts';
 import type { BuiltInFamily } from '../traits.ts';
 import { BEYOND_NODES, MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
 import { AimedMessages, MESSAGE_RATES, messageStrategyOf, repeatsMessages } from './messages.ts';
 import { AimedFaults } from './reactions.ts';
 import { strategyOf } from './strategy.ts';
-import { instantMs } from './time-scale.ts';
 
 export const ADVERSARY = 'adversary';
 
@@ -132,19 +132,4 @@ function adversaryNemesis(name: string, means: readonly Means[], maxSteps: numbe
     },
     heal,
   };
-}
-
-/** A run with fewer gets up to twice its steps. */
-const FEW_SUCCESSES = 10;
-
-/** A number of steps holds about as many elections whether the timeouts are 50 ms or 5 s. */
-function endLoadAfter(maxSteps: number, context: ReactionContext): void {
-  let steps = 0;
-  const stopWatching = context.steps.watch(({ event }) => {
-    // An idle tick of a timer is no step here.
-    if (event === undefined || ++steps < maxSteps) return;
-    if (context.successes() < FEW_SUCCESSES && steps < 2 * maxSteps) return;
-    stopWatching();
-    context.after(instantMs(context.random), () => context.endLoad());
-  });
 }

@@ -30,6 +30,8 @@ export interface RunState {
   /** The operations that have reached a node, by their ids. */
   readonly operations: Map<string, { readonly client: NodeId; readonly f: string }>;
   readonly isRefused: boolean;
+  /** Of all nodes together. */
+  steps: number;
   transcriptOf(node: NodeId, isNewProcess: boolean): Transcript | undefined;
   /** Ends the run, because the program has broken the protocol at this event. */
   refuse(node: NodeId, event: string, problem: string): void;
@@ -46,8 +48,8 @@ export class LockstepNode implements HostedNode {
   #hasFiles = false;
   #hadFailedSync = false;
   #steps = 0;
-  #instantMs = 0;
-  #stepsAtInstant = 0;
+  #instantMs = -1;
+  #stepsBeforeInstant = 0;
 
   constructor(runtime: Runtime, run: RunState, { workload, settings, bug }: RunOptions) {
     const { self, peers, disk, network, random } = runtime;
@@ -118,11 +120,11 @@ export class LockstepNode implements HostedNode {
   }
 
   #countStep(nowMs: number): void {
-    this.#stepsAtInstant = nowMs === this.#instantMs ? this.#stepsAtInstant + 1 : 0;
+    if (nowMs !== this.#instantMs) this.#stepsBeforeInstant = this.#run.steps;
     this.#instantMs = nowMs;
-    if (this.#stepsAtInstant < MAX_STEPS_AT_ONE_INSTANT) return;
+    if (this.#run.steps++ - this.#stepsBeforeInstant < MAX_STEPS_AT_ONE_INSTANT) return;
     throw new ProtocolError(
-      'made 100,000 steps in one millisecond of its clock: look for a timer without a delay, or messages that multiply',
+      'and its peers made 100,000 steps in one millisecond: look for a timer without a delay, or messages that multiply',
     );
   }
 

@@ -22,6 +22,7 @@ export interface InLockstep {
 const MAX_RECORDED_CHARACTERS = 200_000_000;
 const MAX_CONFIRMED = 10_000;
 const EVENT_LENGTH = 140;
+const STEP_COST = 10;
 
 export class LockstepRun implements RunState {
   readonly pool: ProcessPool;
@@ -29,6 +30,7 @@ export class LockstepRun implements RunState {
   readonly operations: RunState['operations'] = new Map();
   /** Ends the run early, as Ctrl+C does, so that its history so far can be judged. */
   readonly interruption = new AbortController();
+  steps = 0;
   mistake: string | undefined;
   readonly #file: string;
   readonly #options: LockstepOptions;
@@ -44,7 +46,7 @@ export class LockstepRun implements RunState {
 
   program(options: RunOptions): Program {
     const start: Program['start'] = (runtime) => new LockstepNode(runtime, this, options);
-    return { kind: 'program', start, messageName, decodeMessage: decode };
+    return { kind: 'program', start, messageName, decodeMessage: decode, stepCost: STEP_COST };
   }
 
   transcriptOf(node: NodeId, isNewProcess: boolean): Transcript | undefined {

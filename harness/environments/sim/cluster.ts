@@ -28,6 +28,7 @@ import { type Crash, NodeHost, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from './scheduler.ts';
+import { StepBudget } from './step-budget.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
 
@@ -92,6 +93,8 @@ export class SimCluster implements Cluster {
       events,
       random,
       causes,
+      // The processes of services count their own turns.
+      budget: program.kind === 'program' ? new StepBudget(scheduler, this.nodes.length, program.stepCost) : undefined,
       fixedSyncNs: overrides?.syncNs,
       beforeEvent: request.breakpoint && stopAt(request.breakpoint, this.#hosts),
       log: request.log,
@@ -177,13 +180,17 @@ export class SimCluster implements Cluster {
     return this.#driver.drive(until);
   }
 
+  get stormNs(): number | undefined {
+    return this.#context.network.stormNs ?? this.#context.budget?.stormNs;
+  }
+
   report(): ClusterReport {
     const powerFailures = [...this.hosts.values()].reduce((sum, host) => sum + host.powerFailures, 0);
     return {
       counts: { ...this.#context.counts, ...(powerFailures > 0 && { powerFailures }), ...this.#invariants?.counts() },
       violations: [...(this.#invariants?.violations ?? [])],
       crashes: [...this.#crashes],
-      stormNs: this.#context.network.stormNs,
+      stormNs: this.stormNs,
     };
   }
 

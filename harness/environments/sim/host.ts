@@ -17,6 +17,7 @@ import type { NetworkHost, SimNetwork } from './network.ts';
 import type { NodeEvents } from './node-events.ts';
 import type { Counts } from './scheduler.ts';
 import { type Scheduler, SimEvent } from './scheduler.ts';
+import type { StepBudget } from './step-budget.ts';
 import type { Stop } from './stop-in-code.ts';
 
 const MONOTONIC_ORIGIN_MAX_S = 1_000_000;
@@ -166,6 +167,11 @@ export class ClientHost extends Host {
   release(): void {
     this.#isInUse = false;
     this.unpause();
+  }
+
+  override send(to: NodeId, message: Uint8Array, sendingNs?: number): void {
+    this.context.budget?.addRequest();
+    super.send(to, message, sendingNs);
   }
 
   override pause(): boolean {
@@ -469,6 +475,7 @@ export interface SimContext {
   readonly counts: Counts;
   readonly network: SimNetwork;
   readonly events: NodeEvents;
+  readonly budget?: StepBudget | undefined;
   /** Only forked by label, never drawn from, so that components do not influence each other. */
   readonly random: Random;
   /** Undefined unless the observer asks what caused each event. */

@@ -200,6 +200,7 @@ export class NodeHost extends Host {
   }
 
   protected override execute(event: HostEvent): boolean {
+    if (this.context.budget?.take() === false) return false;
     this.context.beforeEvent?.(this);
     try {
       event.run();
