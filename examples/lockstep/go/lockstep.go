@@ -97,25 +97,25 @@ type Invariant struct {
 	IsVolatile bool   `json:"isVolatile,omitempty"`
 }
 
-func (e *Effects) Send(to string, body any)  { e.add("send").set("to", to).set("body", body) }
-func (e *Effects) Timer(name string, ms int) { e.add("timer").set("name", name).set("ms", ms) }
-func (e *Effects) Cancel(name string)        { e.add("cancel").set("name", name) }
-func (e *Effects) Append(file, data string)  { e.add("append").set("file", file).set("data", data) }
-func (e *Effects) Write(file, data string)   { e.add("write").set("file", file).set("data", data) }
-func (e *Effects) Sync(file string, id int)  { e.add("sync").set("file", file).set("id", id) }
-func (e *Effects) OK(id string, value any)   { e.add("ok").set("id", id).set("value", value) }
-func (e *Effects) Fail(id, why string)       { e.add("fail").set("id", id).set("error", why) }
-func (e *Effects) Unknown(id, why string)    { e.add("unknown").set("id", id).set("error", why) }
+func (e *Effects) Send(to string, body any)  { e.add("send").text("to", to).set("body", body) }
+func (e *Effects) Timer(name string, ms int) { e.add("timer").text("name", name).whole("ms", ms) }
+func (e *Effects) Cancel(name string)        { e.add("cancel").text("name", name) }
+func (e *Effects) Append(file, data string)  { e.add("append").text("file", file).set("data", data) }
+func (e *Effects) Write(file, data string)   { e.add("write").text("file", file).set("data", data) }
+func (e *Effects) Sync(file string, id int)  { e.add("sync").text("file", file).whole("id", id) }
+func (e *Effects) OK(id string, value any)   { e.add("ok").text("id", id).set("value", value) }
+func (e *Effects) Fail(id, why string)       { e.add("fail").text("id", id).text("error", why) }
+func (e *Effects) Unknown(id, why string)    { e.add("unknown").text("id", id).text("error", why) }
 func (e *Effects) Status(s Status)           { e.add("status").setAll(s) }
 func (e *Effects) Invariant(i Invariant)     { e.add("invariant").setAll(i) }
 func (e *Effects) Log(text string)           { e.add("log").set("text", text) }
-func (e *Effects) Reached(situation string)  { e.add("reached").set("situation", situation) }
+func (e *Effects) Reached(situation string)  { e.add("reached").text("situation", situation) }
 
 // Redirect sends the client to that node, or to the next one if to is "".
 func (e *Effects) Redirect(id, to string) {
-	e.add("redirect").set("id", id)
+	e.add("redirect").text("id", id)
 	if to != "" {
-		e.set("to", to)
+		e.text("to", to)
 	}
 }
 
@@ -130,7 +130,8 @@ func (e *Effects) step(number int, run func()) {
 		if e.line.Len() > len(beforeEffects) {
 			e.line.WriteByte('}')
 		}
-		e.line.WriteString(`],"step":` + strconv.Itoa(number) + "}\n")
+		e.line.WriteByte(']')
+		e.whole("step", number).line.WriteString("}\n")
 		if _, err := e.line.WriteTo(pipe(1)); err != nil {
 			log.Fatal(err)
 		}
@@ -144,14 +145,36 @@ func (e *Effects) add(effect string) *Effects {
 	if e.line.Len() > len(beforeEffects) {
 		e.line.WriteString("},")
 	}
-	e.line.WriteString(`{"effect":"` + effect + `"`)
+	e.between(`{"effect":"`, effect, `"`)
 	return e
 }
 
 func (e *Effects) set(field string, value any) *Effects {
-	e.line.WriteString(`,"` + field + `":`)
+	e.between(`,"`, field, `":`)
 	e.encode(value)
 	return e
+}
+
+// text saves the encoder for a name that needs no escapes.
+func (e *Effects) text(field, value string) *Effects {
+	for _, c := range []byte(value) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return e.set(field, value)
+		}
+	}
+	e.between(`,"`, field, `":`)
+	e.between(`"`, value, `"`)
+	return e
+}
+
+func (e *Effects) whole(field string, value int) *Effects {
+	e.between(`,"`, field, `":`)
+	e.line.Write(strconv.AppendInt(e.line.AvailableBuffer(), int64(value), 10))
+	return e
+}
+
+func (e *Effects) between(before, text, after string) {
+	e.line.Write(append(append(append(e.line.AvailableBuffer(), before...), text...), after...))
 }
 
 // setAll adds the fields of a struct, without its braces.
