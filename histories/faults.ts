@@ -11,10 +11,13 @@ export type Fields = { readonly [name: string]: Json | undefined };
 /** What a decision does to a fault. `once` is a fault that does not last, such as a request of an operator. */
 export type FaultPhase = 'start' | 'change' | 'stop' | 'heal' | 'once';
 
+const PREFIXES = ['start', 'change', 'stop', 'heal'] as const;
+
 /** Splits the function of a decision: `start-kill` starts a fault of the family `kill`. */
 export function stepOf(f: string): { readonly phase: FaultPhase; readonly family: string } {
-  const [, phase = 'once', family = f] = /^(start|change|stop|heal)-(.*)$/.exec(f) ?? [];
-  return { phase: phase as FaultPhase, family };
+  const dash = f.indexOf('-');
+  const phase = dash < 0 ? undefined : PREFIXES.find((one) => one.length === dash && f.startsWith(one));
+  return phase === undefined ? { phase: 'once', family: f } : { phase, family: f.slice(dash + 1) };
 }
 
 export interface FaultEvent extends Pick<Op, 'index' | 'time' | 'f'>, ReturnType<typeof stepOf> {

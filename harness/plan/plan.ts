@@ -135,7 +135,11 @@ export function nodeNames(
   const { nodes, reproduction, services, protocol } = plan;
   const names = services?.flatMap((service) => service.nodes) ?? plan.nodeNames;
   const first = protocol === undefined ? 1 : 0;
-  return reproduction?.nodes ?? Array.from({ length: nodes }, (_, index) => names?.[index] ?? `n${index + first}`);
+  if (reproduction?.nodes !== undefined) return reproduction.nodes;
+  // This runs for each operation, and `Array.from` takes several times as long.
+  const all: string[] = [];
+  for (let index = 0; index < nodes; index++) all.push(names?.[index] ?? `n${index + first}`);
+  return all;
 }
 
 /** More clients do not put more load on a system, and each of them needs connections and memory. */

@@ -3,11 +3,12 @@ import * as shape from '../../../histories/shape.ts';
 import type { InvariantStatement, NodeId } from '../../../targets/runtime.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { didYouMean, parseJson } from '../../core/input.ts';
-import { isObject, type Json, type JsonObject } from '../../core/json.ts';
+import { isObject, type Json, type JsonObject, objectOf } from '../../core/json.ts';
+import { messageOf } from './messages.ts';
 import { ProtocolError, strayOutput } from './process.ts';
 
 interface Fields {
-  send: { to: NodeId; body: JsonObject };
+  send: { to: NodeId; body: Uint8Array };
   timer: { name: string; ms: number | bigint };
   cancel: { name: string };
   append: { file: string; data: string };
@@ -75,8 +76,35 @@ const SHAPES = new Map<unknown, shape.Shape>(
 
 const ANSWER = shape.object({ step: number, effects: listOf(isObject) });
 
+/** By their line without its step. Two of three lines have come before: ticks, heartbeats, and empty lists. */
+const known = new Map<string, readonly Effect[]>();
+const MAX_KNOWN = { lines: 2_000, length: 600 };
+
 /** Without the number of the step, one line too many would be taken for the next answer. Throws ProtocolError. */
 export function effectsIn(line: string, step: number): readonly Effect[] {
+  const rest = line.length > MAX_KNOWN.length ? undefined : withoutStep(line, step);
+  if (rest === undefined) return readEffects(line, step);
+  let effects = known.get(rest);
+  if (effects === undefined) {
+    effects = readEffects(line, step);
+    if (known.size === MAX_KNOWN.lines) known.clear();
+    known.set(rest, effects);
+  }
+  return effects;
+}
+
+const STEP_FIRST = /^\{"step": ?(0|[1-9]\d{0,14}),/;
+const STEP_LAST = /"step": ?(0|[1-9]\d{0,14})\}$/;
+
+/** Undefined unless the line begins or ends with this step. The rest keeps its comma, which tells the two forms apart. */
+function withoutStep(line: string, step: number): string | undefined {
+  const first = STEP_FIRST.exec(line);
+  if (first !== null) return Number(first[1]) === step ? line.slice(first[0].length - 1) : undefined;
+  const last = STEP_LAST.exec(line);
+  return last !== null && Number(last[1]) === step && line[0] === '{' ? line.slice(0, last.index) : undefined;
+}
+
+function readEffects(line: string, step: number): readonly Effect[] {
   const answer = answerIn(line);
   if (answer === undefined) throw strayOutput(line);
   if (answer.step !== step) {
@@ -92,7 +120,15 @@ export function effectsIn(line: string, step: number): readonly Effect[] {
       `the field effect must be one of ${names.join(', ')}${didYouMean(String(effect.effect), names)}`;
     throw new ProtocolError(`answered ${excerptOf(effect)}: ${problem}`);
   }
-  return effects as unknown as readonly Effect[];
+  let bodies: ReturnType<typeof bodiesIn> | undefined;
+  return effects.map((effect, position) => {
+    if (effect.effect !== 'send') return effect;
+    bodies ??= bodiesIn(line);
+    const text = bodies[position];
+    if (text === undefined) throw new Error(`the body of effect ${position} was not found in ${line}`);
+    const { type } = objectOf(effect.body);
+    return { effect: 'send', to: effect.to, body: messageOf(text, typeof type === 'string' ? type : undefined) };
+  }) as unknown as readonly Effect[];
 }
 
 type Line = { readonly step: number; readonly effects: readonly JsonObject[] };
@@ -111,7 +147,9 @@ function answerIn(line: string): Line | undefined {
 
 function hasLargeNumber(value: Json | undefined): boolean {
   if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  return typeof value === 'object' && value !== null && Object.values(value).some(hasLargeNumber);
+  if (!isObject(value)) return Array.isArray(value) && value.some(hasLargeNumber);
+  for (const field in value) if (hasLargeNumber(value[field])) return true;
+  return false;
 }
 
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
@@ -120,7 +158,7 @@ const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
  * The text of the object inside each effect of a checked line, by the position of the effect. For `send` that is the body.
  * To write it again from its value would turn 1.0 into 1, and sort the keys that are numbers.
  */
-export function bodiesIn(line: string): readonly (string | undefined)[] {
+function bodiesIn(line: string): readonly (string | undefined)[] {
   const bodies: (string | undefined)[] = [];
   for (let at = line.indexOf('{') + 1, depth = 0, start = 0; at < line.length; at++) {
     const code = line.charCodeAt(at);

@@ -13,13 +13,25 @@ export type Reply = {
   readonly to?: string | null;
 };
 
-export const encode = (message: Request | Reply): Uint8Array => Buffer.from(stringifyJson(message));
+/** Bytes that keep their text and name, because a message is read three times. Copies that faults make have neither. */
+type Message = Uint8Array & { text?: string; name?: string | undefined };
 
-export const textOf = (bytes: Uint8Array): string => (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes)).toString();
+export function messageOf(text: string, name: string | undefined): Uint8Array {
+  const message: Message = Buffer.from(text);
+  message.text = text;
+  message.name = name;
+  return message;
+}
+
+export const encode = (message: Request | Reply): Uint8Array => messageOf(stringifyJson(message), message.type);
+
+export const textOf = (bytes: Message): string =>
+  bytes.text ?? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
 
 export const decode = (bytes: Uint8Array): Json => parseJson(textOf(bytes));
 
-export function messageName(bytes: Uint8Array): string | undefined {
+export function messageName(bytes: Message): string | undefined {
+  if (bytes.text !== undefined) return bytes.name;
   const text = textOf(bytes);
   const type = /^\{"type": ?"([^"\\]+)"/.exec(text)?.[1] ?? objectOf(JSON.parse(text)).type;
   return typeof type === 'string' ? type : undefined;

@@ -7,7 +7,7 @@ import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { OutputTail } from '../real/output-tail.ts';
 import type { HostedNode } from '../sim/host.ts';
 import { termFields } from '../term-fields.ts';
-import { type Answer, bodiesIn, type Effect, effectsIn } from './effects.ts';
+import { type Answer, type Effect, effectsIn } from './effects.ts';
 import { decode, encode, type Request, textOf } from './messages.ts';
 import type { ProcessPool } from './pool.ts';
 import { type LockstepProcess, ProtocolError } from './process.ts';
@@ -98,17 +98,19 @@ export class LockstepNode implements HostedNode {
 
   /** Throws if the node has failed. */
   #step(fields: string): void {
-    const [program, { clock, self }] = [this.#process, this.#runtime];
+    const program = this.#process;
+    const { clock, self } = this.#runtime;
     if (program === undefined || this.#run.isRefused) return;
-    const [step, nowNs] = [this.#steps++, Math.floor(clock.monotonic())];
-    const event = `{${fields},"step":${step},"monotonicNs":${nowNs},"wallMs":${Math.floor(clock.wall())}}`;
+    const step = this.#steps++;
+    const nowNs = Math.floor(clock.monotonic());
+    const event = `{${fields},"step":${step},"monotonicNs":${digitsOf(nowNs)},"wallMs":${digitsOf(Math.floor(clock.wall()))}}`;
     try {
       this.#countStep(Math.floor(nowNs / 1e6));
       this.#transcript?.addEvent(event);
       const line = program.exchange(event);
-      for (const text of linesOf(program.errorOutput)) this.#runtime.log(text);
+      if (program.errorOutput !== '') for (const text of linesOf(program.errorOutput)) this.#runtime.log(text);
       if (line === undefined) throw this.#endOf(program);
-      this.#apply(line, step);
+      for (const effect of effectsIn(line, step)) this.#perform(effect);
       this.#transcript?.addEffects(line);
     } catch (error) {
       if (error instanceof ProtocolError) program.close();
@@ -147,23 +149,12 @@ export class LockstepNode implements HostedNode {
     return panicOf([message, ...lines.slice(Math.max(0, Math.min(at, lines.length - MAX_STACK_LINES)))]);
   }
 
-  #apply(line: string, step: number): void {
-    let bodies: ReturnType<typeof bodiesIn> | undefined;
-    let position = 0;
-    for (const effect of effectsIn(line, step)) {
-      if (effect.effect === 'send') {
-        bodies ??= bodiesIn(line);
-        const body = bodies[position];
-        if (body === undefined) throw new Error(`the body of effect ${position} was not found in ${line}`);
-        this.#runtime.network.send(this.#checkedNode(effect.to), Buffer.from(body));
-      } else this.#perform(effect);
-      position++;
-    }
-  }
-
-  #perform(effect: Exclude<Effect, Effect<'send'>>): void {
+  #perform(effect: Effect): void {
     const runtime = this.#runtime;
     switch (effect.effect) {
+      case 'send':
+        runtime.network.send(this.#checkedNode(effect.to), effect.body);
+        return;
       case 'timer':
       case 'cancel':
         this.#setTimer(effect.name, effect.effect === 'timer' ? Number(effect.ms) : undefined);
@@ -176,9 +167,8 @@ export class LockstepNode implements HostedNode {
       case 'sync':
         runtime.disk.sync(effect.file, (error) => {
           this.#hadFailedSync ||= error !== undefined;
-          this.#step(
-            fieldsOf({ event: 'synced', file: effect.file, id: effect.id ?? null, error: error?.message ?? null }),
-          );
+          const why = error === undefined ? null : quoted(error.message);
+          this.#step(`"event":"synced","file":${quoted(effect.file)},"id":${effect.id ?? null},"error":${why}`);
         });
         return;
       case 'status':
@@ -207,7 +197,7 @@ export class LockstepNode implements HostedNode {
     if (ms === undefined) return;
     const fire = (): void => {
       this.#timers.delete(name);
-      this.#step(`"event":"timer","name":${JSON.stringify(name)}`);
+      this.#step(`"event":"timer","name":${quoted(name)}`);
     };
     this.#timers.set(name, this.#runtime.timers.after(Math.min(ms, MAX_TIMER_MS), fire));
   }
@@ -242,6 +232,19 @@ export class LockstepNode implements HostedNode {
 
 /** The JSON of an object without its braces. */
 const fieldsOf = (event: JsonObject): string => stringifyJson(event).slice(1, -1);
+
+const THREE_DIGITS = Array.from({ length: 1_000 }, (_, number) => String(number).padStart(3, '0'));
+
+/** As `String`, which would take the slow path of floating-point numbers for each new time. */
+function digitsOf(whole: number): string {
+  if (whole < 1e9 || whole > Number.MAX_SAFE_INTEGER) return String(whole);
+  const high = Math.floor(whole / 1e9);
+  const low = (whole - high * 1e9) | 0;
+  return `${high}${THREE_DIGITS[(low / 1e6) | 0]}${THREE_DIGITS[((low / 1e3) | 0) % 1e3]}${THREE_DIGITS[low % 1e3]}`;
+}
+
+/** As `JSON.stringify`, which is slow for short texts. */
+const quoted = (text: string): string => (/^[\w.-]*$/.test(text) ? `"${text}"` : JSON.stringify(text));
 
 const linesOf = (text: string): readonly string[] => (text === '' ? [] : text.trimEnd().split(/\r?\n/));
 

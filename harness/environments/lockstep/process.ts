@@ -50,7 +50,8 @@ export class LockstepProcess {
   /** Undefined once the group has ended, because its id may be given to another one. */
   #group: number | undefined;
   #countedMs = 0;
-  #checkedAtMs = 0;
+  /** Undefined until the first heartbeat of a step, so that a quick step reads no clock. */
+  #checkedAtMs: number | undefined;
   #waitedMs = 0;
   #errorOutput = '';
 
@@ -72,16 +73,19 @@ export class LockstepProcess {
     this.#stepSeconds = stepSeconds;
   }
 
-  /** Returns the answer to a line, or undefined if the process has ended. Throws ProtocolError. */
-  exchange(line: string): string | undefined {
-    this.#checkedAtMs = performance.now();
+  /**
+   * Returns the answer to a line, or undefined if the process has ended. Several `lines` must fit into a pipe together, and
+   * get as many in one answer. Throws ProtocolError.
+   */
+  exchange(line: string, lines = 1): string | undefined {
+    this.#checkedAtMs = undefined;
     this.#waitedMs = 0;
     this.#errorOutput = '';
     try {
-      this.#write(`${line}\n`);
-      const answer = this.#readLine();
+      this.#write(line);
+      const answer = this.#readLines(lines);
       this.#readErrors();
-      if (answer !== undefined) this.steps++;
+      if (answer !== undefined) this.steps += lines;
       return answer;
     } catch (error) {
       // Any other error would count as a failure of the node.
@@ -120,10 +124,12 @@ export class LockstepProcess {
     for (const descriptor of Object.values(this.#files)) closeSync(descriptor);
   }
 
-  #write(text: string): void {
+  #write(line: string): void {
     // A character has at most three bytes.
-    const bytes = 3 * text.length <= outgoing.length ? outgoing : Buffer.allocUnsafe(Buffer.byteLength(text));
-    for (let written = 0, size = bytes.write(text); written < size; ) {
+    const bytes = 3 * line.length < outgoing.length ? outgoing : Buffer.allocUnsafe(Buffer.byteLength(line) + 1);
+    const size = bytes.write(line) + 1;
+    bytes[size - 1] = LINE_FEED;
+    for (let written = 0; written < size; ) {
       try {
         written += writeSync(this.#files.input, bytes, written, size - written);
       } catch (error) {
@@ -135,20 +141,20 @@ export class LockstepProcess {
     }
   }
 
-  #readLine(): string | undefined {
+  #readLines(lines: number): string | undefined {
     const parts: Uint8Array[] = [];
-    for (let total = 0; total <= MAX_BYTES; this.#checkLimits()) {
+    for (let total = 0, missing = lines; total <= MAX_BYTES; this.#checkLimits()) {
       const size = this.#read();
       if (size === 0) return undefined;
-      if (total === 0 && buffer[size - 1] === LINE_FEED) {
-        const text = buffer.toString(undefined, 0, size);
-        if (!text.includes('\0')) return onlyLine(text);
-      }
+      if (total === 0 && lines === 1 && isOneLine(size)) return buffer.toString(undefined, 0, size - 1);
       const chunk = buffer.subarray(0, size);
       const part = chunk.includes(HEARTBEAT) ? chunk.filter((byte) => byte !== HEARTBEAT) : Buffer.from(chunk);
       total += part.length;
       parts.push(part);
-      if (total <= MAX_BYTES && part.includes(LINE_FEED)) return onlyLine(Buffer.concat(parts).toString());
+      for (let at = part.indexOf(LINE_FEED); at >= 0; at = part.indexOf(LINE_FEED, at + 1)) missing--;
+      if (missing > 0 || total > MAX_BYTES) continue;
+      const text = Buffer.concat(parts).toString();
+      return lines === 1 ? onlyLine(text) : text.slice(0, -1);
     }
     throw new ProtocolError(`wrote a line of more than ${MAX_MIB} MiB: send or write less in one step`);
   }
@@ -166,7 +172,7 @@ export class LockstepProcess {
   #checkLimits(): void {
     this.#readErrors();
     const nowMs = performance.now();
-    this.#waitedMs += Math.min(nowMs - this.#checkedAtMs, 2_000);
+    this.#waitedMs += Math.min(nowMs - (this.#checkedAtMs ?? nowMs), 2_000);
     this.#checkedAtMs = nowMs;
     const seconds = this.#stepSeconds * (this.steps === 0 ? FIRST_STEP_FACTOR : 1);
     if (this.#waitedMs < seconds * 1_000) return;
@@ -202,6 +208,13 @@ export const strayOutput = (line: string): ProtocolError =>
   new ProtocolError(
     `wrote ${excerptOf(line)}: answer with exactly one line, such as {"step":0,"effects":[]}, and print all else to the standard error`,
   );
+
+/** Whether `buffer` has one whole line and no heartbeat. */
+function isOneLine(size: number): boolean {
+  let at = 0;
+  while (at < size && (buffer[at] as number) > LINE_FEED) at++;
+  return at === size - 1 && buffer[at] === LINE_FEED;
+}
 
 function onlyLine(text: string): string {
   const end = text.indexOf('\n');

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import type { NodeId } from '../../../targets/runtime.ts';
+import { TimeSlice } from '../../core/time-limit.ts';
 import { effectsIn } from './effects.ts';
 import { type Launch, LockstepProcess, ProtocolError } from './process.ts';
 
@@ -70,6 +71,7 @@ export async function differenceIn(
   abandon?: AbortSignal,
 ): Promise<Difference | undefined> {
   const { repeatableEvents: events, effects, isNewProcess } = transcript;
+  if (await repeatsInBatches(transcript, launch, abandon)) return undefined;
   const repeated = await replay(events, launch, abandon);
   const position = events.findIndex((_, at) => repeated[at] !== effects[at]);
   if (position < 0) return undefined;
@@ -79,6 +81,39 @@ export async function differenceIn(
     isLeak = again.join('\n') === repeated.slice(0, position + 1).join('\n');
   }
   return { position, effects: [effects[position], repeated[position]], isLeak };
+}
+
+/** With three bytes for each, they fit into the smallest usual pipe, so neither side waits for the other for ever. */
+const BATCH_CHARACTERS = 2_500;
+
+/** Saves most switches between the processes. False says nothing: a failure or a difference needs `replay`. */
+async function repeatsInBatches(
+  { events, effects }: Transcript,
+  launch: Launch,
+  abandon?: AbortSignal,
+): Promise<boolean> {
+  if (effects.length < events.length) return false;
+  const program = new LockstepProcess(launch);
+  const slice = new TimeSlice();
+  try {
+    for (let from = 0, to = 0; from < events.length; from = to) {
+      let size = events[to++]?.length ?? 0;
+      for (; to < events.length; to++) {
+        size += 1 + (events[to]?.length ?? 0);
+        if (size > BATCH_CHARACTERS) break;
+      }
+      if (program.exchange(events.slice(from, to).join('\n'), to - from) !== effects.slice(from, to).join('\n'))
+        return false;
+      if (slice.isOver) await afterEvents().then(() => slice.renew());
+      abandon?.throwIfAborted();
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof ProtocolError) return false;
+    throw error;
+  } finally {
+    program.close();
+  }
 }
 
 /** The answers of a new process, up to its failure. Failures are not compared, because stacks contain addresses. */

@@ -132,7 +132,8 @@ export class SimNetwork {
     let fate = this.#overrides?.fateOf(this.#scheduler.now, from.id, toId, message);
     if (this.#timing?.isActive || fate?.holdsConnection)
       fate = this.#timing?.fateOf({ from, to: toId, bytes: message, number, isCut }, fate);
-    fate?.keep?.(this.#repeaterOf({ from, to, message: new Uint8Array(message), number }, !isCut));
+    // Most kept messages are never repeated, and a Buffer needs no memory of its own.
+    fate?.keep?.(this.#repeaterOf({ from, to, message: Buffer.from(message), number }, !isCut));
     if (path === undefined && fate === undefined) this.#dispatch(from, to, message, number, sendingNs);
     else this.#sendThrough(path ?? [], fate, { from, to, message, number, sendingNs });
   }
@@ -151,7 +152,10 @@ export class SimNetwork {
   #repeaterOf({ from, to, message, number }: Delivery, isPastCuts: boolean): (afterNs: number) => void {
     return (afterNs) => {
       this.#counts.messagesDuplicated++;
-      this.#scheduler.push(this.#scheduler.now + afterNs, to.createDelivery(from, message.slice(), number, isPastCuts));
+      this.#scheduler.push(
+        this.#scheduler.now + afterNs,
+        to.createDelivery(from, new Uint8Array(message), number, isPastCuts),
+      );
     };
   }
 

@@ -107,6 +107,7 @@ export class NodeEvents implements EventFaults {
     const event = { node, action, kind, skip: latest.simultaneous, leadMs: leadNs / NS_PER_MS };
     // A sync ends before the step in which its node learns of it.
     if (this.steps.isWatched && action !== 'sync') this.steps.add(event, peer);
+    if (this.#waiters.size === 0) return;
     let isTaken = false;
     for (const waiter of this.#waiters) {
       const { filter } = waiter;
@@ -134,11 +135,14 @@ export class NodeEvents implements EventFaults {
   #note(byNode: Map<NodeId, Latest>, node: NodeId): Latest {
     const { now } = this.#options.scheduler;
     const last = byNode.get(node);
-    const latest =
-      last?.timeNs === now
-        ? { timeNs: now, simultaneous: last.simultaneous + 1, beforeNs: last.beforeNs }
-        : { timeNs: now, simultaneous: 0, beforeNs: last?.timeNs ?? this.#sinceNs };
-    byNode.set(node, latest);
+    const latest = last ?? { timeNs: now, simultaneous: 0, beforeNs: this.#sinceNs };
+    if (last === undefined) byNode.set(node, latest);
+    else if (last.timeNs === now) last.simultaneous++;
+    else {
+      last.beforeNs = last.timeNs;
+      last.timeNs = now;
+      last.simultaneous = 0;
+    }
     return latest;
   }
 }
