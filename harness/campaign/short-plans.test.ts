@@ -21,7 +21,8 @@ test('short plans vary the system and the load, and keep the nemeses', () => {
   expect(plans).toEqual(drawn({ nemesis: 'partition' }).plans);
   expect(new Set(plans.map(systemOf)).size).toBeGreaterThan(20);
   expect(new Set(plans.map(({ readerShare }) => readerShare)).size).toBe(3);
-  for (const { nemesis, workload, timeLimitSeconds } of plans) {
+  for (const { nemesis, workload, timeLimitSeconds, stepLimit } of plans) {
+    expect(stepLimit !== undefined).toBe(nemesis === 'partition');
     expect(['partition', 'adversary:partition+steps=1200@30']).toContain(nemesis);
     // Raft does not promise this workload under partitions.
     expect(workload).not.toBe('leadership');

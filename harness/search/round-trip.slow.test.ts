@@ -100,6 +100,7 @@ const SHORT = { rate: 20, timeLimitSeconds: 2, opTimeoutSeconds: 0.5 };
 test.each<[string, Partial<PlanOptions>]>([
   ['visitors, and faults that are overdue', VISITED],
   ['a healing at the timers of nodes', { nemesis: 'slow', rate: 2 }],
+  ['a load that its steps have ended', { nemesis: 'crash@0.2,late', stepLimit: 300 }],
   ['faults that overlap', { ...VISITED, nemesis: 'adversary:steps=300,operator@0.3' }],
 ])('a reproduction repeats %s', async (_, options) => {
   await expectRepeated({ plan: planWith({ ...SHORT, ...options }), target: targetNamed('raft') });
