@@ -37,7 +37,7 @@ const seeds = (fallback: number) => Array.from({ length: Number(values.seeds ?? 
 await lookUp('mode', { speed, repeat, find }, mode)();
 
 function speed(): Promise<void> {
-  const { beside, 'beside-target': target = file, seed, seconds = 20 } = values;
+  const { beside, 'beside-target': target = file, seed, seconds = 15 } = values;
   const other = beside === undefined ? [] : [{ name: beside, root: resolve(beside), target }];
   const own = { name: 'this version', root: join(import.meta.dirname, '../..'), target: file };
   return compareSpeeds([...other, own], Number(seed), Number(seconds));
