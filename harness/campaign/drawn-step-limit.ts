@@ -11,16 +11,15 @@ import type { Way } from './ways.ts';
 
 /** For each unit of `costOf`. Most runs of the built-in protocols need fewer, and reach their time limit. */
 const STEPS_PER_COST = 10;
-/** A scenario says nothing before the end of its round. */
-const SCENARIO_FACTOR = 10;
+/** A scenario, or a way without a `maxCost` such as a classic, has just the time that its faults need. */
+const UNCUT_FACTOR = 10;
 
 /** Keeps a length that the user or the adversary has set, and the plans of older journals. */
 export function withStepLimit(plan: TestPlan, entry: Entry, target: Target, { maxCost }: Way): TestPlan {
   const hasLength = isFixed(entry, 'timeLimitSeconds') || (plan.stepLimit ?? stepsIn(plan.nemesis)) !== undefined;
   if (hasLength || entry.draws?.version !== DRAWS_VERSION || !showsSteps(target, plan.env)) return plan;
-  // The user's rate or nodes can cost more than the way allows.
-  const cost = Math.max(costOf(plan), Number.isFinite(maxCost) ? maxCost : 0);
   const hasScenario = parseNemeses(plan.nemesis, nemesesOf(target)).some(({ scenario }) => scenario);
-  const steps = cost * STEPS_PER_COST * (hasScenario ? SCENARIO_FACTOR : 1);
-  return { ...plan, stepLimit: Number(steps.toPrecision(2)) };
+  // The user's rate or nodes can cost more than the way allows.
+  const cost = hasScenario || !Number.isFinite(maxCost) ? UNCUT_FACTOR * costOf(plan) : Math.max(costOf(plan), maxCost);
+  return { ...plan, stepLimit: Number((cost * STEPS_PER_COST).toPrecision(2)) };
 }
