@@ -6,7 +6,7 @@ import { nemesesOf } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { showsSteps } from '../plan/survived-faults.ts';
 import { costOf } from './cost.ts';
-import { DRAWS_VERSION, type Entry, isFixed } from './entry.ts';
+import { drawsFeatures, type Entry, isFixed } from './entry.ts';
 import type { Way } from './ways.ts';
 
 /** For each unit of `costOf`. Most runs of the built-in protocols need fewer, and reach their time limit. */
@@ -17,7 +17,7 @@ const UNCUT_FACTOR = 10;
 /** Keeps a length that the user or the adversary has set, and the plans of older journals. */
 export function withStepLimit(plan: TestPlan, entry: Entry, target: Target, { maxCost }: Way): TestPlan {
   const hasLength = isFixed(entry, 'timeLimitSeconds') || (plan.stepLimit ?? stepsIn(plan.nemesis)) !== undefined;
-  if (hasLength || entry.draws?.version !== DRAWS_VERSION || !showsSteps(target, plan.env)) return plan;
+  if (hasLength || !drawsFeatures(entry) || !showsSteps(target, plan.env)) return plan;
   const hasScenario = parseNemeses(plan.nemesis, nemesesOf(target)).some(({ scenario }) => scenario);
   // The user's rate or nodes can cost more than the way allows.
   const cost = hasScenario || !Number.isFinite(maxCost) ? UNCUT_FACTOR * costOf(plan) : Math.max(costOf(plan), maxCost);
