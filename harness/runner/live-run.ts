@@ -181,7 +181,6 @@ export class LiveRun {
             timeoutMs: () => recovery.timeoutSeconds * 1_000,
             disturbedMs: () => nsToMs(script?.messageOverrides.disturbedNs ?? 0),
             latenessMs: () => nsToMs(this.#latenessNs),
-            hadStorm: () => plan.env === DEFAULTS.env && cluster.report().stormNs !== undefined,
           })
         : undefined;
     const judgesWaits = promisesIn(test).majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);

@@ -49,7 +49,6 @@ interface MajorityOptions {
   /** Until when a reproduction has lost or held single messages, which the history does not show. */
   disturbedMs(): number;
   latenessMs(): number;
-  hadStorm(): boolean;
 }
 
 interface Silence {
@@ -260,7 +259,6 @@ export class MajorityService {
 
   /** What has happened to the run outside of its plan. */
   #disturbance(latenessMs: number): string | undefined {
-    if (this.#options.hadStorm()) return 'the network has lost a storm of messages';
     return latenessMs > MOST_LATENESS_MS ? 'this machine was too busy' : undefined;
   }
 
