@@ -2,6 +2,7 @@
 name: etcd-raft
 nodes: [3, 5]
 workloads: [register]
+promises: consensus
 lockstep:
   command: ./lib/bin/wrapper
   operator: [snapshot, transfer, changeMembers]
@@ -11,6 +12,12 @@ settings:
   pre-vote: ["on", "off"]
   check-quorum: ["on", "off"]
   batches: [large, small]
+  snapshot-entries: ["200", "10"]
+  apply-changes: [at-once, slowly]
 variants:
   - workloads: [register]
-    settings: { check-quorum: ["on", "off"], batches: [large, small] }
+    settings:
+      check-quorum: ["on", "off"]
+      batches: [large, small]
+      snapshot-entries: ["200", "10"]
+      apply-changes: [at-once, slowly]

@@ -2,6 +2,7 @@
 name: raft-rs
 nodes: [3, 5]
 workloads: [register]
+promises: consensus
 lockstep:
   command: lib/bin/node
   operator: [snapshot, transfer, changeMembers]

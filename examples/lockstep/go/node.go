@@ -4,22 +4,24 @@ package main
 import (
 	"maps"
 	"slices"
-	"strings"
+	"strconv"
 )
 
 const (
 	tickMs        = 50
 	electionTicks = 5
-	snapshotEvery = 200 // entries
-	keptEntries   = 5   // before a snapshot, for followers that are a little behind
-	logFile       = "log"
+	keptEntries   = 5 // before a snapshot, for followers that are a little behind
 )
 
 type node struct {
-	out  *Effects
-	id   nodeID
-	bug  string
-	raft library
+	out     *Effects
+	id      nodeID
+	bug     string
+	raft    library
+	journal *Journal
+
+	snapshotEvery uint64 // entries
+	appliesSlowly bool
 
 	role   string
 	leader nodeID
@@ -30,37 +32,39 @@ type node struct {
 	applied    uint64
 	snapshotAt uint64 // The next snapshot is due when this index is applied.
 
-	waiting   map[string]arguments // The operations of this node's clients, by ID.
-	reads     []readState          // Confirmed reads that wait until their index is applied.
-	afterSync func()               // Not nil during a sync.
+	waiting map[string]Arguments // The operations of this node's clients, by ID.
+	reads   []readState          // Confirmed reads that wait until their index is applied.
+	change  *ready               // A Ready that commits a change of members, until it is applied.
 }
 
-type event = Event[message, arguments]
+type event = Event[message, Arguments]
 
 func main() { Serve(start) }
 
 func start(s Start, out *Effects) func(*event) {
-	n := &node{out: out, id: idOf(s.Node), bug: s.Bug, raft: newLibrary(), role: "follower", waiting: map[string]arguments{}}
-	// Each line is a record. A last line without its end is a torn append, which no message has acknowledged.
-	text := s.Files[logFile]
-	text = text[:strings.LastIndexByte(text, '\n')+1]
-	if text == "" {
+	n := &node{out: out, id: idOf(s.Node), bug: s.Bug, raft: newLibrary(), role: "follower", waiting: map[string]Arguments{}}
+	n.snapshotEvery = must(strconv.ParseUint(s.Settings["snapshot-entries"].(string), 10, 64))
+	n.appliesSlowly = s.Settings["apply-changes"] == "slowly"
+	var records []record
+	if n.journal, records = OpenJournal[record]("log", s, out); records == nil {
 		first := snapshot{Term: 1, Index: 1, Members: each(s.Nodes, idOf), Data: encode(newRegisters())}
-		text = record{State: hardState{Term: 1, Commit: 1}, Snapshot: &first}.line()
+		records = []record{{State: hardState{Term: 1, Commit: 1}, Snapshot: &first}}
+		n.journal.Replace(records[0])
 	}
-	for line := range strings.Lines(text) {
-		n.load(decode[record]([]byte(line)))
+	for _, r := range records {
+		n.load(r)
 	}
 	n.raft.start(s)
-	// The file may hold records that a killed process has not synced, so the node is silent until they are durable.
-	out.Write(logFile, text)
-	n.sync(n.report)
+	n.journal.AfterSync(n.report)
 	out.Timer("tick", tickMs)
 	return n.handle
 }
 
 func (n *node) handle(e *event) {
 	switch {
+	case e.PassTo(n.journal):
+	// The library takes the members of a snapshot at once, and the older change would then be applied to them.
+	case e.Event == "message" && e.Body.Snapshot != nil && n.change != nil:
 	case e.Event == "message":
 		n.raft.step(e.Body, idOf(e.From))
 	case e.Event == "operation":
@@ -68,21 +72,15 @@ func (n *node) handle(e *event) {
 	case e.Event == "timer" && e.Name == "tick":
 		n.raft.Tick()
 		n.out.Timer("tick", tickMs)
-	case e.Event == "timer" && e.Name == "sync":
-		n.sync(n.afterSync)
-	case e.Event == "synced" && e.Error != nil:
-		n.out.Timer("sync", tickMs)
-	case e.Event == "synced":
-		then := n.afterSync
-		n.afterSync = nil
-		then()
+	case e.Event == "timer" && e.Name == "apply":
+		n.finish(n.change)
 	}
-	for n.afterSync == nil {
+	for !n.journal.IsSyncing() && n.change == nil {
 		switch {
 		case n.applied >= n.snapshotAt:
 			n.compact()
 		case n.raft.HasReady():
-			n.save(n.raft.ready())
+			n.save(new(n.raft.ready()))
 		default:
 			return
 		}
@@ -90,7 +88,7 @@ func (n *node) handle(e *event) {
 }
 
 // operate begins an operation. As in etcd, a follower serves its clients, and the library asks the leader.
-func (n *node) operate(id, f string, a arguments) {
+func (n *node) operate(id, f string, a Arguments) {
 	switch {
 	case f == "snapshot":
 		n.snapshotAt = 0
@@ -136,41 +134,45 @@ func (n *node) changeMembers(wanted []nodeID) (done bool) {
 }
 
 // save makes a Ready durable before any of its messages is sent.
-func (n *node) save(r ready) {
+func (n *node) save(r *ready) {
 	if r.State == (hardState{}) {
 		r.State = n.state
 	}
-	switch {
-	case r.Snapshot != nil:
-		n.out.Write(logFile, r.line())
-	// A commit index needs no sync, unless it commits a change: a restart must not bring back earlier members.
-	case r.mustSync || slices.ContainsFunc(r.committed, entry.isChange):
-		n.out.Append(logFile, r.line())
-		if n.bug == "no-sync" {
-			n.finish(r)
-			return
-		}
-	default:
-		n.finish(r)
-		return
+	if slices.ContainsFunc(r.committed, entry.isChange) {
+		n.change = r
 	}
-	n.sync(func() { n.finish(r) })
+	// A commit index needs no sync, unless it commits a change: a restart must not bring back earlier members.
+	mustSync := r.mustSync || n.change != nil
+	if r.Snapshot != nil {
+		n.journal.Replace(&r.record)
+	} else if mustSync {
+		n.journal.Append(&r.record)
+	}
+	if r.Snapshot != nil || mustSync && n.bug != "no-sync" {
+		n.journal.AfterSync(func() { n.send(r) })
+	} else {
+		n.send(r)
+	}
 }
 
-func (n *node) sync(then func()) {
-	n.afterSync = then
-	n.out.Sync(logFile, 0)
+func (n *node) send(r *ready) {
+	for i := range r.messages {
+		n.out.Send(nameOf(r.messages[i].to), &r.messages[i])
+	}
+	if n.change != nil && n.appliesSlowly {
+		n.out.Timer("apply", tickMs) // As in etcd, the library gets further messages meanwhile.
+	} else {
+		n.finish(r)
+	}
 }
 
-// finish handles a Ready that is durable.
-func (n *node) finish(r ready) {
+// finish applies a Ready that is durable.
+func (n *node) finish(r *ready) {
+	n.change = nil
 	state, role, leader, members := n.state, n.role, n.leader, n.members
 	n.load(r.record)
 	if r.role != "" {
 		n.role, n.leader = r.role, r.leader
-	}
-	for i := range r.messages {
-		n.out.Send(nameOf(r.messages[i].to), &r.messages[i])
 	}
 	for _, e := range r.committed {
 		n.apply(e)
@@ -195,7 +197,7 @@ func (n *node) load(r record) {
 	n.state = r.State
 	if s := r.Snapshot; s != nil {
 		n.registers, n.members = decode[registers](s.Data), s.Members
-		n.applied, n.snapshotAt = s.Index, s.Index+snapshotEvery
+		n.applied, n.snapshotAt = s.Index, s.Index+n.snapshotEvery
 	}
 }
 
@@ -218,7 +220,7 @@ func (n *node) tryRead(r readState) (done bool) {
 	if r.index > n.applied {
 		return false
 	}
-	n.answer(r.id, n.registers.read(n.waiting[r.id].Key))
+	n.answer(r.id, n.registers.Values.Apply("read", n.waiting[r.id]))
 	return true
 }
 
@@ -240,11 +242,11 @@ func (n *node) releaseClients() {
 
 // compact replaces the file with a snapshot and the entries after it.
 func (n *node) compact() {
-	n.snapshotAt = n.applied + snapshotEvery
+	n.snapshotAt = n.applied + n.snapshotEvery
 	n.registers.forgetExpired(n.applied)
 	s, later := n.raft.compact(snapshot{Index: n.applied, Members: n.members, Data: encode(n.registers)})
-	n.out.Write(logFile, record{n.state, &s, later}.line())
-	n.sync(func() {})
+	n.journal.Replace(record{n.state, &s, later})
+	n.journal.Sync()
 }
 
 func (n *node) report() {

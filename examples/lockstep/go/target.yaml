@@ -2,6 +2,7 @@
 name: etcd-raft
 nodes: [3, 5]
 workloads: [register]
+promises: consensus
 lockstep:
   command: ./node
   operator: [snapshot, transfer, changeMembers]
@@ -11,9 +12,15 @@ settings:
   pre-vote: ["on", "off"]
   check-quorum: ["on", "off"]
   batches: [large, small]
+  snapshot-entries: ["200", "10"]
+  apply-changes: [at-once, slowly]
 variants:
   - workloads: [register]
-    settings: { check-quorum: ["on", "off"], batches: [large, small] }
+    settings:
+      check-quorum: ["on", "off"]
+      batches: [large, small]
+      snapshot-entries: ["200", "10"]
+      apply-changes: [at-once, slowly]
 bugs:
   - name: no-sync
     rule: A node syncs its vote and its entries before it acknowledges them.

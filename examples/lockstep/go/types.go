@@ -14,16 +14,6 @@ type nodeID = uint64
 func idOf(name string) nodeID { return must(strconv.ParseUint(name[1:], 10, 64)) }
 func nameOf(id nodeID) string { return "n" + strconv.FormatUint(id, 10) }
 
-// arguments has the fields of all operations.
-type arguments struct {
-	Key     json.RawMessage `json:"key"` // A number or a text.
-	Value   *int            `json:"value,omitempty"`
-	From    *int            `json:"from,omitempty"`
-	To      *int            `json:"to,omitempty"`
-	Node    string          `json:"node,omitempty"`
-	Members []string        `json:"members,omitempty"`
-}
-
 type message struct {
 	Type       string    `json:"type"`
 	Term       uint64    `json:"term,omitempty"`
@@ -68,8 +58,6 @@ type record struct {
 	Snapshot *snapshot `json:"snapshot,omitempty"`
 	Entries  []entry   `json:"entries,omitempty"`
 }
-
-func (r record) line() string { return string(encode(r)) + "\n" }
 
 // ready is the work that the library asks for. State is empty if it has not changed, and so are role and leader.
 type ready struct {

@@ -3,6 +3,7 @@
 name: raft-rs
 nodes: [3, 5]
 workloads: [register]
+promises: consensus
 lockstep:
   command: target/release/node
   operator: [snapshot, transfer, changeMembers]

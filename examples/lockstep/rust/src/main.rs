@@ -2,18 +2,18 @@
 //! One `Ready` is synced at a time. The events that arrive meanwhile make up the next one.
 
 mod lockstep;
+mod replica;
 mod store;
 mod wire;
 
 use lockstep::{Effect, Event, Kind, Node, Start, Status, Step};
 use raft::{INVALID_ID, StateRole, prelude::*};
+use replica::Journal;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
 use store::Store;
 
-const FILE: &str = "log";
-const SYNC: Effect = Effect::Sync { file: FILE, id: None };
 const TICK: Effect = Effect::Timer { name: "tick", ms: 40 };
 const ELECTION_TICKS: usize = 6;
 
@@ -23,19 +23,22 @@ fn main() -> std::io::Result<()> {
 
 struct Replica {
     raw: RawNode<Store>,
+    journal: Journal,
     start: Start,
     random: DefaultHasher,
     /// The number of the `Ready` that is being synced, and the messages that wait for it.
     syncing: Option<(u64, Vec<Message>)>,
     must_compact: bool,
+    snapshot_entries: u64,
     /// The operations that wait for an answer of this node, by their ids.
     writes: BTreeSet<String>,
     reads: BTreeMap<String, Read>,
+    forwarded: BTreeSet<String>,
     reported: Option<(StateRole, u64, ConfState)>,
 }
 
 struct Read {
-    key: String,
+    value: Value,
     /// The leader's commit index, once a quorum has confirmed it.
     index: Option<u64>,
 }
@@ -45,8 +48,8 @@ impl Node for Replica {
 
     fn start(start: Start, step: &mut Step) -> Self {
         let id = start.id_of(&start.node);
-        let store =
-            Store::recover(start.files.get(FILE).map_or("", |text| text), (1..=start.nodes.len() as u64).collect());
+        let (journal, records) = Journal::open("log", &start, step);
+        let store = Store::recover(records, (1..=start.nodes.len() as u64).collect());
         let config = Config {
             election_tick: ELECTION_TICKS,
             heartbeat_tick: 1,
@@ -62,17 +65,19 @@ impl Node for Replica {
         };
         let mut replica = Self {
             raw: RawNode::new(&config, store, &slog::Logger::root(slog::Discard, slog::o!())).unwrap(),
+            snapshot_entries: start.number("snapshot-entries"),
+            journal,
             start,
             random: DefaultHasher::new(),
             syncing: None,
-            // Write and sync the file again: its last lines may be torn, or not yet durable.
-            must_compact: true,
+            must_compact: false,
             writes: BTreeSet::new(),
             reads: BTreeMap::new(),
+            forwarded: BTreeSet::new(),
             reported: None,
         };
         step.emit(TICK);
-        replica.advance(step);
+        replica.journal.sync(step);
         replica
     }
 
@@ -80,18 +85,18 @@ impl Node for Replica {
         // The library panics if an election begins before a received snapshot is synced.
         let is_installing = self.raw.raft.raft_log.applied < self.raw.store().compacted;
         match event {
+            _ if self.journal.handle(&event, step) => {}
+            Event::Message { body, .. } if body.r#type == "MsgPropose" && !self.is_first_copy(&body) => {}
             Event::Message { body, .. } if is_installing && body.r#type == "MsgTimeoutNow" => {}
             Event::Message { from, body } => {
                 match self.raw.step(body.decode(self.start.id_of(&from), self.raw.raft.id)) {
-                    Ok(()) | Err(raft::Error::StepPeerNotFound) => {}
+                    Ok(()) | Err(raft::Error::StepPeerNotFound | raft::Error::ProposalDropped) => {}
                     Err(error) => panic!("{error}"),
                 }
             }
-            Event::Timer { name } if name == "sync" => step.emit(SYNC),
             Event::Timer { .. } if is_installing => step.emit(TICK),
             Event::Timer { .. } => self.tick(step),
-            Event::Synced { error: Some(_), .. } => step.emit(Effect::Timer { name: "sync", ms: 20 }),
-            Event::Synced { error: None, .. } => self.finish_ready(step),
+            Event::Synced { .. } => unreachable!("the journal is the only file"),
             Event::Operation { id, f, value } => self.operate(id, &f, value, step),
         }
         self.advance(step);
@@ -109,28 +114,36 @@ impl Replica {
         step.emit(TICK);
     }
 
+    /// The network can duplicate a forwarded proposal. Only the leader of its term takes it, and only once.
+    fn is_first_copy(&mut self, proposal: &wire::Message) -> bool {
+        (self.raw.raft.state, self.raw.raft.term) == (StateRole::Leader, proposal.term)
+            && self.forwarded.insert(proposal.entries[0].data.clone())
+    }
+
     fn operate(&mut self, id: String, f: &str, value: Value, step: &mut Step) {
         let raft = &self.raw.raft;
         let leader = (raft.leader_id != INVALID_ID).then(|| self.start.name_of(raft.leader_id));
         let is_leader = raft.state == StateRole::Leader;
-        let can_read = is_leader || (self.start.is_on("follower-reads") && leader.is_some() && raft.promotable());
+        let serves = is_leader || (self.start.is_on("follower-reads") && leader.is_some() && raft.promotable());
         match f {
             "snapshot" => {
                 self.must_compact = true;
                 step.emit(Effect::Ok { id: &id, value: json!({}) });
             }
             // The library drops reads silently until the leader has committed an entry of its term.
-            "read" if can_read && !raft.commit_to_current_term() => step.emit(Effect::Redirect { id: &id, to: None }),
-            "read" if can_read => {
+            "read" if serves && !raft.commit_to_current_term() => step.emit(Effect::Redirect { id: &id, to: None }),
+            "read" if serves => {
                 self.raw.read_index(id.clone().into());
-                self.reads.insert(id, Read { key: value["key"].to_string(), index: None });
+                self.reads.insert(id, Read { value, index: None });
             }
-            // Followers forward no proposals, because a duplicate of that message would be applied twice.
+            // A follower that serves reads forwards writes, because a redirected client would stay with the leader.
+            "write" | "cas" if serves => {
+                match self.raw.propose(vec![], serde_json::to_vec(&(f, value, &id)).unwrap()) {
+                    Ok(()) => _ = self.writes.insert(id),
+                    Err(error) => step.emit(Effect::Fail { id: &id, error: &error.to_string() }),
+                }
+            }
             _ if !is_leader => step.emit(Effect::Redirect { id: &id, to: leader }),
-            "write" | "cas" => match self.raw.propose(vec![], serde_json::to_vec(&(f, value, &id)).unwrap()) {
-                Ok(()) => _ = self.writes.insert(id),
-                Err(error) => step.emit(Effect::Fail { id: &id, error: &error.to_string() }),
-            },
             "transfer" => {
                 self.raw.transfer_leader(self.start.id_of(value["node"].as_str().unwrap()));
                 step.emit(Effect::Ok { id: &id, value: json!({}) });
@@ -159,7 +172,15 @@ impl Replica {
     }
 
     fn advance(&mut self, step: &mut Step) {
-        while self.syncing.is_none() && (self.raw.has_ready() || self.must_compact) {
+        while !self.journal.is_syncing() {
+            if let Some((number, messages)) = self.syncing.take() {
+                self.raw.on_persist_ready(number);
+                self.raw.advance_apply();
+                self.send(messages, step);
+            }
+            if !self.raw.has_ready() && !self.must_compact {
+                break;
+            }
             self.begin_ready(step);
         }
         self.report(step);
@@ -178,9 +199,7 @@ impl Replica {
         }
         self.answer_reads(read_states, has_new_leader, step);
         if must_sync && self.start.bug.as_deref() != Some("no-sync") {
-            step.emit(SYNC);
-        } else {
-            self.finish_ready(step);
+            self.journal.sync(step);
         }
     }
 
@@ -195,26 +214,22 @@ impl Replica {
         if let Some(hard_state) = ready.hs() {
             store.hard_state = hard_state.clone();
         }
-        if self.must_compact || store.applied - store.compacted >= self.start.number("snapshot-entries") {
+        if self.must_compact || store.applied - store.compacted >= self.snapshot_entries {
             self.must_compact = false;
-            step.emit(Effect::Write { file: FILE, data: &store.compact() });
+            self.journal.replace(&store.compact(), step);
             return true;
         }
         if ready.must_sync() || ready.hs().is_some() {
-            step.emit(Effect::Append { file: FILE, data: &store.line(None, ready.entries()) });
+            self.journal.append(&store.record(None, ready.entries()), step);
         }
         ready.must_sync()
     }
 
-    fn finish_ready(&mut self, step: &mut Step) {
-        let (number, messages) = self.syncing.take().unwrap();
-        self.raw.on_persist_ready(number);
-        self.raw.advance_apply();
-        self.send(messages, step);
-    }
-
     fn send(&mut self, messages: Vec<Message>, step: &mut Step) {
-        for message in messages {
+        for mut message in messages {
+            if message.msg_type == MessageType::MsgPropose {
+                message.term = self.raw.raft.term;
+            }
             let to = self.start.name_of(message.to);
             step.send(to, wire::Message::encode(&message, self.raw.raft.id));
             match message.msg_type {
@@ -239,13 +254,7 @@ impl Replica {
             }
         } else if !entry.data.is_empty() {
             let (f, value, id): (&str, Value, String) = serde_json::from_str(&entry.data).unwrap();
-            let register = self.raw.mut_store().registers.entry(value["key"].to_string()).or_default();
-            let (new, answer) = match f {
-                "write" => (&value["value"], json!({})),
-                _ if *register == value["from"] => (&value["to"], json!({ "applied": true })),
-                _ => (&*register, json!({ "applied": false })),
-            };
-            *register = new.clone();
+            let answer = self.raw.mut_store().registers.apply(f, &value);
             if self.writes.remove(&id) {
                 step.emit(Effect::Ok { id: &id, value: answer });
             }
@@ -257,10 +266,10 @@ impl Replica {
         for ReadState { index, request_ctx } in confirmed {
             self.reads.entry(wire::text(&request_ctx)).and_modify(|read| read.index = Some(index));
         }
-        let Store { applied, registers, .. } = self.raw.store();
-        self.reads.retain(|id, Read { key, index }| {
+        let Store { applied, registers, .. } = self.raw.mut_store();
+        self.reads.retain(|id, Read { value, index }| {
             step.emit(match *index {
-                Some(index) if index <= *applied => Effect::Ok { id, value: json!({ "value": registers.get(key) }) },
+                Some(index) if index <= *applied => Effect::Ok { id, value: registers.apply("read", value) },
                 _ if has_new_leader => Effect::Redirect { id, to: None },
                 _ => return true,
             });
@@ -270,9 +279,10 @@ impl Replica {
 
     fn report(&mut self, step: &mut Step) {
         let (role, term, members) = (self.raw.raft.state, self.raw.raft.term, &self.raw.store().members);
-        if self.reported.replace((role, term, members.clone())) == self.reported {
+        if self.reported.as_ref().is_some_and(|old| (old.0, old.1, &old.2) == (role, term, members)) {
             return;
         }
+        self.reported = Some((role, term, members.clone()));
         let primary = role == StateRole::Leader;
         let voters: BTreeSet<_> = members.voters.iter().chain(&members.voters_outgoing).collect();
         step.emit(Effect::Status(Status {
