@@ -106,6 +106,58 @@ public final class Lockstep {
     return list.asArray().values().stream().map(JsonValue::asString).toList();
   }
 
+  /** Cuts off a torn record, and syncs the others, because a killed process leaves its writes in the page cache. */
+  public Journal openJournal(String file, Start start) {
+    var text = start.files().getString(file, "");
+    var whole = text.substring(0, text.lastIndexOf('\n') + 1);
+    if (whole.length() < text.length()) write(file, whole);
+    if (!whole.isEmpty()) sync(file);
+    return new Journal(this, file, whole.lines().map(line -> Json.parse(line).asObject()).toList());
+  }
+
+  /** A file with one line of JSON for each record. A crash keeps a record whole, or not at all. */
+  public record Journal(Lockstep io, String file, List<JsonObject> recovered) {
+    public void append(List<JsonObject> records) { io.append(file, lines(records)); }
+
+    /** Atomically makes these records the only ones. */
+    public void replace(List<JsonObject> records) { io.write(file, lines(records)); }
+
+    /** All later effects wait until the records are durable. A failed sync is repeated. */
+    public void sync() { io.sync(file); }
+
+    private static String lines(List<JsonObject> records) {
+      var text = new StringBuilder();
+      for (var record : records) text.append(record).append('\n');
+      return text.toString();
+    }
+  }
+
+  /** The state machine of the workload "register". */
+  public static final class Registers {
+    private JsonObject values = Json.object();
+
+    /** Takes the fields of an operation, and returns the answer for {@code ok}. */
+    public JsonObject apply(String f, JsonObject value) {
+      var key = value.get("key").toString();
+      var old = Objects.requireNonNullElse(values.get(key), Json.NULL);
+      var answer = Json.object();
+      switch (f) {
+        case "read" -> answer.add("value", old);
+        case "write" -> values.set(key, value.get("value"));
+        case "cas" -> {
+          var applied = old.equals(value.get("from"));
+          if (applied) values.set(key, value.get("to"));
+          answer.add("applied", applied);
+        }
+        default -> throw new IllegalArgumentException("Unknown operation: " + f);
+      }
+      return answer;
+    }
+
+    public JsonObject snapshot() { return new JsonObject(values); }
+    public void install(JsonObject snapshot) { values = new JsonObject(snapshot); }
+  }
+
   private void step(JsonObject event, JsonArray answer) {
     latestEvent = event;
     var type = text(event, "event");

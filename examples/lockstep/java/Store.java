@@ -1,4 +1,4 @@
-import com.eclipsesource.json.Json;
+import com.eclipsesource.json.JsonObject;
 import io.microraft.model.RaftModel;
 import io.microraft.model.impl.log.DefaultSnapshotEntryOrBuilder;
 import io.microraft.model.impl.persistence.DefaultRaftTermPersistentStateOrBuilder;
@@ -7,11 +7,9 @@ import io.microraft.model.persistence.*;
 import io.microraft.persistence.*;
 import java.util.*;
 
-/** The durable state, as one file with a line of JSON for each record. A truncation replaces the file. */
+/** The durable state, as records of a journal. A truncation replaces the file. */
 final class Store implements RaftStore {
-  static final String FILE = "raft.jsonl";
-
-  private final Lockstep io;
+  private final Lockstep.Journal journal;
   private final boolean skipsSync;
   private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
   private RaftTermPersistentState term = new DefaultRaftTermPersistentStateOrBuilder().build();
@@ -19,13 +17,10 @@ final class Store implements RaftStore {
   private RaftGroupMembersView initialMembers;
   private SnapshotChunk snapshot;
 
-  Store(Lockstep io, String text, boolean skipsSync) {
-    this.io = io;
+  Store(Lockstep.Journal journal, List<JsonObject> records, boolean skipsSync) {
+    this.journal = journal;
     this.skipsSync = skipsSync;
-    // A crash can tear the last line, and the next append must not continue it.
-    var whole = text.substring(0, text.lastIndexOf('\n') + 1);
-    whole.lines().forEach(line -> remember(Codec.decode(Json.parse(line).asObject())));
-    if (!whole.isEmpty()) io.write(FILE, whole);
+    for (var record : records) remember(Codec.decode(record));
   }
 
   /** Null if the file is empty. */
@@ -44,7 +39,7 @@ final class Store implements RaftStore {
 
   /** A new generation replaces the file in one step. After a crash, an empty file would bring back the founder without its votes. */
   @Override public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) {
-    if (endpoint == null) io.write(FILE, lines(List.of(state)));
+    if (endpoint == null) journal.replace(encode(List.of(state)));
     appendAndSync(state);
   }
 
@@ -60,17 +55,17 @@ final class Store implements RaftStore {
   @Override public void truncateLogEntriesUntil(long index) { truncate(entries.headMap(index, true)); }
 
   @Override public void flush() {
-    if (!skipsSync) io.sync(FILE);
+    if (!skipsSync) journal.sync();
   }
 
   private void appendAndSync(RaftModel record) {
     append(List.of(record));
-    io.sync(FILE);
+    journal.sync();
   }
 
   private void append(List<? extends RaftModel> records) {
     for (var record : records) remember(record);
-    io.append(FILE, lines(records));
+    journal.append(encode(records));
   }
 
   private void truncate(Map<Long, LogEntry> part) {
@@ -78,7 +73,7 @@ final class Store implements RaftStore {
     var records = new ArrayList<RaftModel>(List.of(endpoint, initialMembers, term));
     if (snapshot != null) records.add(snapshot);
     records.addAll(entries.values());
-    io.write(FILE, lines(records));
+    journal.replace(encode(records));
   }
 
   private void remember(RaftModel record) {
@@ -89,9 +84,7 @@ final class Store implements RaftStore {
     else initialMembers = (RaftGroupMembersView) record;
   }
 
-  private static String lines(List<? extends RaftModel> records) {
-    var text = new StringBuilder();
-    for (var record : records) text.append(Codec.encode(record)).append('\n');
-    return text.toString();
+  private static List<JsonObject> encode(List<? extends RaftModel> records) {
+    return records.stream().map(Codec::encode).toList();
   }
 }

@@ -3,6 +3,7 @@ name: microraft
 summary: Registers on MicroRaft, in lockstep
 nodes: [3, 5]
 workloads: [register]
+promises: consensus
 lockstep:
   command: java @jvm.options Node
   # After changeMembers, MicroRaft 0.9 rarely elects two leaders in one term: a node that was removed counts its own vote.

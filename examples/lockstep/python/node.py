@@ -1,8 +1,6 @@
 """Registers on a small Raft, without snapshots and changes of members. Reads go through the log."""
 
-import json
-
-from lockstep import serve
+from lockstep import Journal, Registers, serve
 
 HEARTBEAT_MS = 50
 ELECTION_MS = (150, 300)
@@ -14,41 +12,24 @@ class Node:
         self.peers = [node for node in runtime.nodes if node != self.name]
         self.majority = len(runtime.nodes) // 2 + 1
         self.term, self.vote, self.log = 0, None, [{"term": 0}]
-        self.commit, self.values, self.clients = 0, {}, set()
-        self.written, self.synced, self.held = 0, 0, []
-        self.recover()
+        self.commit, self.registers, self.clients = 0, Registers(), set()
+        self.journal = Journal(runtime, "log")
+        for record in self.journal.recovered:
+            self.term, self.vote = record["term"], record["vote"]
+            self.log[record["index"] :] = record["entries"]
+        self.journal.sync()
         self.follow(None)
         self.await_leader()
 
     # The disk has one record for each change. Messages wait until all earlier records are synced.
 
-    def recover(self):
-        *records, _torn = self.runtime.files.get("log", "").split("\n")
-        for record in map(json.loads, records):
-            self.term, self.vote = record["term"], record["vote"]
-            self.log[record["index"] :] = record["entries"]
-        self.store("write", 1)
-
-    def store(self, how, index):
-        record = {"term": self.term, "vote": self.vote, "index": index, "entries": self.log[index:]}
-        self.written += 1
-        self.emit(how, file="log", data=json.dumps(record) + "\n")
-        self.emit("sync", file="log", id=self.written)
+    def store(self, index):
+        self.journal.append({"term": self.term, "vote": self.vote, "index": index, "entries": self.log[index:]})
+        self.journal.sync()
 
     def send(self, to, kind, **fields):
-        self.held.append((self.written, to, {"type": kind, "term": self.term, **fields}))
-        self.release()
-
-    def release(self):
-        while self.held and (self.held[0][0] <= self.synced or self.runtime.bug == "no-sync"):
-            _, to, body = self.held.pop(0)
-            self.emit("send", to=to, body=body)
-
-    def on_synced(self, _file, written, error):
-        if error:
-            return self.emit("timer", name="sync", ms=10)
-        self.synced = max(self.synced, written)
-        self.release()
+        emit = self.emit if self.runtime.bug == "no-sync" else self.journal.after_sync
+        emit("send", to=to, body={"type": kind, "term": self.term, **fields})
 
     # Elections
 
@@ -63,9 +44,7 @@ class Node:
         self.emit("timer", name="election", ms=self.runtime.random.randint(*ELECTION_MS))
 
     def on_timer(self, name):
-        if name == "sync":
-            self.emit("sync", file="log", id=self.written)
-        elif name == "heartbeat" and self.role == "leader":
+        if name == "heartbeat" and self.role == "leader":
             self.broadcast()
         elif name == "election":
             self.await_leader()
@@ -74,7 +53,7 @@ class Node:
 
     def campaign(self):
         self.term, self.vote, self.votes = self.term + 1, self.name, {self.name}
-        self.store("append", len(self.log))
+        self.store(len(self.log))
         self.become("candidate", None)
         for peer in self.peers:
             self.send(peer, "ask_vote", last=[self.log[-1]["term"], len(self.log)])
@@ -83,7 +62,7 @@ class Node:
         kind, term = body.pop("type"), body.pop("term")
         if term > self.term:
             self.term, self.vote = term, None
-            self.store("append", len(self.log))
+            self.store(len(self.log))
             self.follow(None)
         if term == self.term:
             getattr(self, f"on_{kind}")(sender, **body)
@@ -91,7 +70,7 @@ class Node:
     def on_ask_vote(self, sender, last):
         if self.vote in (None, sender) and last >= [self.log[-1]["term"], len(self.log)]:
             self.vote = sender
-            self.store("append", len(self.log))
+            self.store(len(self.log))
             self.send(sender, "vote")
             self.await_leader()
 
@@ -116,7 +95,7 @@ class Node:
 
     def propose(self, command):
         self.log.append({"term": self.term, **command})
-        self.store("append", len(self.log) - 1)
+        self.store(len(self.log) - 1)
         self.broadcast()
 
     def broadcast(self):
@@ -134,7 +113,7 @@ class Node:
         end = index + len(entries)
         if self.log[index:end] != entries:
             self.log[index:] = entries
-            self.store("append", index)
+            self.store(index)
         self.send(sender, "appended", match=end - 1)
         self.apply(min(commit, end - 1))
 
@@ -156,22 +135,10 @@ class Node:
             self.commit += 1
             entry = self.log[self.commit]
             self.emit("invariant", name="same entries", kind="agreed", key={"index": self.commit}, value=entry)
-            answer = self.execute(entry) if "f" in entry else None
+            answer = self.registers.apply(entry["f"], entry) if "f" in entry else None
             if entry.get("id") in self.clients:
                 self.clients.remove(entry["id"])
                 self.emit("ok", id=entry["id"], value=answer)
-
-    def execute(self, command):
-        key = command["key"]
-        if command["f"] == "read":
-            return {"value": self.values.get(key)}
-        if command["f"] == "write":
-            self.values[key] = command["value"]
-            return {}
-        applied = self.values.get(key) == command["from"]
-        if applied:
-            self.values[key] = command["to"]
-        return {"applied": applied}
 
 
 serve(Node)

@@ -1,6 +1,7 @@
 name: python-raft
 nodes: [3, 7]
 workloads: [register]
+promises: consensus
 lockstep:
   command: python3 -B node.py
 settings:
