@@ -93,6 +93,15 @@ public final class Lockstep {
   public void status(String role, boolean primary, long term, List<String> members) {
     var status = effect("status").add("role", role).add("primary", primary).add("term", term);
     status.add("members", Json.array(members.toArray(new String[0])));
+    report(status.add("logLength", latestStatus == null ? Json.NULL : latestStatus.get("logLength")));
+  }
+
+  /** Changes this field of the latest status, and of later ones. */
+  public void logLength(long length) {
+    if (latestStatus != null) report(new JsonObject(latestStatus).set("logLength", length));
+  }
+
+  private void report(JsonObject status) {
     if (!status.equals(latestStatus)) effects.add(status);
     latestStatus = status;
   }

@@ -35,7 +35,10 @@ class Node:
 
     def become(self, role, leader):
         self.role, self.leader = role, leader
-        self.emit("status", role=role, primary=role == "leader", term=self.term)
+        self.report()
+
+    def report(self):
+        self.emit("status", role=self.role, primary=self.role == "leader", term=self.term, logLength=len(self.log) - 1)
 
     def follow(self, leader):
         self.become("follower", leader)
@@ -96,6 +99,7 @@ class Node:
     def propose(self, command):
         self.log.append({"term": self.term, **command})
         self.store(len(self.log) - 1)
+        self.report()
         self.broadcast()
 
     def broadcast(self):
@@ -114,6 +118,7 @@ class Node:
         if self.log[index:end] != entries:
             self.log[index:] = entries
             self.store(index)
+            self.report()
         self.send(sender, "appended", match=end - 1)
         self.apply(min(commit, end - 1))
 

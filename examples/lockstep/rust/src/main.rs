@@ -34,7 +34,7 @@ struct Replica {
     writes: BTreeSet<String>,
     reads: BTreeMap<String, Read>,
     forwarded: BTreeSet<String>,
-    reported: Option<(StateRole, u64, ConfState)>,
+    reported: Option<(StateRole, u64, u64, ConfState)>,
 }
 
 struct Read {
@@ -279,10 +279,11 @@ impl Replica {
 
     fn report(&mut self, step: &mut Step) {
         let (role, term, members) = (self.raw.raft.state, self.raw.raft.term, &self.raw.store().members);
-        if self.reported.as_ref().is_some_and(|old| (old.0, old.1, &old.2) == (role, term, members)) {
+        let length = self.raw.raft.raft_log.last_index();
+        if self.reported.as_ref().is_some_and(|old| (old.0, old.1, old.2, &old.3) == (role, term, length, members)) {
             return;
         }
-        self.reported = Some((role, term, members.clone()));
+        let old = self.reported.replace((role, term, length, members.clone()));
         let primary = role == StateRole::Leader;
         let voters: BTreeSet<_> = members.voters.iter().chain(&members.voters_outgoing).collect();
         step.emit(Effect::Status(Status {
@@ -290,9 +291,10 @@ impl Replica {
             primary,
             term: Some(term),
             members: Some(voters.into_iter().map(|&id| self.start.name_of(id).into()).collect()),
+            log_length: Some(length),
             ..Status::default()
         }));
-        if primary {
+        if primary && old.is_none_or(|old| old.0 != role) {
             step.invariant("leader of term", Kind::Agreed, term, self.start.node.as_str());
         }
     }
