@@ -190,7 +190,7 @@ impl Replica {
         let mut ready = self.raw.ready();
         let (messages, committed) = (ready.take_messages(), ready.take_committed_entries());
         let (read_states, has_new_leader) = (ready.take_read_states(), ready.ss().is_some());
-        let must_sync = self.save(&ready, step);
+        let must_sync = self.save(&ready, &committed, step);
         self.syncing = Some((ready.number(), ready.take_persisted_messages()));
         self.raw.advance_append_async(ready);
         self.send(messages, step);
@@ -204,7 +204,7 @@ impl Replica {
     }
 
     /// Returns whether the file needs a sync.
-    fn save(&mut self, ready: &Ready, step: &mut Step) -> bool {
+    fn save(&mut self, ready: &Ready, committed: &[Entry], step: &mut Step) -> bool {
         let store = self.raw.mut_store();
         if !ready.snapshot().is_empty() {
             store.install(ready.snapshot());
@@ -219,10 +219,12 @@ impl Replica {
             self.journal.replace(&store.compact(), step);
             return true;
         }
-        if ready.must_sync() || ready.hs().is_some() {
+        // A commit index needs no record, unless it commits a change: a restart must not bring back earlier members.
+        let must_sync = ready.must_sync() || committed.iter().any(|entry| entry.entry_type != EntryType::EntryNormal);
+        if must_sync {
             self.journal.append(&store.record(None, ready.entries()), step);
         }
-        ready.must_sync()
+        must_sync
     }
 
     fn send(&mut self, messages: Vec<Message>, step: &mut Step) {
