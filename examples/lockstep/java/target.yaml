@@ -6,7 +6,7 @@ workloads: [register]
 promises: consensus
 lockstep:
   command: java @jvm.options Node
-  # After changeMembers, MicroRaft 0.9 rarely elects two leaders in one term: a node that was removed counts its own vote.
+  # If one of four members is removed, MicroRaft 0.9 rarely elects two leaders in one term, or loses a committed entry.
   operator: [snapshot, transfer, changeMembers]
 forbiddenLogs: [is terminating after a fatal failure]
 settings:
