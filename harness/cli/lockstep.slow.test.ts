@@ -162,6 +162,29 @@ test.each([
   for (const text of Object.values(warnings)) expect(text).toMatch(/effects of n1 are at its event \d+, \{"event":/);
 });
 
+test('the journal of an adapter cuts off a torn record, and holds an output until its own sync succeeds', async () => {
+  const files = { log: '{"term":3,"vote":null,"index":1,"entries":[]}\n{"term":9' };
+  const events = [
+    { event: 'start', node: 'n1', nodes: ['n1', 'n2'], seed: 1, workload: 'register', settings: {}, bug: null, files },
+    { event: 'timer', name: 'election' },
+    { event: 'synced', file: 'log', id: 2, error: 'EIO' },
+    { event: 'synced', file: 'log', id: 1, error: null },
+    { event: 'timer', name: 'log' },
+    { event: 'synced', file: 'log', id: 2, error: null },
+  ];
+  const input = events.map((event, step) => JSON.stringify({ ...event, step, monotonicNs: 0, wallMs: 0 })).join('\n');
+  const { stdout } = await execa('python3', ['-B', join(ROOT, 'examples/lockstep/python/node.py')], { input });
+  const [start, election, ...later] = stdout.split('\n').map((line) => JSON.parse(line).effects);
+  expect(start).toContainEqual({ effect: 'write', file: 'log', data: files.log.replace('{"term":9', '') });
+  expect(election).not.toContainEqual(expect.objectContaining({ effect: 'send' }));
+  expect(later).toMatchObject([
+    [{ effect: 'timer', name: 'log' }],
+    [],
+    [{ effect: 'sync', id: 2 }],
+    [{ effect: 'send', body: { term: 4 } }],
+  ]);
+});
+
 test.for([
   ['python', 'python3 --version'],
   ['go', 'go build -o node .'],
@@ -180,6 +203,7 @@ test.for([
     const faults = `partition@2,kill@2,pause@2,clock@2,disk@2,packet@2${language === 'python' ? '' : ',operator@1'}`;
     const { result } = await sandbox.json(`${line} --nemesis ${faults}`);
     expect([result.valid, result.tested?.warnings]).toEqual([true, undefined]);
+    expect((await sandbox.run(`${line} --nemesis disk:fail-sync@1,disk:torn-write@2`)).code).toBe(0);
     const { code } = await sandbox.run(
       `${line} --bug no-sync --nemesis adversary:power+disk+steps=2000 --test-count 30 --jobs 1 --fail-fast`,
     );
