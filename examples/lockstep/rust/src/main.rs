@@ -301,21 +301,3 @@ impl Replica {
         }
     }
 }
-
-impl Start {
-    fn id_of(&self, name: &str) -> u64 {
-        self.nodes.iter().position(|node| node == name).unwrap() as u64 + 1
-    }
-
-    fn name_of(&self, id: u64) -> &str {
-        &self.nodes[id as usize - 1]
-    }
-
-    fn is_on(&self, setting: &str) -> bool {
-        self.settings[setting] == "on"
-    }
-
-    fn number(&self, setting: &str) -> u64 {
-        self.settings[setting].as_str().unwrap().parse().unwrap()
-    }
-}

@@ -1,4 +1,4 @@
-//! The optional part of the adapter: a journal and registers. It knows nothing of Raft: copy it with lockstep.rs.
+//! The optional part of the adapter: a journal, registers, and readers of `Start`. Copy it with lockstep.rs.
 #![allow(dead_code)]
 
 use crate::lockstep::{Effect, Event, Start, Step};
@@ -102,5 +102,24 @@ impl Registers {
         };
         self.0.insert(key, new.clone());
         answer
+    }
+}
+
+/// Most libraries number their nodes from 1. A setting with a list of values is a text.
+impl Start {
+    pub fn id_of(&self, name: &str) -> u64 {
+        self.nodes.iter().position(|node| node == name).unwrap() as u64 + 1
+    }
+
+    pub fn name_of(&self, id: u64) -> &str {
+        &self.nodes[id as usize - 1]
+    }
+
+    pub fn is_on(&self, setting: &str) -> bool {
+        self.settings[setting] == "on"
+    }
+
+    pub fn number(&self, setting: &str) -> u64 {
+        self.settings[setting].as_str().unwrap().parse().unwrap()
     }
 }
