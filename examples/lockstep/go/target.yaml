@@ -2,7 +2,7 @@
 name: etcd-raft
 nodes: [3, 5]
 workloads: [register]
-promises: consensus
+promises: { majorityServes: true, oneLeaderPerTerm: true, risingTerms: true, survivesFailedSync: true }
 lockstep:
   command: ./node
   operator: [snapshot, transfer, changeMembers]

@@ -4,7 +4,7 @@ summary: Registers on MicroRaft, in lockstep
 nodes: [3, 5]
 workloads: [register]
 # A removed node returns as a new member with term 0, so an invariant checks the terms of each member instead.
-promises: { majorityServes: true, oneLeaderPerTerm: true, risingTerms: false, survivesRestart: true, survivesPowerFailure: true }
+promises: { majorityServes: true, oneLeaderPerTerm: true, risingTerms: false, survivesFailedSync: true }
 lockstep:
   command: java @jvm.options Node
   # If one of four members is removed, MicroRaft 0.9 rarely elects two leaders in one term, or loses a committed entry.

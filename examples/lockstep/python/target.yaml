@@ -1,7 +1,7 @@
 name: python-raft
 nodes: [3, 7]
 workloads: [register]
-promises: consensus
+promises: { majorityServes: true, oneLeaderPerTerm: true, risingTerms: true, survivesFailedSync: true }
 lockstep:
   command: python3 -B node.py
 settings:

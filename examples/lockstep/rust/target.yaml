@@ -3,7 +3,7 @@
 name: raft-rs
 nodes: [3, 5]
 workloads: [register]
-promises: consensus
+promises: { majorityServes: true, oneLeaderPerTerm: true, risingTerms: true, survivesFailedSync: true }
 lockstep:
   command: target/release/node
   operator: [snapshot, transfer, changeMembers]
